@@ -26,6 +26,7 @@ export default defineConfig({
         test: {
           chaiConfig,
           name: 'unit',
+          setupFiles: ['test/seed.ts'],
           include: ['src/**/*.test.ts', 'hack/**/*.test.ts', 'console/**/*.test.ts'],
           maxWorkers: ALL_CORES,
           testTimeout: 60_000,

@@ -263,3 +263,15 @@ test('whatever the links do and whenever candidates stop, two never lead at a ti
     { numRuns: 15 },
   );
 });
+
+test('a term ends also when what is left of it is too little for the clock to count', async () => {
+  const [clock, lease] = [manualClock(), sharedLease()];
+  // Ten seconds later, the difference is rounded to a little less than ten seconds.
+  await clock.advance(millis(26_000 / 3));
+  const a = candidate('a', lease, clock);
+  await clock.advance(millis(0));
+  lease.links.set('a', 'refusing');
+  clock.setWall(instant(0));
+  await clock.advance(seconds(11));
+  expect(await a.ended).toBe('lost');
+});

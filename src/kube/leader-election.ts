@@ -260,7 +260,8 @@ async function renewOnce(deps: ElectionDeps, term: Term, signal: AbortSignal): P
 /** Ends the term when it was not renewed in time, whatever the renewals are waiting for. */
 async function fence(deps: ElectionDeps, term: Term, ended: AbortSignal): Promise<void> {
   while (!ended.aborted && !term.lost.signal.aborted) {
-    const left = deps.timing.renewDeadline - age(deps.clock, term);
+    // Rounded up: a rest that is too small for the clock to count would be waited for without end.
+    const left = Math.ceil(deps.timing.renewDeadline - age(deps.clock, term));
     if (left <= 0) lose(deps, term, 'the lease was not renewed in time');
     // Rejects only when ended, which ends the loop.
     else await deps.clock.sleep(millis(left), ended).catch(() => undefined);
