@@ -71,10 +71,12 @@ spec:
             spec:
               description: What is wanted.
               x-kubernetes-validations:
-                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy)
+                - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
                   message: a Restore needs `objects`, the ones to put back, and no other kind has them
+                - rule: '!(self.kind in [''Switchover'', ''Failback'']) || self.recoveryPoint == ''latest'''
+                  message: 'a Switchover or Failback makes its own recovery point: leave `recoveryPoint` out, or take kind Failover'
               type: object
               properties:
                 scenario:
@@ -86,12 +88,22 @@ spec:
                   minLength: 1
                   maxLength: 253
                 kind:
-                  description: 'The operation. Failover: bring the scenario up in its recovery region. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.'
+                  description: 'The operation. Failover: bring the scenario up in its other region, from a recovery point. Switchover: move it to its recovery region without loss. Failback: move it home without loss. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.'
                   type: string
                   enum:
                     - Failover
+                    - Switchover
+                    - Failback
                     - Restore
                     - Test
+                from:
+                  description: 'Of a move, the region that it is to leave: refused when the application is not there. A Failover home needs it unless the other region is Failed.'
+                  x-kubernetes-validations:
+                    - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                  type: string
+                  minLength: 1
+                  maxLength: 253
                 recoveryPoint:
                   description: 'Name of a recovery point, or `latest`: the newest that is verified, and while none is, the newest in the store, which an automatic failover does not take. For a Restore, when much has vanished, the point that was kept because of it.'
                   default: latest
@@ -148,7 +160,7 @@ spec:
                       description: No further step begins, and the execution does not end; steps that have begun go on.
                       type: boolean
                     cancelled:
-                      description: 'Nothing more is done but what has to be: of a test everything is removed. What was restored otherwise stays. This cannot be taken back.'
+                      description: 'Nothing more is done but what has to be: of a test everything is removed, and a Switchover or Failback goes back unless a name has moved. What was restored otherwise stays. This cannot be taken back.'
                       type: boolean
                     approved:
                       description: 'Of an execution that waits for approval: it begins.'
@@ -169,7 +181,7 @@ spec:
                         type: object
                         properties:
                           step:
-                            description: Id of a step of status.steps that restores, moves a name or checks.
+                            description: Id of a step of status.steps that restores, moves a name or checks; or `withdraw`.
                             type: string
                             minLength: 1
                             maxLength: 600
@@ -226,7 +238,7 @@ spec:
                   format: date-time
                   maxLength: 40
                 plan:
-                  description: Frozen when the execution starts.
+                  description: Frozen when the execution starts; a Switchover or Failback goes on by its last copy.
                   type: object
                   properties:
                     scenarioUid:
@@ -725,6 +737,429 @@ spec:
                       x-kubernetes-list-type: map
                       x-kubernetes-list-map-keys:
                         - name
+                    move:
+                      description: 'Of a Failover, Switchover or Failback: what is closed and opened.'
+                      type: object
+                      properties:
+                        epoch:
+                          description: Raised by each move. A gate never goes back to a lower one.
+                          type: integer
+                          format: int64
+                        from:
+                          description: What is left.
+                          type: object
+                          properties:
+                            region:
+                              description: Name of a RegionHealth.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            namespaces:
+                              description: As they are called there.
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              maxItems: 64
+                              x-kubernetes-list-type: atomic
+                            members:
+                              description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            tooMany:
+                              description: It has more than 1000 members, and cannot be closed.
+                              type: boolean
+                          required:
+                            - region
+                            - namespaces
+                        to:
+                          description: What takes over.
+                          type: object
+                          properties:
+                            region:
+                              description: Name of a RegionHealth.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            namespaces:
+                              description: As they are called there.
+                              type: array
+                              items:
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              maxItems: 64
+                              x-kubernetes-list-type: atomic
+                            members:
+                              description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            tooMany:
+                              description: It has more than 1000 members, and cannot be closed.
+                              type: boolean
+                          required:
+                            - region
+                            - namespaces
+                        planned:
+                          description: 'A Switchover or Failback: closed first, and undone when it fails.'
+                          type: boolean
+                        closable:
+                          description: Antipode may close the region that is left.
+                          type: boolean
+                        returns:
+                          description: It has run there before, and what is left of that makes way.
+                          type: boolean
+                        departure:
+                          description: 'With what the application left a region: by this, what is still there is known.'
+                          type: object
+                          properties:
+                            recoveryPoint:
+                              description: Kept until the next move.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            store:
+                              description: Where it is.
+                              type: object
+                              properties:
+                                filesystem:
+                                  description: A directory that outlives the source region.
+                                  type: object
+                                  properties:
+                                    path:
+                                      description: Absolute directory on the operator's volume.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 1024
+                                      pattern: ^\/[^\0]*$
+                                  required:
+                                    - path
+                                s3:
+                                  description: A bucket that outlives the source region.
+                                  type: object
+                                  properties:
+                                    bucket:
+                                      description: An existing bucket that outlives the source region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                      pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
+                                    prefix:
+                                      description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 256
+                                      pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                    region:
+                                      description: Region of the bucket.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                    endpoint:
+                                      description: Address of an S3 server that is not AWS.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
+                                    forcePathStyle:
+                                      description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                      type: boolean
+                                    credentialsSecret:
+                                      description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    caSecret:
+                                      description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    encryption:
+                                      description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                      type: object
+                                      properties:
+                                        algorithm:
+                                          description: How the server encrypts what it keeps.
+                                          type: string
+                                          enum:
+                                            - AES256
+                                            - aws:kms
+                                        kmsKeyId:
+                                          description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 2048
+                                      required:
+                                        - algorithm
+                                  required:
+                                    - bucket
+                            lossless:
+                              description: It was made when the region was closed.
+                              type: boolean
+                            transforms:
+                              description: What was changed on the way.
+                              type: array
+                              items:
+                                type: object
+                                properties:
+                                  name:
+                                    description: Shown where it takes effect, and in messages.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 63
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  match:
+                                    description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 1024
+                                  storageClasses:
+                                    description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        from:
+                                          description: As in the source.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                        to:
+                                          description: As in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      required:
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - from
+                                  ingressClasses:
+                                    description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        from:
+                                          description: As in the source.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                        to:
+                                          description: As in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                      required:
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - from
+                                  images:
+                                    description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        from:
+                                          description: As in the source.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
+                                        to:
+                                          description: As in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 253
+                                          pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
+                                      required:
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - from
+                                  nodeLabels:
+                                    description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        key:
+                                          description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 317
+                                        from:
+                                          description: Value in the source.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 63
+                                          pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                                        to:
+                                          description: Value in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 63
+                                          pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                                      required:
+                                        - key
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - key
+                                      - from
+                                  namespaces:
+                                    description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        from:
+                                          description: As in the source.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 63
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                        to:
+                                          description: As in the recovery region.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 63
+                                          pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                      required:
+                                        - from
+                                        - to
+                                    minItems: 1
+                                    maxItems: 64
+                                    x-kubernetes-list-type: map
+                                    x-kubernetes-list-map-keys:
+                                      - from
+                                  patch:
+                                    description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                                    type: array
+                                    items:
+                                      type: object
+                                      properties:
+                                        op:
+                                          description: As in RFC 6902.
+                                          type: string
+                                          enum:
+                                            - add
+                                            - remove
+                                            - replace
+                                            - test
+                                        path:
+                                          description: JSON pointer to the field.
+                                          type: string
+                                          minLength: 1
+                                          maxLength: 512
+                                          pattern: ^(\/[^/]*)+$
+                                        value:
+                                          description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                          type: string
+                                          maxLength: 16384
+                                      required:
+                                        - op
+                                        - path
+                                    minItems: 1
+                                    maxItems: 32
+                                    x-kubernetes-list-type: atomic
+                                required:
+                                  - name
+                              maxItems: 32
+                              x-kubernetes-list-type: map
+                              x-kubernetes-list-map-keys:
+                                - name
+                            leaveOut:
+                              description: What was left out, or did not come up.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            exclude:
+                              description: Objects that the scenario excluded.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                            excludeKinds:
+                              description: Kinds that it excluded.
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                          required:
+                            - recoveryPoint
+                        reversed:
+                          description: Present while protection flows against the direction of the spec.
+                          type: object
+                          properties:
+                            home:
+                              description: '`spec.source.region`: copies go there.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            away:
+                              description: '`spec.recovery.region`: copies come from there.'
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            strangers:
+                              description: 'What was in its namespaces there before it came: neither copied nor closed.'
+                              type: array
+                              items:
+                                type: string
+                                maxLength: 600
+                              maxItems: 4096
+                              x-kubernetes-list-type: atomic
+                          required:
+                            - home
+                            - away
+                            - strangers
+                      required:
+                        - epoch
+                        - from
+                        - to
                     drill:
                       description: 'Of a Test: where and how it is made.'
                       type: object
@@ -931,7 +1366,7 @@ spec:
                     type: object
                     properties:
                       id:
-                        description: 'Deterministic from the plan: `prepare`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`.'
+                        description: 'Deterministic from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`; on the way back `withdraw`, `reopen`.'
                         type: string
                         minLength: 1
                         maxLength: 600
@@ -940,11 +1375,17 @@ spec:
                         type: string
                         enum:
                           - Prepare
+                          - Close
+                          - Capture
+                          - Clear
+                          - Open
                           - Restore
                           - DNS
                           - Check
                           - Cleanup
                           - Report
+                          - Withdraw
+                          - Reopen
                       phase:
                         description: How far it is.
                         type: string

@@ -1106,6 +1106,22 @@ spec:
                       description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
                       default: false
                       type: boolean
+                    reprotect:
+                      description: 'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.'
+                      type: string
+                      enum:
+                        - Automatic
+                        - Manual
+                    keepDivergence:
+                      description: 'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.'
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                          message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                        - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                          message: must be 1s or longer
+                      type: string
+                      minLength: 2
+                      maxLength: 16
                     stepTimeout:
                       description: How long one unit may take to become ready before its step fails.
                       default: 5m
@@ -1616,6 +1632,546 @@ spec:
                   description: The region that serves now.
                   type: string
                   maxLength: 253
+                placement:
+                  description: Where the last move has put it.
+                  type: object
+                  properties:
+                    epoch:
+                      description: Raised by each move. A gate never goes back to a lower one.
+                      type: integer
+                      format: int64
+                    state:
+                      description: 'Partial: users are served, and not all came up. Moving: only in gates, while an execution runs.'
+                      type: string
+                      enum:
+                        - Moving
+                        - Partial
+                        - Whole
+                    execution:
+                      description: 'The DRExecution that has put it there. Absent: a person has said so.'
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    startedAt:
+                      description: From when on it may have run there.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    active:
+                      description: Where it runs.
+                      type: object
+                      properties:
+                        region:
+                          description: Name of a RegionHealth.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        namespaces:
+                          description: As they are called there.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                        members:
+                          description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        tooMany:
+                          description: It has more than 1000 members, and cannot be closed.
+                          type: boolean
+                      required:
+                        - region
+                        - namespaces
+                    left:
+                      description: 'What is kept closed. Absent: nothing is.'
+                      type: object
+                      properties:
+                        region:
+                          description: Name of a RegionHealth.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        namespaces:
+                          description: As they are called there.
+                          type: array
+                          items:
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                            pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                        members:
+                          description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        tooMany:
+                          description: It has more than 1000 members, and cannot be closed.
+                          type: boolean
+                      required:
+                        - region
+                        - namespaces
+                    departure:
+                      description: 'With what the application left a region: by this, what is still there is known.'
+                      type: object
+                      properties:
+                        recoveryPoint:
+                          description: Kept until the next move.
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        store:
+                          description: Where it is.
+                          type: object
+                          properties:
+                            filesystem:
+                              description: A directory that outlives the source region.
+                              type: object
+                              properties:
+                                path:
+                                  description: Absolute directory on the operator's volume.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 1024
+                                  pattern: ^\/[^\0]*$
+                              required:
+                                - path
+                            s3:
+                              description: A bucket that outlives the source region.
+                              type: object
+                              properties:
+                                bucket:
+                                  description: An existing bucket that outlives the source region.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                  pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
+                                prefix:
+                                  description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 256
+                                  pattern: ^[A-Za-z0-9][-A-Za-z0-9_.]*(\/[A-Za-z0-9][-A-Za-z0-9_.]*)*$
+                                region:
+                                  description: Region of the bucket.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 63
+                                endpoint:
+                                  description: Address of an S3 server that is not AWS.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
+                                forcePathStyle:
+                                  description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                  type: boolean
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                caSecret:
+                                  description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                encryption:
+                                  description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                  type: object
+                                  properties:
+                                    algorithm:
+                                      description: How the server encrypts what it keeps.
+                                      type: string
+                                      enum:
+                                        - AES256
+                                        - aws:kms
+                                    kmsKeyId:
+                                      description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 2048
+                                  required:
+                                    - algorithm
+                              required:
+                                - bucket
+                        lossless:
+                          description: It was made when the region was closed.
+                          type: boolean
+                        transforms:
+                          description: What was changed on the way.
+                          type: array
+                          items:
+                            type: object
+                            properties:
+                              name:
+                                description: Shown where it takes effect, and in messages.
+                                type: string
+                                minLength: 1
+                                maxLength: 63
+                                pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                              match:
+                                description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                                type: string
+                                minLength: 1
+                                maxLength: 1024
+                              storageClasses:
+                                description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: As in the source.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    to:
+                                      description: As in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - from
+                              ingressClasses:
+                                description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: As in the source.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                    to:
+                                      description: As in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - from
+                              images:
+                                description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: As in the source.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
+                                    to:
+                                      description: As in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 253
+                                      pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - from
+                              nodeLabels:
+                                description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    key:
+                                      description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 317
+                                    from:
+                                      description: Value in the source.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                      pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                                    to:
+                                      description: Value in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                      pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
+                                  required:
+                                    - key
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - key
+                                  - from
+                              namespaces:
+                                description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    from:
+                                      description: As in the source.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                    to:
+                                      description: As in the recovery region.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 63
+                                      pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
+                                  required:
+                                    - from
+                                    - to
+                                minItems: 1
+                                maxItems: 64
+                                x-kubernetes-list-type: map
+                                x-kubernetes-list-map-keys:
+                                  - from
+                              patch:
+                                description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                                type: array
+                                items:
+                                  type: object
+                                  properties:
+                                    op:
+                                      description: As in RFC 6902.
+                                      type: string
+                                      enum:
+                                        - add
+                                        - remove
+                                        - replace
+                                        - test
+                                    path:
+                                      description: JSON pointer to the field.
+                                      type: string
+                                      minLength: 1
+                                      maxLength: 512
+                                      pattern: ^(\/[^/]*)+$
+                                    value:
+                                      description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                      type: string
+                                      maxLength: 16384
+                                  required:
+                                    - op
+                                    - path
+                                minItems: 1
+                                maxItems: 32
+                                x-kubernetes-list-type: atomic
+                            required:
+                              - name
+                          maxItems: 32
+                          x-kubernetes-list-type: map
+                          x-kubernetes-list-map-keys:
+                            - name
+                        leaveOut:
+                          description: What was left out, or did not come up.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        exclude:
+                          description: Objects that the scenario excluded.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                        excludeKinds:
+                          description: Kinds that it excluded.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                      required:
+                        - recoveryPoint
+                    closedAt:
+                      description: When the last of its Pods was seen ended in the region that it left.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    settled:
+                      description: What that region had of its own is listed and kept.
+                      type: boolean
+                    reversed:
+                      description: Present while protection flows against the direction of the spec.
+                      type: object
+                      properties:
+                        home:
+                          description: '`spec.source.region`: copies go there.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        away:
+                          description: '`spec.recovery.region`: copies come from there.'
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                          pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                        strangers:
+                          description: 'What was in its namespaces there before it came: neither copied nor closed.'
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 600
+                          maxItems: 4096
+                          x-kubernetes-list-type: atomic
+                      required:
+                        - home
+                        - away
+                        - strangers
+                  required:
+                    - epoch
+                    - state
+                    - startedAt
+                    - active
+                gates:
+                  description: Whether its Pods may start, in each region.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      region:
+                        description: Name of a RegionHealth.
+                        type: string
+                        minLength: 1
+                        maxLength: 253
+                        pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                      state:
+                        description: 'As last seen. Closing: no Pod starts, and some have not ended. Absent: it has no gate.'
+                        type: string
+                        enum:
+                          - Open
+                          - Closing
+                          - Closed
+                      epoch:
+                        description: Of the gate.
+                        type: integer
+                        format: int64
+                      closable:
+                        description: 'Whether Antipode may close it. Absent: it never answered.'
+                        type: boolean
+                    required:
+                      - region
+                  maxItems: 4
+                  x-kubernetes-list-type: map
+                  x-kubernetes-list-map-keys:
+                    - region
+                divergence:
+                  description: What the region that a failover left had of its own.
+                  type: object
+                  properties:
+                    region:
+                      description: The region that was left.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                    since:
+                      description: 'The instant of the recovery point: what it wrote later is only there.'
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                    overlapMillis:
+                      description: 'For at most so long both regions may have served: from the start of the failover until it was closed.'
+                      type: integer
+                      format: int64
+                    objects:
+                      description: Objects that were added, changed or deleted there.
+                      type: integer
+                      format: int64
+                    changes:
+                      description: The first of them, with the fields that differ.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                    claims:
+                      description: The first of the claims whose volumes there may have newer data.
+                      type: array
+                      items:
+                        type: string
+                        maxLength: 4096
+                      maxItems: 32
+                      x-kubernetes-list-type: atomic
+                    file:
+                      description: 'In the store: the whole list, with the objects as they were.'
+                      type: string
+                      maxLength: 1024
+                    keptUntil:
+                      description: When that file is removed.
+                      type: string
+                      format: date-time
+                      maxLength: 40
+                  required:
+                    - region
+                    - since
+                    - overlapMillis
+                    - objects
+                    - changes
+                    - claims
+                    - file
+                    - keptUntil
+                movedBy:
+                  description: 'Names of the last DRExecutions that moved it: one that Git applies anew does not run again.'
+                  type: array
+                  items:
+                    type: string
+                    minLength: 1
+                    maxLength: 253
+                    pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                  maxItems: 32
+                  x-kubernetes-list-type: atomic
                 acceptedGeneration:
                   description: 'The generation in force: a later, unacceptable one changes nothing.'
                   type: integer
@@ -2427,6 +2983,18 @@ spec:
                         allowEmptyVolumes:
                           description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
                           type: boolean
+                        reprotect:
+                          description: 'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.'
+                          type: string
+                          enum:
+                            - Automatic
+                            - Manual
+                        keepDivergence:
+                          description: 'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.'
+                          type: string
+                          minLength: 2
+                          maxLength: 16
+                          pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         stepTimeout:
                           description: How long one unit may take to become ready before its step fails.
                           type: string

@@ -9,6 +9,7 @@ import { createCaptures } from './controllers/dr-scenario/capture/captures.ts';
 import { runCapture } from './controllers/dr-scenario/capture/run-capture.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createReviews } from './controllers/dr-scenario/feasibility/feasible-reviews.ts';
+import { createGateKeeper } from './controllers/dr-scenario/gates/keeper.ts';
 import { createLooks } from './controllers/dr-scenario/look/look.ts';
 import { createNameLooks } from './controllers/dr-scenario/names/name-looks.ts';
 import { createDiscovery } from './controllers/dr-scenario/points/discovery.ts';
@@ -47,7 +48,7 @@ import { ANTIPODE_VERSION } from './version.ts';
 /** Time one query to one authoritative DNS server may take. */
 const DNS_QUERY_TIMEOUT = seconds(2);
 
-/** Reviews, captures, appearances, standbys, garbage, finds and looks are triggered by scenarios alone, hooks and evidence by executions, not by what is watched. */
+/** Reviews, captures, appearances, standbys, garbage, finds, gates and looks are triggered by scenarios alone, hooks and evidence by executions, not by what is watched. */
 type OfScenarios =
   | 'reviews'
   | 'captures'
@@ -55,6 +56,7 @@ type OfScenarios =
   | 'standbys'
   | 'garbage'
   | 'finds'
+  | 'gates'
   | 'names'
   | 'looks';
 export type AllQueues = Queues &
@@ -109,6 +111,7 @@ export function createReconcilers(
   const standbys = createStandbys({ ...common, ...queues });
   const garbage = createGarbage({ ...common, ...queues });
   const finds = createDiscovery({ ...common, ...queues });
+  const gates = createGateKeeper({ ...common, ...queues, store: (spec) => stores.at(stores.place(spec)) });
   const dns = {
     authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
@@ -149,6 +152,7 @@ export function createReconcilers(
       standbys,
       garbage,
       finds,
+      gates,
       nameLooks,
       looks,
     }),
@@ -160,6 +164,7 @@ export function createReconcilers(
     standbys: standbys.reconcile,
     garbage: garbage.reconcile,
     finds: finds.reconcile,
+    gates: gates.reconcile,
     names: nameLooks.reconcile,
     looks: looks.reconcile,
     executions: drExecutionReconciler({

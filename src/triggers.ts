@@ -9,6 +9,7 @@ import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from './api/v1alpha1/dr-scenario.ts';
 import type { KindDefinition } from './api/v1alpha1/kind-definition.ts';
+import { RUNS_IN_ANNOTATION } from './api/v1alpha1/placement.ts';
 import { recoveryPointKind } from './api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from './api/v1alpha1/region-health.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
@@ -66,6 +67,7 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
   };
   const scenarioInformer = watch(objective, drScenarioKind, signal, [
     { of: generation, act: scenarioChanged },
+    { of: runsIn, act: scenarioChanged },
     isNews,
     { ...isNews, of: generation },
   ]);
@@ -115,6 +117,7 @@ const said = (object: KubeObject): string =>
   saidBy(object)
     .map(({ id }) => id)
     .join(' ');
+const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS_IN_ANNOTATION] ?? '';
 const verdict = (object: KubeObject): string => textAt(object, 'status', 'verdict') ?? '';
 const phase = (object: KubeObject): string => textAt(object, 'status', 'phase') ?? '';
 

@@ -133,6 +133,11 @@ recovery:
   # it could do so with all.
   tests: false
 
+# part=source, part=recovery: set it in both regions, so that a region which an application has left is closed,
+# copying turns round, and Switchover and Failback work. This user then has the rights of part=recovery with
+# recovery.removal, and may delete claims: as good as administrator of this cluster.
+bothWays: false
+
 # part=source, part=recovery: for scenarios with replication.engine velero.
 velero:
   # Lets this user make, restore and have deleted what Antipode marks as its own. Rights know no

@@ -20,6 +20,13 @@ export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
 /** Annotation on everything replayed: digest of what was wished of it, so that the same is not wished twice. */
 export const WISH_ANNOTATION = 'antipode.dev/wished';
 
+/** Label on the two objects of a gate: whose it is, as {@link SCENARIO_LABEL} says it. */
+export const GATE_LABEL = 'antipode.dev/gate';
+/** Annotation on a Job that a gate has suspended, and on the PodTemplate of a Pod that it has ended: the name of either. */
+export const PARKED_ANNOTATION = 'antipode.dev/parked';
+/** Annotation on what makes Pods, so that it tries again at once: the epoch in which its gate was opened. */
+export const OPENED_ANNOTATION = 'antipode.dev/opened';
+
 /** Annotation on a DRScenario, by its user: names of missing points that are gone for good, apart by commas or spaces. */
 export const POINTS_GONE_ANNOTATION = 'antipode.dev/points-gone';
 

@@ -9,6 +9,7 @@ import {
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { isPlannedMove } from '../domain/execution/move-kinds.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import type { Key } from '../kube/reconciler.ts';
 import type { PointUse } from '../replication/kept-points.ts';
@@ -27,7 +28,9 @@ export interface ExecutionView {
 
 /** That moves the application, or is about to; what is put back where it runs holds up nothing. */
 export const isFailingOver = (execution: ExecutionView): boolean =>
-  execution.spec.kind === 'Failover' && !hasEnded(execution);
+  isPlannedMove(execution.spec.kind)
+    ? execution.status.phase === 'Running'
+    : execution.spec.kind === 'Failover' && !hasEnded(execution);
 
 /** Without those that cannot be read. @throws KubeError */
 export async function executionsOf(

@@ -71,6 +71,16 @@ export function accessProblem(
   return problems.length === 0 ? undefined : problems.join('; ');
 }
 
+/** Says why a scenario may not end Pods in these namespaces of a region: whoever may restore into them may. */
+export function closingProblem(
+  { region, namespaces }: { readonly region: string; readonly namespaces: readonly string[] },
+  access: RegionAccess,
+  { namespace, policy }: Pick<AccessFacts, 'namespace' | 'policy'>,
+): string | undefined {
+  const requests = namespaces.map((name) => namespaceRequest(name, 'into'));
+  return problemIn(region, namespace, access ?? (policy.isClosed ? [] : undefined), requests);
+}
+
 function problemIn(
   region: string,
   namespace: string,
@@ -109,7 +119,7 @@ const PATCH: AccessRequest = {
 };
 
 /** Returns a function that finds the name of a namespace in the recovery region. */
-function renaming({ replication }: DRScenarioSpec): (name: string) => string {
+export function renaming({ replication }: DRScenarioSpec): (name: string) => string {
   const to = new Map(
     replication.transforms.flatMap(({ namespaces = [] }) =>
       namespaces.map((one) => [one.from, one.to] as const),

@@ -4,6 +4,7 @@
  */
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { may } from './access-review.ts';
 import type { ApiRequest } from './api-request.ts';
 import { askService } from './ask-service.ts';
 import type { ApplyOptions, RemoveOptions, ResourceType } from './cluster.ts';
@@ -58,6 +59,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     replace: (object, signal) => replace(client, object, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),
     remove: (type, key, signal, how) => remove(client, type, key, how ?? {}, signal),
+    may: (verb, type, signal) => may(transport, verb, type, signal),
     refusals: () => transport.refusals(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
     askService: (request, signal) => askService(transport, request, signal),

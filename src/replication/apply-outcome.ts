@@ -66,4 +66,6 @@ export interface RestoreOptions {
    * are changed back. Default: what is ours there is brought to the state of the point.
    */
   readonly overwrites?: ReadonlySet<string>;
+  /** Namespaces in which the application has run before: what it left there is made as the point has it, whoever owns its fields. */
+  readonly returnsTo?: readonly string[];
 }

@@ -51,6 +51,10 @@ rules:
   - apiGroups: [antipode.dev]
     resources: [drexecutions]
     verbs: [create, delete]
+  # For the finalizer by which gates are settled before either goes.
+  - apiGroups: [antipode.dev]
+    resources: [drscenarios, drexecutions]
+    verbs: [patch]
   - apiGroups: [antipode.dev]
     resources: [recoverypoints]
     verbs: [create, patch, delete]

@@ -1,6 +1,6 @@
 {{- if ne .Values.part "operator" }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
-{{- $restores := eq .Values.part "recovery" }}
+{{- $restores := or (eq .Values.part "recovery") (not (empty .Values.bothWays)) }}
 {{- $custom := $restores | ternary .Values.recovery.customGroups .Values.source.customGroups }}
 {{- $core := list "configmaps" "endpoints" "limitranges" "namespaces" "persistentvolumeclaims" "persistentvolumes" "pods" "podtemplates" "replicationcontrollers" "resourcequotas" "secrets" "serviceaccounts" "services" }}
 {{- $groups := list "admissionregistration.k8s.io" "apiextensions.k8s.io" "apiregistration.k8s.io" "apps" "autoscaling" "batch" "coordination.k8s.io" "discovery.k8s.io" "flowcontrol.apiserver.k8s.io" "gateway.networking.k8s.io" "groupsnapshot.storage.k8s.io" "networking.k8s.io" "node.k8s.io" "policy" "rbac.authorization.k8s.io" "resource.k8s.io" "scheduling.k8s.io" "snapshot.storage.k8s.io" "storage.k8s.io" "volsync.backube" }}
@@ -69,8 +69,17 @@ rules:
   - apiGroups: {{ concat $groups $custom | uniq | toJson }}
     resources: ["*"]
     verbs: [create, patch]
-  {{- if .Values.recovery.removal }}
-  # A standby loses what the source has no more. Namespaces, claims and volumes are never deleted.
+  {{- if .Values.bothWays }}
+  # The gate is changed by compare-and-swap. On a return, claims make way and their volumes are kept.
+  - apiGroups: [admissionregistration.k8s.io]
+    resources: [validatingadmissionpolicies]
+    verbs: [update]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [delete]
+  {{- end }}
+  {{- if or .Values.recovery.removal .Values.bothWays }}
+  # A standby, and a region on a return, lose what the source has no more. Namespaces and volumes are never deleted.
   - apiGroups: [""]
     resources: {{ without $core "namespaces" "persistentvolumeclaims" "persistentvolumes" | toJson }}
     verbs: [delete]

@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "recovery") .Values.recovery.tests (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if and (or (eq .Values.part "recovery") (and (eq .Values.part "source") .Values.bothWays)) .Values.recovery.tests (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
 # Rights know no labels, so these hold the account of this region to the namespaces that tests have made.

@@ -11,7 +11,7 @@ export const control = z
       .boolean()
       .optional()
       .describe(
-        'Nothing more is done but what has to be: of a test everything is removed. What was restored otherwise stays. This cannot be taken back.',
+        'Nothing more is done but what has to be: of a test everything is removed, and a Switchover or Failback goes back unless a name has moved. What was restored otherwise stays. This cannot be taken back.',
       ),
     approved: z.boolean().optional().describe('Of an execution that waits for approval: it begins.'),
     moveNames: z
@@ -33,7 +33,7 @@ export const control = z
             .string()
             .min(1)
             .max(600)
-            .describe('Id of a step of status.steps that restores, moves a name or checks.'),
+            .describe('Id of a step of status.steps that restores, moves a name or checks; or `withdraw`.'),
           comment: z.string().min(1).max(1024).describe('Why; kept in the report.'),
         }),
       )

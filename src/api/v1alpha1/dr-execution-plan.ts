@@ -6,6 +6,7 @@ import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
 import { frozenVerification } from './dr-scenario-verification.ts';
 import { hooks } from './dr-scenario-volumes.ts';
+import { move } from './placement.ts';
 
 const { exclude, excludeKinds } = resources.shape;
 
@@ -74,6 +75,7 @@ export const plan = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .describe('What runs in Pods that are ready, when there is any.'),
+  move: move.optional().describe('Of a Failover, Switchover or Failback: what is closed and opened.'),
   drill: frozenVerification
     .extend({
       id: dnsLabel.describe('Part of the names of its namespaces, `drill-<id>-<namespace>`.'),

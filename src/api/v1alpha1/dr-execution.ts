@@ -20,7 +20,7 @@ const { exclude } = resources.shape;
 /** All but `control`. */
 const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
-  ...['leaveOut', 'objects', 'approval', 'requestedBy'].map(
+  ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from'].map(
     (field) =>
       `has(self.${field}) == has(oldSelf.${field}) && (!has(self.${field}) || self.${field} == oldSelf.${field})`,
   ),
@@ -30,9 +30,14 @@ export const drExecutionSpec = z
   .object({
     scenario: objectName.describe('A DRScenario of the same namespace.'),
     kind: z
-      .enum(['Failover', 'Restore', 'Test'])
+      .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test'])
       .describe(
-        'The operation. Failover: bring the scenario up in its recovery region. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.',
+        'The operation. Failover: bring the scenario up in its other region, from a recovery point. Switchover: move it to its recovery region without loss. Failback: move it home without loss. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.',
+      ),
+    from: objectName
+      .optional()
+      .describe(
+        'Of a move, the region that it is to leave: refused when the application is not there. A Failover home needs it unless the other region is Failed.',
       ),
     recoveryPoint: pointName
       .default('latest')
@@ -70,13 +75,31 @@ export const drExecutionSpec = z
         rule: "(self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)",
         message: 'a Restore needs `objects`, the ones to put back, and no other kind has them',
       },
+      {
+        rule: "!(self.kind in ['Switchover', 'Failback']) || self.recoveryPoint == 'latest'",
+        message:
+          'a Switchover or Failback makes its own recovery point: leave `recoveryPoint` out, or take kind Failover',
+      },
     ],
   });
 export type DRExecutionSpec = z.infer<typeof drExecutionSpec>;
 
 const executionPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Refused']);
 const stepPhase = z.enum(['Pending', 'Running', 'Succeeded', 'Failed', 'Skipped']);
-const stepKind = z.enum(['Prepare', 'Restore', 'DNS', 'Check', 'Cleanup', 'Report']);
+const stepKind = z.enum([
+  'Prepare',
+  'Close',
+  'Capture',
+  'Clear',
+  'Open',
+  'Restore',
+  'DNS',
+  'Check',
+  'Cleanup',
+  'Report',
+  'Withdraw',
+  'Reopen',
+]);
 
 const step = z.object({
   id: z
@@ -84,7 +107,7 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Deterministic from the plan: `prepare`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`.',
+      'Deterministic from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`; on the way back `withdraw`, `reopen`.',
     ),
   kind: stepKind.describe('What it does.'),
   phase: stepPhase.describe('How far it is.'),
@@ -126,7 +149,9 @@ export const drExecutionStatus = z.object({
   message: sentence.optional().describe('What it is doing, or why it ended.'),
   startedAt: timestamp.optional().describe('When it was accepted.'),
   finishedAt: timestamp.optional().describe('When it ended.'),
-  plan: plan.optional().describe('Frozen when the execution starts.'),
+  plan: plan
+    .optional()
+    .describe('Frozen when the execution starts; a Switchover or Failback goes on by its last copy.'),
   steps: z
     .array(step)
     .max(2048)

@@ -19,6 +19,17 @@ export const failover = z
       .describe(
         'Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.',
       ),
+    reprotect: z
+      .enum(['Automatic', 'Manual'])
+      .optional()
+      .describe(
+        'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.',
+      ),
+    keepDivergence: durationText('1s')
+      .optional()
+      .describe(
+        'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.',
+      ),
     stepTimeout: durationText('1s')
       .default('5m')
       .describe('How long one unit may take to become ready before its step fails.'),

@@ -4,6 +4,7 @@ import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
 import { failover } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
+import { divergenceStatus, gatesStatus, movedBy } from './dr-scenario-gates.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { missingStatus, pointStatus, pointsStatus, vanishedStatus } from './dr-scenario-points.ts';
 import { replication } from './dr-scenario-replication.ts';
@@ -13,6 +14,7 @@ import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
 import { volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
+import { placement } from './placement.ts';
 import { durationText } from './text.ts';
 
 // Kubernetes allows 63 characters in a label; names derived from a scenario's append up to eleven.
@@ -64,6 +66,10 @@ export const drScenarioStatus = z.object({
   observedGeneration: z.int().optional().describe('The generation of the spec this status speaks of.'),
   phase: scenarioPhase.optional().describe('State of protection, in a word.'),
   activeRegion: z.string().max(253).optional().describe('The region that serves now.'),
+  placement: placement.optional().describe('Where the last move has put it.'),
+  gates: gatesStatus.optional().describe('Whether its Pods may start, in each region.'),
+  divergence: divergenceStatus.optional().describe('What the region that a failover left had of its own.'),
+  movedBy: movedBy.optional(),
   acceptedGeneration: z
     .int()
     .optional()

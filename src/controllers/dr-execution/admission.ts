@@ -6,7 +6,8 @@
  */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { type AdmissionFacts, admit, mayFind, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { type AdmissionFacts, mayFind, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { admitMove } from '../../domain/execution/admit-move.ts';
 import { admitRestore } from '../../domain/execution/admit-restore.ts';
 import { admitTest } from '../../domain/execution/admit-test.ts';
 import type { FoundPoint } from '../../domain/execution/choose-point.ts';
@@ -24,8 +25,10 @@ import type { AdmissionWorld } from './gather-admission.ts';
 import { waitingFor, waitingToRead } from './open-point.ts';
 import type { Admitted } from './plan-execution.ts';
 
-const ADMIT: Readonly<Record<Execution['spec']['kind'], typeof admit>> = {
-  Failover: admit,
+const ADMIT: Readonly<Record<Execution['spec']['kind'], typeof admitMove>> = {
+  Failover: admitMove,
+  Switchover: admitMove,
+  Failback: admitMove,
   Restore: admitRestore,
   Test: admitTest,
 };

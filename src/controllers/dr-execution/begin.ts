@@ -13,11 +13,13 @@ import { reduce } from '../../domain/execution/reducer.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
+import { hasFinalizer } from '../gates-finalizer.ts';
 import { admission } from './admission.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import { type Execution, gather } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
+import { hold } from './move/finalizers.ts';
 import { readPoint, reasonOf, waitingToRead } from './open-point.ts';
 import { type Planned, planExecution } from './plan-execution.ts';
 import { publish } from './status.ts';
@@ -54,6 +56,10 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
     return after(LATER);
   }
   deps.assertLeading();
+  if (plan.move?.planned === true && !hasFinalizer(execution.object)) {
+    await hold(execution, deps.objective, signal);
+    return AT_ONCE;
+  }
   // The plan and the intent of the first step in one write.
   const unobserved = {
     observations: new Map(),
@@ -101,11 +107,11 @@ async function planned(
 
 const approvalOf = (
   { namespace, name }: Execution,
-  { recoveryPoint, recoveryRegion }: ExecutionPlan,
+  { recoveryPoint, recoveryRegion, move }: ExecutionPlan,
 ): Waiting => ({
   kind: 'waiting',
   reason: 'WaitsForApproval',
-  message: `waits for approval to restore ${recoveryPoint} in ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
+  message: `waits for approval to ${move?.planned ? 'move to' : `restore ${recoveryPoint} in`} ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
   again: LATER,
 });
 

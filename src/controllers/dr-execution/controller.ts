@@ -13,6 +13,7 @@
 import { drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { refuse } from '../../domain/execution/admit.ts';
 import { reduce, runningSteps } from '../../domain/execution/reducer.ts';
+import { STEP_KINDS } from '../../domain/execution/step-kinds.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { breakOff } from '../background-read.ts';
@@ -23,6 +24,7 @@ import { ageOf, type Cache, type ExecutionDeps, emptyCache, forgetTries } from '
 import { exclusively } from './exclusively.ts';
 import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
 import { handOver } from './hand-over.ts';
+import { release } from './move/finalizers.ts';
 import { publish } from './status.ts';
 import { testNotes } from './test-end.ts';
 import { testTurns } from './test-turns.ts';
@@ -41,7 +43,9 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
   };
   const forget = (key: Key): void => {
     const cache = caches.get(keyText(key));
-    if (cache !== undefined) for (const read of [cache.read, cache.found, cache.backup]) breakOff(read);
+    if (cache !== undefined)
+      for (const read of [cache.read, cache.found, cache.backup, cache.lastCopy, cache.departure])
+        breakOff(read);
     caches.delete(keyText(key));
     deps.hooks.forget(key);
     turns.end(keyText(key));
@@ -57,7 +61,7 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
       case 'ended':
         forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
-        return done;
+        return world.held === undefined || (await release(world.held, deps.objective, signal)) ? done : SOON;
       case 'invalid':
         return refuseInvalid(world, deps, signal);
       case 'new': {
@@ -125,7 +129,15 @@ async function advance(
   const retries = Math.max(control.retry ?? 0, execution.status.retries ?? 0);
   const isRetry = retries > (execution.status.retries ?? 0);
   const request = { ...requestOf(plan, control), isRetry };
-  const steps = reduce(world.steps, { observations, ages, limits: limitsOf(plan), request, now });
+  const copied = observations.get(STEP_KINDS.Capture.id);
+  const replanned = copied?.kind === 'done' ? copied.replanned : undefined;
+  const steps = reduce(replanned?.steps ?? world.steps, {
+    observations,
+    ages,
+    limits: limitsOf(plan),
+    request,
+    now,
+  });
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') forgetTries(cache, step);
   const isAtEnd = isOver(steps) && !isHeld(control);
   // A source that was lost a moment before this began is judged by its end.
@@ -138,6 +150,7 @@ async function advance(
   const seen = { dataNotes: [...cache.dataNotes, ...findings, ...owners], claims, network, source };
   const status = {
     ...nextStatus(world, steps, cache.point?.manifest, now, seen),
+    ...(replanned && { plan: replanned.plan }),
     ...(retries === 0 ? {} : { retries }),
   };
   await publish(execution, status, deps, signal);

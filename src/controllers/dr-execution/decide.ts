@@ -13,6 +13,7 @@ import type { Refusal } from '../../domain/execution/admit.ts';
 import { type ExecutionPlan, isMove, isPutBack } from '../../domain/execution/plan-kind.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
 import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
+import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
 import { describeServing, servingOf } from '../../domain/execution/serving.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
@@ -81,7 +82,9 @@ export function startedStatus(
     : plan.drill === undefined
       ? 'restoring'
       : 'testing';
-  const doing = `${what} recovery point ${plan.recoveryPoint}${unproven} in ${plan.recoveryRegion}`;
+  const doing = plan.move?.planned
+    ? `moving from ${plan.sourceRegion} to ${plan.recoveryRegion}`
+    : `${what} recovery point ${plan.recoveryPoint}${unproven} in ${plan.recoveryRegion}`;
   const message =
     stuck.length === 0
       ? doing
@@ -130,6 +133,16 @@ export function nextStatus(
   const ended = { ...running, finishedAt: toRfc3339(now) };
   const conditions = (update: ConditionUpdate) =>
     withConditions(status.conditions ?? [], [update], generation, now);
+  if (plan.move?.planned === true && !isCommitted(steps)) {
+    const why = outcome.kind === 'failed' ? outcome.message : 'It was cancelled';
+    const message = cut(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, LONGEST_MESSAGE);
+    return {
+      ...ended,
+      phase: 'Failed',
+      message,
+      conditions: conditions(condition('Complete', 'False', 'RolledBack', message)),
+    };
+  }
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
   const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...seen });
@@ -140,8 +153,7 @@ export function nextStatus(
   }
   if (outcome.kind === 'failed') {
     const served = serving?.status === 'True' ? `${serving.message}; not all of the rest came up: ` : '';
-    const advice = plan.drill === undefined ? GO_ON : `${plan.recoveryPoint} is not proven. ${TEST_AGAIN}`;
-    const message = cut(`${served}${outcome.message}. ${advice}`, LONGEST_MESSAGE);
+    const message = cut(`${served}${outcome.message}. ${adviceAfter(plan)}`, LONGEST_MESSAGE);
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
@@ -154,12 +166,19 @@ const GO_ON =
   'What was restored stays. Remove the cause, then create another DRExecution: it goes on from what is there.';
 const TEST_AGAIN = 'What is at work was not touched. Remove the cause, then create another DRExecution.';
 
+function adviceAfter({ move, drill, recoveryPoint, recoveryRegion }: ExecutionPlan): string {
+  if (move?.planned === true)
+    return `The application stays in ${recoveryRegion}, where users are sent already: mend the rest there.`;
+  return drill === undefined ? GO_ON : `${recoveryPoint} is not proven. ${TEST_AGAIN}`;
+}
+
 function achieved(
   plan: ExecutionPlan,
   { lost, took, warnings }: ExecutionReport,
 ): [DRExecutionReason, string] {
   const told = `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
   if (plan.drill !== undefined) return ['Proven', provenBy(plan, plan.drill.checks.length, took)];
+  if (plan.move?.planned === true) return ['Moved', `moved to ${plan.recoveryRegion}: lost ${lost}, ${told}`];
   if (isMove(plan)) return ['Recovered', `recovered in ${plan.recoveryRegion}: lost ${lost}, ${told}`];
   return ['Restored', `put back in ${plan.recoveryRegion}, as it was ${lost} before: ${told}`];
 }

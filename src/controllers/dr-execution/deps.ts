@@ -9,6 +9,7 @@ import type { HostResolver } from '../../dns/resolve-host.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
+import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
 import type { Evidence } from '../../domain/volumes/evidence.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
@@ -73,6 +74,12 @@ export interface Cache {
   readonly found: LongRead<readonly KeptPoint[]>;
   /** Of a backup that was named, which is made into a point first. */
   readonly backup: LongRead<Imported>;
+  /** Of a planned move. */
+  readonly lastCopy: LongRead<LastCopy>;
+  /** Of the point by which the application left the region that it returns to. */
+  readonly departure: LongRead<OpenPoint | undefined>;
+  /** What has left by that point, and what could not be merged with it; set with `point`. */
+  returning: { readonly departed: PointManifest; readonly conflicts: readonly string[] } | undefined;
   /** What was seen last of the data of claims, by refKey. */
   readonly claims: Map<string, Evidence>;
   /** What else is to be said at the end of what was restored. */
@@ -90,12 +97,19 @@ export interface Cache {
   readonly unready: Map<string, readonly string[]>;
 }
 
+export type LastCopy =
+  | { readonly kind: 'copied'; readonly point: OpenPoint }
+  | { readonly kind: 'failed'; readonly message: string };
+
 export const emptyCache = (): Cache => ({
   point: undefined,
   overwrites: undefined,
   read: unread(),
   found: unread(),
   backup: unread(),
+  lastCopy: unread(),
+  departure: unread(),
+  returning: undefined,
   claims: new Map(),
   dataNotes: [],
   network: [],

@@ -7,6 +7,8 @@ import type { Announced } from '../../domain/dns/desired.ts';
 import { type AdmissionFacts, AUTOMATIC_LABEL } from '../../domain/execution/admit.ts';
 import { unfinishedOf } from '../../domain/execution/earlier.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
+import { MOVES } from '../../domain/execution/move-kinds.ts';
+import { oriented } from '../../domain/placement/reverse.ts';
 import { claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../domain/protection/vanished.ts';
 import type { Clock } from '../../domain/time.ts';
@@ -15,6 +17,7 @@ import { KubeError } from '../../kube/errors.ts';
 import type { ExecutionView } from '../executions.ts';
 import { knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
 import { type Execution, othersOf, regionFacts, scenarioOf } from './gather.ts';
+import { type Whereabouts, whereaboutsOf } from './move/whereabouts.ts';
 
 /** A new selection is in force once the source has shown that it can be replayed; leaving more out needs no source, which may be lost. */
 function withNewestExclusions(
@@ -29,6 +32,8 @@ function withNewestExclusions(
 export interface AdmissionWorld {
   readonly facts: AdmissionFacts;
   readonly executionUid: string;
+  /** Default: it was never moved. */
+  readonly whereabouts?: Whereabouts;
   /** The recovery point that was proven last. Default: none was. */
   readonly lastProven?: string | undefined;
   /** Empty when there is no scenario. */
@@ -54,12 +59,14 @@ export async function gatherAdmission(
   signal: AbortSignal,
 ): Promise<AdmissionWorld> {
   const named = { namespace: execution.namespace, name: execution.spec.scenario };
-  const [objects, scenario, others] = await Promise.all([
+  const [objects, found, others] = await Promise.all([
     readPointObjects(objective, named, signal),
     scenarioOf(execution, objective, signal),
     othersOf(execution, objective, signal),
   ]);
-  const acceptedSpec = withNewestExclusions(scenario?.status.acceptedSpec, scenario?.newest);
+  const scenario = found?.isDeleted === true ? undefined : found;
+  const written = withNewestExclusions(scenario?.status.acceptedSpec, scenario?.newest);
+  const acceptedSpec = written && oriented(written, scenario?.status.placement);
   const accepted = acceptedSpec && {
     sourceRegion: acceptedSpec.source.region,
     store: storePlace(acceptedSpec),
@@ -71,12 +78,19 @@ export async function gatherAdmission(
       ? []
       : namesOf(execution, objective, signal),
   ]);
-  const move = lastMove(others, scenario?.uid);
+  const { rules, ...whereabouts } = whereaboutsOf(
+    execution.name,
+    scenario?.status ?? {},
+    others,
+    scenario?.uid,
+  );
+  const move = lastMove(others, scenario?.uid, whereabouts.placement);
   return {
     executionUid: execution.object.metadata.uid ?? '',
     lastProven: scenario?.status.proven?.recoveryPoint,
     scenarioUid: scenario?.uid ?? '',
     names,
+    whereabouts,
     facts: {
       spec: execution.spec,
       automatic: execution.object.metadata.labels?.[AUTOMATIC_LABEL] === 'true',
@@ -85,6 +99,7 @@ export async function gatherAdmission(
           ? undefined
           : {
               acceptedSpec,
+              ...rules,
               // The scenario says so only after it has looked itself.
               activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
               points: knownPoints(objects, scenario.status, accepted).offered,
@@ -104,9 +119,11 @@ export async function gatherAdmission(
 
 /** A failover waits for nothing that gives way to it, and may be one into a region that was lost; nobody waits for a test but another. */
 const WAITS_FOR: Readonly<Record<Execution['spec']['kind'], readonly Execution['spec']['kind'][]>> = {
-  Failover: ['Failover'],
-  Restore: ['Failover', 'Restore'],
-  Test: ['Failover', 'Restore', 'Test'],
+  Failover: MOVES,
+  Switchover: [...MOVES, 'Restore'],
+  Failback: [...MOVES, 'Restore'],
+  Restore: [...MOVES, 'Restore'],
+  Test: [...MOVES, 'Restore', 'Test'],
 };
 
 const isInTheWayOf =

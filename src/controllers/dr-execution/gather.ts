@@ -20,10 +20,13 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import type { RegionFacts } from '../../domain/execution/admit.ts';
 import { isEndPhase } from '../../domain/execution/ended.ts';
+import { moves } from '../../domain/execution/move-kinds.ts';
 import { type ExecutionPlan, isMove } from '../../domain/execution/plan-kind.ts';
+import { oriented } from '../../domain/placement/reverse.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
+import { hasFinalizer, isGone } from '../gates-finalizer.ts';
 import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
 
@@ -66,6 +69,8 @@ export type World =
       readonly kind: 'ended';
       /** Its report is still to be written. */
       readonly owesEvidence: boolean;
+      /** Itself, while it has its finalizer. */
+      readonly held?: Execution;
     }
   | { readonly kind: 'invalid'; readonly object: KubeObject; readonly message: string }
   /** Not decided yet. */
@@ -75,29 +80,50 @@ export type World =
 /** @throws KubeError when the objective cluster cannot be read */
 export async function gather(key: Key, objective: Cluster, signal: AbortSignal): Promise<World> {
   const object = await objective.get(resourceOf(drExecutionKind), key, signal);
-  if (object === undefined || object.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
+  if (object === undefined || isGone(object)) return { kind: 'gone' };
   const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
   const { status } = parsed;
-  if (isEndPhase(status.phase)) return { kind: 'ended', owesEvidence: status.evidence?.state === 'Waiting' };
-  if (parsed.kind === 'invalid') return { kind: 'invalid', object, message: parsed.message };
+  const ended = isEndPhase(status.phase)
+    ? { kind: 'ended' as const, owesEvidence: status.evidence?.state === 'Waiting' }
+    : undefined;
+  if (parsed.kind === 'invalid') return ended ?? { kind: 'invalid', object, message: parsed.message };
   const { generation, spec } = parsed;
   const { name, namespace = '' } = object.metadata;
-  const execution: Execution = { object, namespace, name, generation, spec, status };
+  const execution = cancelledIf(object.metadata.deletionTimestamp !== undefined, {
+    object,
+    namespace,
+    name,
+    generation,
+    spec,
+    status,
+  });
+  if (ended !== undefined) return hasFinalizer(object) ? { ...ended, held: execution } : ended;
   if (status.phase !== 'Running' || status.plan === undefined || status.steps === undefined) {
     return { kind: 'new', execution };
   }
   const { plan, steps } = status;
-  const scenario = await scenarioInForce(execution, plan, objective, signal);
-  return { kind: 'running', execution, plan, steps, scenario };
+  const found = await scenarioOf(execution, objective, signal);
+  const isDeleted = found?.isDeleted === true;
+  const counts = !isDeleted || plan.move?.planned === true;
+  const scenario = await scenarioInForce(execution, plan, counts ? found : undefined, objective, signal);
+  return { kind: 'running', execution: cancelledIf(isDeleted, execution), plan, steps, scenario };
+}
+
+/** A planned move that just stopped would leave both regions closed. */
+function cancelledIf(isDeleted: boolean, execution: Execution): Execution {
+  const { spec } = execution;
+  return isDeleted
+    ? { ...execution, spec: { ...spec, control: { ...spec.control, cancelled: true } } }
+    : execution;
 }
 
 async function scenarioInForce(
   execution: Execution,
   plan: ExecutionPlan,
+  found: Awaited<ReturnType<typeof scenarioOf>>,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<RunningWorld['scenario']> {
-  const found = await scenarioOf(execution, objective, signal);
   if (found === undefined || found.uid !== plan.scenarioUid) {
     const end = plan.drill === undefined ? 'what was restored stays' : 'what the test made is being removed';
     const message = `DRScenario ${execution.spec.scenario} was deleted while this ran; ${end}`;
@@ -112,7 +138,9 @@ async function scenarioInForce(
     const message = `the application is moved by DRExecution ${failover}: ${end}`;
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
   }
-  const { acceptedSpec } = found.status;
+  // A move keeps the direction in which it was planned.
+  const { acceptedSpec: written, placement } = found.status;
+  const acceptedSpec = written && oriented(written, plan.move ?? placement);
   return acceptedSpec === undefined ? { kind: 'unknown' } : { kind: 'accepted', spec: acceptedSpec };
 }
 
@@ -124,18 +152,19 @@ async function failoverBeside(
 ): Promise<string | undefined> {
   const since = execution.status.startedAt ?? '';
   const others = await othersOf(execution, objective, signal);
-  return others.find(({ spec, status }) => spec.kind === 'Failover' && (status.startedAt ?? '') >= since)
-    ?.name;
+  return others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= since)?.name;
 }
 
-/** Undefined when there is none, or it is being deleted. @throws KubeError */
+/** Undefined when there is none. @throws KubeError */
 export async function scenarioOf({ namespace, spec }: Execution, objective: Cluster, signal: AbortSignal) {
   const object = await objective.get(resourceOf(drScenarioKind), { namespace, name: spec.scenario }, signal);
-  if (object === undefined || object.metadata.deletionTimestamp !== undefined) return undefined;
+  if (object === undefined || isGone(object)) return undefined;
   const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
   // A spec that cannot be parsed changes nothing: what counts is the last accepted one, in the status.
   const status = drScenarioStatus.safeParse(object['status'] ?? {});
   return {
+    object,
+    isDeleted: object.metadata.deletionTimestamp !== undefined,
     uid: object.metadata.uid ?? '',
     newest: parsed.kind === 'valid' ? parsed.spec : undefined,
     status: parsed.kind === 'valid' ? parsed.status : status.success ? status.data : {},

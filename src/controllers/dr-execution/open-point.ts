@@ -9,11 +9,13 @@ import { millis } from '../../domain/time.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import { asItRan } from '../../replication/points/as-it-ran.ts';
 import { pointToRestore } from '../../replication/points/drill-point.ts';
+import { homePoint } from '../../replication/points/home-point.ts';
 import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
-import { keysNamed } from '../../replication/points/wanted-point.ts';
+import { chosenPoint, keysNamed } from '../../replication/points/wanted-point.ts';
 import { StoreError } from '../../store/store.ts';
 import { placeKey } from '../../store/stores.ts';
 import { type Reading, ReadTimeoutError, readBeside } from '../background-read.ts';
+import { openDeparture } from '../departure.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
@@ -97,15 +99,42 @@ export async function openPoint(
     if (reading.problem === undefined) cache.triedSince.set(stepId, deps.clock.tick());
     return { kind: 'reading', message: waitingToRead(reading.problem, name).message };
   }
+  const departed = await readDeparture(world, cache, deps, signal);
+  if (departed.kind === 'reading')
+    return { kind: 'reading', message: waitingFor(departed.problem, `reading ${DEPARTURE}`).message };
   // Another step may have waited for the same read, and been first.
   if (cache.point !== undefined) return { kind: 'open', point: cache.point };
   const { exclude, excludeKinds, transforms = [] } = plan;
   const { leaveOut, objects } = execution.spec;
   const leavingOut = { exclude, excludeKinds, leaveOut, objects };
-  const point = pointToRestore(asItRan(reading.value), leavingOut, transforms, plan.drill);
+  const wanted = pointToRestore(asItRan(reading.value), leavingOut, transforms, plan.drill);
+  const there = plan.move?.reversed && plan.move.departure?.transforms;
+  const { point, conflicts } =
+    departed.value && there
+      ? homePoint(wanted, departed.value, { there, back: transforms })
+      : { point: wanted, conflicts: [] };
+  cache.returning = departed.value && { departed: departed.value.manifest, conflicts };
   cache.point = point;
   const { read } = reading.value;
   if (plan.drill !== undefined && read !== undefined) cache.network = bandwidthOf(read);
   cache.overwrites = objects && new Set(keysNamed(objects, reading.value, transforms));
   return { kind: 'open', point };
+}
+
+const DEPARTURE = 'the recovery point by which it left';
+
+/** As far as it was restored then; undefined for a region where it has not run. @throws as openPoint */
+async function readDeparture(
+  { plan, acceptedSpec }: ActWorld,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Reading<OpenPoint | undefined>> {
+  const departure = plan.move?.departure;
+  if (departure === undefined) return { kind: 'read', value: undefined };
+  const read = async (lasting: AbortSignal) => {
+    const opened = await openDeparture(departure, acceptedSpec, deps.engine, lasting);
+    return opened && chosenPoint(asItRan(opened), departure, departure.transforms ?? []);
+  };
+  return readBeside(cache.departure, { id: departure.recoveryPoint, what: DEPARTURE, read }, deps, signal);
 }

@@ -13,9 +13,11 @@ import { type Admission, type Refusal, refuse } from '../../domain/execution/adm
 import { describeUnproven } from '../../domain/execution/choose-point.ts';
 import { ranBefore } from '../../domain/execution/earlier.ts';
 import { strangersIn } from '../../domain/execution/left-out.ts';
+import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
 import { nameNeeds } from '../../domain/execution/name-needs.ts';
 import { planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
+import { TOO_MANY } from '../../domain/placement/keep.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
 import { toRfc3339 } from '../../domain/time.ts';
@@ -24,6 +26,7 @@ import { namespacesIn, pointToRestore } from '../../replication/points/drill-poi
 import { recoveryNamespace } from '../../replication/points/transformed-point.ts';
 import { renamedBy } from '../../replication/points/wanted-point.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
+import { planMove } from './move/plan-move.ts';
 
 export interface Planned {
   readonly kind: 'planned';
@@ -51,7 +54,9 @@ export function planExecution(
   const drill = kind === 'Test' ? drillOf(world, admitted, opened) : undefined;
   const wanted = pointToRestore(opened, leavingOut, transforms, drill);
   const { units, edges } = wanted.manifest;
-  const names = nameNeeds(spec.dns.records, wanted, spec.dns.moment);
+  const needs = nameNeeds(spec.dns.records, wanted, spec.dns.moment);
+  // There is no way back once a name has moved, so each waits for all.
+  const names = isPlannedMove(kind) ? { ...needs, units: new Map() } : needs;
   const unfinished = kind === 'Failover' ? world.facts.scenario?.unfinished : undefined;
   const ran =
     unfinished?.plan.pointDigest === point.digest
@@ -68,12 +73,17 @@ export function planExecution(
   const planned = planSteps(input, hostnamesOf(spec), names, world.facts.now);
   if (planned.kind === 'unplannable') return refuse('Unplannable', planned.message);
   const moved = unfinished === undefined ? [] : movedNamespaces(opened.manifest, unfinished.plan, transforms);
+  const { move, steps: gates = [] } = moves(kind) ? planMove(world, spec, wanted) : {};
+  const stuck = stuckNames(spec.dns.records, world.names);
+  if (move?.planned && stuck.length > 0) return refuse('NamesStuck', stuck.join('; '));
+  if (move?.planned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY);
   const plan = {
     ...freezePlan(world, admitted, store),
     ...(moved.length === 0 ? {} : { moved }),
     ...(drill && { drill }),
+    ...(move && { move }),
   };
-  return { kind: 'planned', plan, steps: planned.steps, stuck: stuckNames(spec.dns.records, world.names) };
+  return { kind: 'planned', plan, steps: planned.steps.toSpliced(1, 0, ...gates), stuck };
 }
 
 /** Where a test is made, and what is asked in it. */
@@ -163,9 +173,7 @@ export function freezePlan(
     sourceVerdict: verdict,
     stepTimeout: spec.failover.stepTimeout,
     dnsTimeout: spec.dns.timeout,
-    ...(spec.dns.moment === 'OnRequest' && facts.spec.kind === 'Failover'
-      ? { namesOnRequest: true as const }
-      : {}),
+    ...(spec.dns.moment === 'OnRequest' && moves(facts.spec.kind) ? { namesOnRequest: true as const } : {}),
     ...(readiness.length === 0 ? {} : { readiness: [...readiness] }),
     ...(exclude.length === 0 ? {} : { exclude }),
     ...(excludeKinds.length === 0 ? {} : { excludeKinds }),

@@ -108,6 +108,8 @@ function announceDifference(execution: Execution, status: DRExecutionStatus, dep
 
 const ACHIEVED: Readonly<Record<Execution['spec']['kind'], DRExecutionReason>> = {
   Failover: 'Recovered',
+  Switchover: 'Moved',
+  Failback: 'Moved',
   Restore: 'Restored',
   Test: 'Proven',
 };

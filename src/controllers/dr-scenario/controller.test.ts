@@ -236,6 +236,11 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
       cancel: ignore,
     },
     finds,
+    gates: {
+      start: () => undefined,
+      hasLooked: () => true,
+      cancel: ignore,
+    },
     nameLooks: { start: () => undefined, cancel: ignore },
     looks: { start: () => undefined, cancel: ignore },
     standbys: { start: () => undefined, cancel: ignore },

@@ -3,21 +3,19 @@
  * DNS announced, start a failover when the source is lost and the user said so.
  */
 import { textAt } from '../../api/fields.ts';
-import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import {
+  type DRScenarioSpec,
+  type DRScenarioStatus,
+  drScenarioKind,
+} from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { findCondition } from '../../domain/conditions.ts';
-import { isWell } from '../../domain/overview/well.ts';
-import { claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
-import { currentAsOf } from '../../domain/protection/point-age.ts';
-import { type Millis, millis, parseDuration, seconds } from '../../domain/time.ts';
+import { millis, seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
-import type { EventRecorder } from '../../kube/events.ts';
-import type { Log } from '../../kube/log.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { sparingLog } from '../../kube/watch-log.ts';
-import type { Metrics } from '../../metrics/metrics.ts';
 import type { Engines } from '../../replication/engines.ts';
+import { setFinalizer } from '../gates-finalizer.ts';
 import { publishStatus } from '../resources.ts';
 import type { Appearances } from './capture/appearances.ts';
 import type { Subject } from './capture/capture.ts';
@@ -31,25 +29,26 @@ import { startFailover } from './failover/start-failover.ts';
 import type { Reviews } from './feasibility/feasible-reviews.ts';
 import { feasibilityView } from './feasibility/feasible-view.ts';
 import { questionOf } from './feasibility/question.ts';
+import { letGo } from './gates/deleted.ts';
+import { type GateKeeper } from './gates/keeper.ts';
+import { gateRequestOf } from './gates/request.ts';
+import { gatesView, hasGates } from './gates/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
 import { answerTo, type Looks, lookRequestOf, seenBy } from './look/look.ts';
 import { type NameLooks, namesRequestOf } from './names/name-looks.ts';
 import { type Discovery, discoveryRequestOf } from './points/discovery.ts';
 import type { Garbage } from './points/garbage.ts';
-import type { Stored } from './points/stored.ts';
 import { type TellDeps, tellPoints } from './points/tell-points.ts';
-import { proofFacts, startDueTest } from './proof/tests.ts';
+import { startDueTest } from './proof/tests.ts';
+import { type ReportDeps, report } from './report.ts';
 import { standbyRequestOf } from './standby/standby.ts';
 import { standbyView } from './standby/standby-view.ts';
 import type { Standbys } from './standby/standbys.ts';
-import { stateForMetrics } from './state-for-metrics.ts';
 import { statusFor } from './status.ts';
 import { identityOf, type ScenarioWorld } from './world.ts';
 
-export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps {
-  readonly log: Log;
-  readonly events: EventRecorder;
-  readonly metrics: Pick<Metrics, 'proof' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
+export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps, ReportDeps {
+  readonly gates: Omit<GateKeeper, 'reconcile'>;
   readonly captures: Omit<Captures, 'reconcile'>;
   readonly appearances: Omit<Appearances, 'reconcile'>;
   readonly reviews: Pick<Reviews, 'start' | 'cancel'>;
@@ -70,22 +69,35 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
   const caches = new Map<string, PastCaptures>();
   // Of a source that is away every capture fails alike.
   const log = sparingLog(deps.log, deps.clock, (fields) => textAt(fields, 'scenario') ?? '');
+  /** What is known of its source, and asked of its recovery region. */
+  const forget = (key: Key): void => {
+    caches.delete(keyText(key));
+    deps.captures.withdraw(key);
+    deps.appearances.forget(key);
+    for (const jobs of [deps.reviews, deps.standbys, deps.garbage, deps.finds, deps.nameLooks, deps.looks])
+      jobs.cancel(key);
+    deps.engines.forget({ ...key, namespace: key.namespace ?? '' });
+  };
   return async (key, signal) => {
-    const world = await gather(key, deps, signal);
-    if (world.kind === 'gone') {
-      caches.delete(keyText(key));
-      deps.captures.withdraw(key);
-      deps.appearances.forget(key);
-      deps.reviews.cancel(key);
-      deps.standbys.cancel(key);
-      deps.garbage.cancel(key);
-      deps.finds.cancel(key);
-      deps.nameLooks.cancel(key);
-      deps.looks.cancel(key);
-      deps.engines.forget({ ...key, namespace: key.namespace ?? '' });
+    const read = await gather(key, deps, signal);
+    if (read.kind === 'gone') {
+      forget(key);
+      deps.gates.cancel(key);
       deps.metrics.forgetScenario(keyText(key));
       return done;
     }
+    const request = gateRequestOf(read);
+    const kept = deps.gates.start(key, request);
+    const gates = gatesView(read, request, kept);
+    const { world } = gates;
+    const isDeleted = world.object.metadata.deletionTimestamp !== undefined;
+    if (isDeleted || gates.hasTurned) forget(key);
+    if (isDeleted) return letGo(gates, request === undefined || deps.gates.hasLooked(request), deps, signal);
+    // A new scenario may be an old one, of which only its gates know that it has left its source.
+    const { recoveryPoint, placement } = world.parsed.status;
+    if (request && !recoveryPoint && !placement && !deps.gates.hasLooked(request)) return after(millis(200));
+    if (hasGates(world.parsed.status))
+      await setFinalizer(deps.objective, drScenarioKind, world.object, true, signal);
     const cache = deps.appearances.look(key, world, caches.get(keyText(key)));
     const judged = deps.captures.outcome(key)?.capture.judged;
     const decision = decide(world, cache, { tick: deps.clock.tick(), instant: deps.clock.now() }, judged);
@@ -103,6 +115,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
       announcements: ended?.announcements,
       seen: deps.nameLooks.start(key, namesRequestOf(world, decision))?.names,
       feasibility,
+      gates: gates.conditions,
       standby: standbyView(world, decision, looked),
       found: deps.finds.start(key, discoveryRequestOf(world, decision.inForce)),
       replication: deps.captures.state(key),
@@ -189,83 +202,6 @@ function subjectOf(world: ScenarioWorld, decision: Decision, spec: DRScenarioSpe
     candidate: candidate === undefined ? undefined : { spec: candidate, generation },
   };
 }
-
-function report(
-  key: Key,
-  world: ScenarioWorld,
-  decision: Decision,
-  outcome: CaptureOutcome | undefined,
-  status: DRScenarioStatus,
-  deps: DRScenarioDeps,
-): void {
-  const name = keyText(key);
-  const fields = { scenario: name, cluster: decision.inForce?.source.region };
-  deps.metrics.scenarioState(name, stateForMetrics(world.executions, status));
-  if (decision.inForce !== undefined) {
-    deps.metrics.scenario(name, factsOf(decision.inForce, status));
-    deps.metrics.proof(name, proofFacts(decision.inForce, status));
-  }
-  if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
-  if (outcome?.kind === 'succeeded') {
-    const { manifest } = outcome.point;
-    deps.log.info(
-      { ...fields, point: manifest.name, objects: manifest.objects.length, millis: Math.round(outcome.took) },
-      'recovery point verified',
-    );
-  }
-  if (outcome?.kind === 'failed') deps.log.warn({ ...fields, reason: outcome.reason }, outcome.message);
-  if (outcome?.stored?.problem !== undefined) reportProblem(world, outcome.stored, fields, deps);
-  for (const warning of outcome?.warnings ?? []) {
-    deps.log.warn(fields, warning);
-    if (world.parsed.status.graph?.warnings?.includes(warning) === true) continue;
-    deps.events.record(world.object, 'Warning', 'UnknownDependency', warning);
-  }
-  for (const condition of status.conditions ?? []) {
-    const before = findCondition(world.parsed.status.conditions ?? [], condition.type);
-    if (before?.status === condition.status && before.reason === condition.reason) continue;
-    deps.events.record(
-      world.object,
-      isWell(condition) ? 'Normal' : 'Warning',
-      condition.reason,
-      `${condition.type} is ${condition.status}: ${condition.message}`,
-    );
-  }
-}
-
-/** What is missing is an event once, and a line of the log with each capture. */
-function reportProblem(
-  { object, points }: ScenarioWorld,
-  { missing = [], problem = '' }: Stored,
-  fields: object,
-  { log, events }: Pick<DRScenarioDeps, 'log' | 'events'>,
-): void {
-  log.warn(fields, problem);
-  const told = new Set(points.missing.map(({ name }) => name));
-  if (missing.some((name) => !told.has(name)))
-    events.record(object, 'Warning', 'RecoveryPointsMissing', problem);
-}
-
-function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
-  const { recoveryPoint, replication, rpo, rto } = status;
-  const duration = replication?.lastCaptureMillis;
-  const { copied, atRisk } = claimsOf(status, spec);
-  return {
-    rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
-    rto: parseDuration(spec.objectives.rto) ?? millis(0),
-    currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
-    achievedRpo: optionalMillis(rpo?.achievedMillis),
-    achievedRto: optionalMillis(rto?.achievedMillis),
-    predictedRto: optionalMillis(rto?.predictedP50Millis),
-    claims: { copied, missing: atRisk.length },
-    lastCapture:
-      recoveryPoint === undefined || duration === undefined
-        ? undefined
-        : { duration: millis(duration), objects: recoveryPoint.objects, bytes: recoveryPoint.bytes },
-  };
-}
-
-const optionalMillis = (value: number | undefined): Millis | undefined =>
-  value === undefined ? undefined : millis(value);
 
 function next(decision: Decision, outcome: CaptureOutcome | undefined): Next {
   if (decision.inForce === undefined) return after(IDLE);

@@ -4,51 +4,28 @@
  */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { accessProblem } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
+import { oriented } from '../../domain/placement/reverse.ts';
 import { type Acceptance, accept, needsTrial, REFUSALS } from '../../domain/protection/acceptance.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
-import type { Length } from '../../domain/protection/earliest-deadline.ts';
-import { closedSince, firstOpen, type Window } from '../../domain/protection/exclusion-windows.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
-import {
-  type CaptureHistory,
-  captureBefore,
-  type NextCapture,
-  nextCapture,
-  soonestCapture,
-} from '../../domain/protection/schedule.ts';
+import { nextCapture, soonestCapture } from '../../domain/protection/schedule.ts';
 import { elsewhereOnly } from '../../domain/protection/verified-points.ts';
-import {
-  elapsed,
-  type Instant,
-  instant,
-  type Millis,
-  millis,
-  minutes,
-  parseDuration,
-  type Tick,
-} from '../../domain/time.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
-import { rankOf } from './capture/capture-rank.ts';
+import { type CaptureDecision, type Now, scheduled } from './capture/capture-due.ts';
 import type { Judged } from './capture/outcome.ts';
 import { failoverFacts } from './failover/failover-facts.ts';
 import { type NameAway, namesAway } from './failover/names-away.ts';
+import { isClosedIn } from './gates/view.ts';
 import { rightsOf, type ScenarioWorld } from './world.ts';
-
-export type CaptureDecision =
-  /** Due, with what decides who goes first. */
-  | { readonly kind: 'now'; readonly deadline: Tick; readonly length: Length }
-  /** Why then, in a sentence. */
-  | { readonly kind: 'wait'; readonly delay: Millis; readonly because: string }
-  /** Not while this lasts; looked at again when the world changes. */
-  | { readonly kind: 'held'; readonly reason: DRScenarioReason; readonly message: string };
 
 export interface Decision {
   readonly acceptance: Acceptance;
-  /** Undefined until a first spec was accepted; everything below is then idle. */
+  /** As it is written. Undefined until a first spec was accepted; everything below is then idle. */
+  readonly accepted: DRScenarioSpec | undefined;
+  /** The same, in the direction in which protection flows. */
   readonly inForce: DRScenarioSpec | undefined;
   readonly acceptedGeneration: number | undefined;
   /** The newest spec, while only a capture can show whether it can come into force; `inForce` is then an earlier one. */
@@ -60,13 +37,6 @@ export interface Decision {
   readonly running: ExecutionView | undefined;
   readonly capture: CaptureDecision;
   readonly failover: FailoverDecision;
-}
-
-export interface Now {
-  /** For ages. */
-  readonly tick: Tick;
-  /** For records. */
-  readonly instant: Instant;
 }
 
 /** @param judged what the capture that ended last has shown */
@@ -88,7 +58,7 @@ export function decide(world: ScenarioWorld, cache: PastCaptures, now: Now, judg
   const isProven = judged?.generation === generation && judged.refused === undefined;
   if (isProven || acceptedSpec === undefined || acceptedGeneration === generation) return adopt();
   if (spec.suspend || !needsTrial(acceptedSpec, spec)) return adopt();
-  const base = { acceptance, candidate: spec };
+  const base = { acceptance, candidate: oriented(spec, parsed.status.placement) };
   const isRefused = refusalIn(conditions, generation) !== undefined;
   const tried = decideBy(acceptedSpec, acceptedGeneration, base, world, cache, now, !isRefused);
   // Nothing will be captured for as long as that lasts: what a person asks for meanwhile is not to wait for it.
@@ -104,7 +74,7 @@ export function refusalIn(conditions: readonly Condition[], generation: number):
 }
 
 function decideBy(
-  inForce: DRScenarioSpec | undefined,
+  accepted: DRScenarioSpec | undefined,
   acceptedGeneration: number | undefined,
   judgement: Pick<Decision, 'acceptance' | 'candidate'>,
   world: ScenarioWorld,
@@ -112,7 +82,9 @@ function decideBy(
   now: Now,
   isUntried = false,
 ): Decision {
-  const base = { ...judgement, inForce, acceptedGeneration };
+  const { placement } = world.parsed.status;
+  const inForce = accepted && oriented(accepted, placement);
+  const base = { ...judgement, accepted, inForce, acceptedGeneration };
   if (inForce === undefined) {
     const held: CaptureDecision = { kind: 'held', reason: 'InvalidSpec', message: 'no spec is in force yet' };
     return {
@@ -124,7 +96,7 @@ function decideBy(
       failover: { kind: 'manual' },
     };
   }
-  const move = lastMove(world.executions, world.object.metadata.uid);
+  const move = lastMove(world.executions, world.object.metadata.uid, placement);
   const elsewhere = namesAway(world, inForce);
   const known = activeRegionOf(world, inForce, move, elsewhere);
   const isDecided = known !== undefined && known !== inForce.source.region && move?.isWhole !== false;
@@ -200,47 +172,12 @@ function holding(
   if (world.regions.get(spec.source.region)?.verdict === 'Failed') {
     return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} is failed` };
   }
+  if (isClosedIn(world.parsed.status, spec.source.region)) {
+    return {
+      kind: 'held',
+      reason: 'GateClosed',
+      message: `${spec.source.region} is closed: see the condition Fenced`,
+    };
+  }
   return undefined;
-}
-
-function scheduled(
-  world: ScenarioWorld,
-  spec: DRScenarioSpec,
-  cache: PastCaptures,
-  now: Now,
-  plan: typeof nextCapture,
-): CaptureDecision {
-  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
-  const history = {
-    rpo,
-    ...cache,
-    spread: spreadOf(world.object.metadata.uid ?? ''),
-    now: now.tick,
-  };
-  const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, plan);
-  if (due.delay > 0) return { kind: 'wait', ...due };
-  return { kind: 'now', ...rankOf(world, cache, rpo, now) };
-}
-
-function outsideWindows(
-  windows: readonly Window[],
-  history: CaptureHistory,
-  now: Instant,
-  plan: typeof nextCapture,
-): NextCapture {
-  const due = plan(history);
-  const moment = instant(now + due.delay);
-  const closed = closedSince(windows, moment);
-  const before = closed === undefined ? undefined : captureBefore(elapsed(now, closed), history);
-  if (before !== undefined) return before;
-  const open = firstOpen(windows, moment);
-  if (open === undefined) return { delay: minutes(60), because: 'the exclusion windows leave no time open' };
-  return open > moment ? { delay: elapsed(now, open), because: 'an exclusion window ends then' } : due;
-}
-
-/** 0 to 1, always the same for one scenario: FNV-1a of its uid. */
-function spreadOf(uid: string): number {
-  let hash = 0x81_1c_9d_c5;
-  for (const character of uid) hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01_00_01_93) >>> 0;
-  return hash / 0xff_ff_ff_ff;
 }

@@ -1,4 +1,6 @@
 /** What is told of a look at the recovery cluster that came to nothing: what was to be expected in its own words. */
+
+import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { describeError } from '../../kube/log.ts';
 import { PointDamagedError } from '../../replication/engine.ts';
@@ -12,6 +14,7 @@ export function explainFailure(error: unknown): string {
     error instanceof StoreError ||
     error instanceof ReadTimeoutError ||
     error instanceof PointDamagedError ||
+    error instanceof InvalidRulesError ||
     error instanceof InvalidTransformsError;
   return isExpected ? error.message : `internal error, see the operator's log: ${describeError(error)}`;
 }

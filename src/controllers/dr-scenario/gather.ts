@@ -12,10 +12,12 @@ import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { announcedNames } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
+import { specInForce } from '../../domain/placement/reverse.ts';
 import { provenPoints } from '../../domain/protection/proof.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
+import { isGone } from '../gates-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
 import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
@@ -37,7 +39,7 @@ export async function gather(
   signal: AbortSignal,
 ): Promise<ScenarioWorld | { readonly kind: 'gone' }> {
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
-  if (object === undefined || object.metadata.deletionTimestamp !== undefined) return { kind: 'gone' };
+  if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
   const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
   const [regions, executions, points, names, region] = await Promise.all([
@@ -54,7 +56,10 @@ export async function gather(
     regions: new Map(regions.items.flatMap(regionView)),
     objectiveRegion: region,
     accessPolicy,
-    points: withProofs(knownPoints(points, parsed.status, acceptedOf(parsed, storePlace)), executions),
+    points: withProofs(
+      knownPoints(points, parsed.status, acceptedOf(specInForce(parsed.status), storePlace)),
+      executions,
+    ),
     executions,
     names: new Map(names.map((name) => [name.hostname, name])),
   };
@@ -72,10 +77,8 @@ function withProofs(known: KnownPoints, executions: readonly ExecutionView[]): K
 }
 
 /** A newer spec may not come into force. */
-const acceptedOf = (
-  { status: { acceptedSpec } }: ScenarioWorld['parsed'],
-  storePlace: GatherDeps['storePlace'],
-) => acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: storePlace(acceptedSpec) };
+const acceptedOf = (acceptedSpec: DRScenarioSpec | undefined, storePlace: GatherDeps['storePlace']) =>
+  acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: storePlace(acceptedSpec) };
 
 /** Most scenarios have none, and need not be asked for. */
 function hasNames(parsed: ScenarioWorld['parsed']): boolean {

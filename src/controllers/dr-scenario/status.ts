@@ -48,6 +48,8 @@ export interface Outcome extends NamesOutcome {
   readonly standby?: StandbyView;
   /** What the store has, while nothing is listed. Undefined when it was not asked, or has not answered. */
   readonly found?: Discovered | undefined;
+  /** What is new of its gates. */
+  readonly gates?: readonly ConditionUpdate[];
   /** What of replication is under way. */
   readonly replication: CaptureState;
 }
@@ -66,6 +68,7 @@ export function statusFor(
   const proof = proofOf(world, decision, now);
   const updates = [
     ...conditionUpdates(world, decision, outcome, { points, recoveryPoint, vanished }, now),
+    ...(outcome.gates ?? []),
     ...(proof.condition === undefined ? [] : [proof.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
@@ -76,7 +79,7 @@ export function statusFor(
     ...before,
     observedGeneration: world.parsed.generation,
     acceptedGeneration: decision.acceptedGeneration,
-    acceptedSpec: decision.inForce,
+    acceptedSpec: decision.accepted,
     activeRegion: decision.activeRegion,
     phase: phaseOf(decision, updates, claims, vanished),
     recoveryPoint,

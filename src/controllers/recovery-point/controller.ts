@@ -16,6 +16,7 @@ import { minutes } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { after, done, type Key, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { StoreError } from '../../store/store.ts';
+import { departurePoint } from '../departure.ts';
 import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
 import { say } from './say.ts';
@@ -51,6 +52,7 @@ async function scenarioOf(
   const scenario: ScenarioView = {
     uid: object.metadata.uid ?? '',
     spec: status.acceptedSpec,
+    departure: departurePoint(status),
     listed: new Set(points.map((point) => point.name)),
     verified: new Set((status.recoveryPoints ?? []).filter(isVerified).map((point) => point.name)),
   };

@@ -143,7 +143,8 @@ const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus = {}, sourceRegion
   of === undefined || sourceRegion === undefined || of === sourceRegion;
 
 /** It was compared with a region that is not the source any more. */
-const unproven = ({ verifiedAt: _at, confirmedAt: _until, ...point }: PointStatus): PointStatus => point;
+export const unproven = ({ verifiedAt: _at, confirmedAt: _until, ...point }: PointStatus): PointStatus =>
+  point;
 
 /** Of the same point; either may have been written last. */
 function newer(listed: PointStatus | undefined, told: PointStatus | undefined): PointStatus | undefined {

@@ -42,6 +42,8 @@ export interface RemovalDeps {
 }
 
 export interface ScenarioView {
+  /** Name of the point by which the application has left a region. */
+  readonly departure?: string | undefined;
   readonly uid: string;
   /** The one in force; undefined while there is none. */
   readonly spec: DRScenarioSpec | undefined;
@@ -110,11 +112,12 @@ async function deletedWith(
 
 /** What needs the point still, asked of the objective cluster as it is now. */
 async function needOf(
-  { object, of }: Point,
+  { object, of, scenario }: Point,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { name } = object.metadata;
+  if (scenario?.departure === name) return 'the way back needs it, until the next move';
   const { inUse, undecided } = useOf(await executionsOf(of, objective, signal), []);
   const user = inUse.get(name) ?? undecided;
   return user === undefined ? undefined : `${user} needs it`;

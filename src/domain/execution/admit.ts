@@ -42,6 +42,14 @@ export interface ScenarioFacts {
   readonly acceptedSpec: DRScenarioSpec | undefined;
   /** Region that serves now; undefined before the first protection. */
   readonly activeRegion: string | undefined;
+  /** Whether the spec is turned round: its source is not the application's home. */
+  readonly isReversed?: boolean;
+  /** Whether an execution of this name has moved it before. */
+  readonly hasRun?: boolean;
+  /** Why not both regions can be closed. */
+  readonly notClosable?: string | undefined;
+  /** Why the region that the last move left is not ready for another. */
+  readonly notFenced?: string | undefined;
   /** Those that status lists. */
   readonly points: readonly PointFacts[];
   /** Those that are in the store of the spec; undefined while it was not asked. */
@@ -121,7 +129,7 @@ export function admit(facts: AdmissionFacts): Admission {
   if (scenario.activeRegion === spec.recovery.region && unfinished === undefined) {
     return refuse(
       'AlreadyFailedOver',
-      `${name} already runs in ${spec.recovery.region}: restoring a recovery point over it would undo what was changed there since; to go back, exchange spec.source and spec.recovery of the DRScenario`,
+      `${name} already runs in ${spec.recovery.region}: restoring a recovery point over it would undo what was changed there since; to go back, start a Failback once it is protected there`,
     );
   }
   const wanted = {

@@ -19,9 +19,9 @@ export const isCancelled = ({ message }: StepStatus): boolean => message === CAN
 export const isWaived = ({ waived }: StepStatus): boolean => waived !== undefined;
 
 export const maySkip = ({ kind }: Pick<StepStatus, 'kind'>): boolean =>
-  kind === 'Restore' || kind === 'DNS' || kind === 'Check';
+  kind === 'Restore' || kind === 'DNS' || kind === 'Check' || kind === 'Withdraw';
 
-const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' || phase === 'Running';
+export const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' || phase === 'Running';
 const isLost = (step: StepStatus): boolean =>
   (step.phase === 'Failed' || step.phase === 'Skipped') && !isWaived(step);
 
@@ -64,11 +64,14 @@ function cancel(step: StepStatus, finishedAt: string): StepStatus {
   return { ...step, phase: step.phase === 'Running' ? 'Failed' : 'Skipped', finishedAt, message: CANCELLED };
 }
 
-function asPlanned({ id, kind, needs, aside, objects }: StepStatus): StepStatus {
+/** That a gate may have been written, or a name has moved, stays known: the way back depends on it. */
+function asPlanned({ id, kind, needs, aside, objects, startedAt, appliedAt }: StepStatus): StepStatus {
   return {
     id,
     kind,
     phase: 'Pending',
+    ...((kind === 'Close' || kind === 'Open') && startedAt !== undefined ? { startedAt } : {}),
+    ...(kind === 'DNS' && appliedAt !== undefined ? { appliedAt } : {}),
     ...(needs === undefined ? {} : { needs }),
     ...(aside === undefined ? {} : { aside }),
     ...(objects === undefined ? {} : { objects }),

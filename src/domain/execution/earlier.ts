@@ -39,7 +39,9 @@ export function unfinishedOf(
     const isIt = plan?.scenarioUid === scenarioUid && plan?.recoveryRegion === recoveryRegion;
     const hasRestored = steps.some(({ kind, attempts }) => kind === 'Restore' && attempts !== undefined);
     if (plan === undefined || startedAt === undefined || !isIt || !isMove(plan) || !hasRestored) return [];
-    const isWhole = phase === 'Succeeded' && (spec.leaveOut ?? []).length === 0;
+    // A planned move leaves nothing to go on from: it has gone back, or is protected where it went.
+    const isWhole =
+      plan.move?.planned === true || (phase === 'Succeeded' && (spec.leaveOut ?? []).length === 0);
     return [{ isWhole, unfinished: { plan, steps, startedAt } }];
   });
   const last = begun.toSorted((a, b) => a.unfinished.startedAt.localeCompare(b.unfinished.startedAt)).at(-1);

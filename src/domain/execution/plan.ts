@@ -11,7 +11,7 @@ import type { NameNeeds } from './name-needs.ts';
 import { CLEANUP, checkStepId, dnsStepId, PREPARE, REPORT, restoreStepId, subjectOf } from './step-kinds.ts';
 
 /** Sizes the schema of DRExecution's status allows; a plan beyond them cannot be recorded, so it must not start. */
-const MAX_STEPS = 2048;
+export const MAX_STEPS = 2048;
 const MAX_ID_LENGTH = 600;
 
 /** Why a point has no plan, and what a person can do. */

@@ -18,6 +18,8 @@ import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
 import type { Conflicts } from './conflicts.ts';
 import { isCancelled, isWaived, NOT_STARTED, obey, type Request } from './control.ts';
+import { type ExecutionPlan } from './plan-kind.ts';
+import { heeded, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
 
 /** What looking at, or acting for, one running step showed. */
@@ -28,6 +30,8 @@ export type Observation =
       readonly message: string;
       readonly notes?: readonly string[];
       readonly conflicts?: Conflicts;
+      /** Of the last copy: what the execution goes on by. */
+      readonly replanned?: { readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] };
     }
   /** Carried out completely just now; what remains is waiting until it shows. */
   | { readonly kind: 'applied'; readonly message: string; readonly notes?: readonly string[] }
@@ -74,10 +78,13 @@ export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepS
   const prepared = pass.observations.get(PREPARE);
   const conflicts = prepared?.kind === 'done' ? prepared.conflicts : undefined;
   const open = conflicts === undefined ? recorded : withConflicts(recorded, conflicts, pass.now);
-  const { request = {}, now } = pass;
+  const { now } = pass;
+  const request = heeded(open, pass.request ?? {});
   const settled = skip(obey(open, request, now), now);
   // What was cancelled is also cleaned up while it is paused.
-  return request.paused === true && request.cancelled !== true ? settled : start(settled, request, now);
+  return request.paused === true && request.cancelled !== true
+    ? settled
+    : start(withRollback(settled, now), request, now);
 }
 
 /** In the same write as the end of the prepare step: no unit that conflicts is ever begun. */

@@ -18,11 +18,14 @@ import { claimWarnings, emptyClaims } from '../volumes/claim-warnings.ts';
 import type { Evidence } from '../volumes/evidence.ts';
 import type { RegionFacts } from './admit.ts';
 import { criticalPath, describePath } from './critical-path.ts';
+import { fenceWarnings } from './fence-warnings.ts';
 import { type ExecutionPlan, isMove, isPutBack } from './plan-kind.ts';
 import { describeServing, servingOf } from './serving.ts';
 import { subjectOf } from './step-kinds.ts';
 
 export type ExecutionReport = NonNullable<DRExecutionStatus['report']>;
+
+const NOTHING = 'nothing';
 
 export interface ReportFacts {
   readonly plan: ExecutionPlan;
@@ -57,16 +60,25 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const { until, isGrowing } = lossOf(facts, begunAt);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
   const current = currentAsOf(point) ?? until;
-  const loss = span(current, until);
-  const isKnown = !isAhead(elapsed(current, startedAt));
+  // Its last copy was made when nothing wrote any more.
+  const isLossless = plan.move?.planned === true;
+  const loss = isLossless ? millis(0) : span(current, until);
+  const isKnown = isLossless || !isAhead(elapsed(current, startedAt));
   const took = plan.drill === undefined ? span(begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
-  const claims = claimStates(manifest ?? {}, seen, lostSince({ startedAt, until, isGrowing }));
+  const claims = claimStates(
+    manifest ?? {},
+    seen,
+    isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
+  );
   const lost = isPutBack(plan) ? [] : lostClaims(facts, claims);
   return {
     ...(serving === undefined ? {} : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
     ...(isKnown ? { achievedRpoMillis: loss } : {}),
     achievedRtoMillis: took,
-    lost: [isKnown ? describeLoss(loss, isGrowing) : 'an unknown time', ...lost].join(', '),
+    lost:
+      [...(isLossless ? [] : [isKnown ? describeLoss(loss, isGrowing) : 'an unknown time']), ...lost].join(
+        ', ',
+      ) || NOTHING,
     took: formatDuration(took),
     objectsRestored: steps.reduce(
       (sum, step) => sum + (step.phase === 'Succeeded' ? (step.objects ?? 0) : 0),
@@ -118,7 +130,7 @@ interface Loss {
 function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
   const planned = plan.lostAt === undefined ? undefined : fromRfc3339(plan.lostAt);
   // What has changed since in the objects that are put back.
-  if (!isMove(plan)) return { until: begunAt, isGrowing: false };
+  if (!isMove(plan) || plan.move?.planned === true) return { until: begunAt, isGrowing: false };
   const { verdict = plan.sourceVerdict, failingSince = planned, lastServed } = source ?? {};
   if (verdict === 'Failed') {
     const known = [failingSince, lastServed].filter((moment) => moment !== undefined);
@@ -206,11 +218,11 @@ function untilReady(steps: readonly StepStatus[]): Millis {
 const UNEXPECTED = new Set(['Completed', 'BeingDeleted', 'ExcludedByUser']);
 const NAMED = 20;
 
-function warningsOf({ plan, manifest, source }: ReportFacts): string[] {
+function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   const { pointUnproven } = plan;
   const unproven = pointUnproven === undefined ? [] : [pointUnproven];
   if (!isMove(plan)) return unproven;
-  const warnings = [unfencedWarning(plan, source?.verdict ?? plan.sourceVerdict), ...unproven];
+  const warnings = [...fenceWarnings(plan, steps, source?.verdict ?? plan.sourceVerdict), ...unproven];
   if (manifest === undefined) {
     const message = `Recovery point ${plan.recoveryPoint} could not be read again, so what it did not hold is not listed here.`;
     return [...warnings, message];
@@ -228,17 +240,4 @@ function warningsOf({ plan, manifest, source }: ReportFacts): string[] {
     }
   }
   return warnings;
-}
-
-/** The source is never fenced yet: in which danger that leaves users depends on how it was last seen. */
-function unfencedWarning({ sourceRegion, recoveryRegion }: ExecutionPlan, sourceVerdict = 'Unknown'): string {
-  const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
-  const growing = `What ${sourceRegion} still takes is lost, more with every moment`;
-  if (sourceVerdict === 'Failed') {
-    return `${sourceRegion} was judged Failed and has NOT been fenced: when it returns, ${both}. Scale them down there before it serves again.`;
-  }
-  if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded') {
-    return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}. ${growing}: stop them there now.`;
-  }
-  return `It is not known whether ${sourceRegion} still serves (${sourceVerdict}), and it has NOT been fenced: ${both}. ${growing}, if it does: check, and stop them there.`;
 }

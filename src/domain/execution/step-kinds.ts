@@ -21,16 +21,33 @@ interface StepFacts {
   readonly isInevitable?: true;
 }
 
+/** Nothing starts behind a gate that is closed. */
 const named: StepFacts['needs'] = ({ needs }, candidates) => {
   const names = new Set(needs);
-  return candidates.filter(({ id }) => names.has(id));
+  return candidates.filter(({ id, kind }) => names.has(id) || kind === 'Open');
 };
+
+const after =
+  (...kinds: readonly StepKind[]): StepFacts['needs'] =>
+  (_, candidates) =>
+    candidates.filter(({ kind }) => kinds.includes(kind));
 
 /** Of a step that prepares or restores. */
 const OF_UNIT = { limit: 'step', limitField: 'failover.stepTimeout' } as const;
 
 export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
   Prepare: { ...OF_UNIT, id: 'prepare', doing: 'preparing', needs: () => [] },
+  Close: { ...OF_UNIT, id: 'close', doing: 'closing the region that is left', needs: after('Prepare') },
+  Capture: { ...OF_UNIT, id: 'capture', doing: 'making the last copy', needs: after('Close') },
+  Clear: { ...OF_UNIT, id: 'clear', doing: 'making way', needs: after('Prepare', 'Capture') },
+  Open: {
+    ...OF_UNIT,
+    id: 'open',
+    doing: 'opening the region that takes over',
+    needs: after('Capture', 'Clear'),
+  },
+  Withdraw: { ...OF_UNIT, id: 'withdraw', doing: 'going back: closing the other region', needs: () => [] },
+  Reopen: { ...OF_UNIT, id: 'reopen', doing: 'going back: opening', needs: after('Withdraw') },
   Restore: { ...OF_UNIT, id: 'restore/', doing: 'restoring', needs: named },
   DNS: {
     id: 'dns/',
@@ -40,7 +57,9 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     // Where it is not known what the name leads to, it waits for all that goes on running.
     needs: (step, candidates) =>
       step.needs === undefined
-        ? candidates.filter(({ kind, aside }) => kind === 'Prepare' || (kind === 'Restore' && !aside))
+        ? candidates.filter(
+            ({ kind, aside }) => kind === 'Prepare' || kind === 'Open' || (kind === 'Restore' && !aside),
+          )
         : named(step, candidates),
   },
   Check: {
@@ -48,7 +67,7 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     doing: 'checking whether',
     limit: 'check',
     limitField: 'verification.checks',
-    needs: (_, candidates) => candidates.filter(({ kind }) => kind === 'Prepare' || kind === 'Restore'),
+    needs: after('Prepare', 'Restore'),
   },
   Cleanup: {
     ...OF_UNIT,
@@ -64,6 +83,13 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     needs: ({ id }, candidates) => candidates.filter((other) => other.id !== id),
   },
 };
+
+/** Of a kind that an execution has once. */
+export const pendingStep = (kind: StepKind): StepStatus => ({
+  id: STEP_KINDS[kind].id,
+  kind,
+  phase: 'Pending',
+});
 
 export const PREPARE = STEP_KINDS.Prepare.id;
 export const CLEANUP = STEP_KINDS.Cleanup.id;

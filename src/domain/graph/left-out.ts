@@ -5,7 +5,7 @@
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
-import { PURPOSE_LABEL } from '../../api/ownership.ts';
+import { GATE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { accountOfToken, isAccountToken, isGeneratedToken } from './account-token.ts';
@@ -67,7 +67,8 @@ function decideWithOwners(first: KubeObject, neighbours: Neighbours, verdicts: M
 
 function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | undefined {
   const kind = kindOf(object);
-  if (groupOf(object.apiVersion) === GROUP || isOwnSync(object)) return 'Bookkeeping';
+  const isGate = object.metadata.labels?.[GATE_LABEL] !== undefined;
+  if (groupOf(object.apiVersion) === GROUP || isOwnSync(object) || isGate) return 'Bookkeeping';
   if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';

@@ -5,6 +5,8 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 /** Not True by the wish of the user, or not yet. */
 const AS_WISHED: readonly string[] = [
   'ManualMode',
+  'MayNotClose',
+  'NotFenced',
   'NoStandby',
   'RecordsAnnounced',
 ] satisfies readonly DRScenarioReason[];

@@ -18,6 +18,8 @@ export interface FailoverFacts {
   readonly spec: DRScenarioSpec;
   /** Undefined while it is not known. */
   readonly activeRegion: string | undefined;
+  /** When a move to the source began. Default: it has always been there. */
+  readonly arrivedAt?: Instant | undefined;
   readonly source: RegionFacts;
   readonly recovery: RegionFacts;
   readonly points: readonly PointFacts[];
@@ -62,6 +64,12 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     );
     return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
   }
+  // Probes of a region that was closed fail until some time after the application is back.
+  if (facts.arrivedAt !== undefined && source.since < facts.arrivedAt)
+    return {
+      kind: 'withheld',
+      message: `${spec.source.region} was judged Failed before the application was moved there`,
+    };
   const name = executionName(facts.scenarioName, source.since);
   const existing = facts.existing.get(name);
   if (existing !== undefined)

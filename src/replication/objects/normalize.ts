@@ -5,7 +5,12 @@
  * whatever this leaves in is compared, and written into the other region.
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
-import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, WISH_ANNOTATION } from '../../api/ownership.ts';
+import {
+  OPENED_ANNOTATION,
+  RECOVERY_POINT_ANNOTATION,
+  SCENARIO_LABEL,
+  WISH_ANNOTATION,
+} from '../../api/ownership.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/evidence.ts';
 import { omit, withoutKeys } from './editing.ts';
@@ -29,6 +34,7 @@ const STATE_ANNOTATIONS: readonly string[] = [
   'endpoints.kubernetes.io/last-change-trigger-time',
   RECOVERY_POINT_ANNOTATION,
   WISH_ANNOTATION,
+  OPENED_ANNOTATION,
   DATA_ANNOTATION,
   NOT_MOVED_ANNOTATION,
   // What Velero notes on a claim whose snapshot it took. Its settings, such as

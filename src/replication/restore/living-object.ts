@@ -6,6 +6,7 @@
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isCopied } from '../../domain/volumes/shared.ts';
@@ -39,6 +40,18 @@ export async function restoreLiving(
     const remedy = 'delete it there, and restore it again: it is then made anew';
     return unchangeable(key, error.unchangeable, cluster.name, remedy);
   }
+}
+
+/** Whether it is of the application's last time in this region. One that was restored from here is the scenario's on both sides. */
+export function isLeftBehind(
+  { options, scenario, point }: Replay,
+  captured: KubeObject,
+  existing: KubeObject,
+): boolean {
+  const { namespace = '', deletionTimestamp, annotations, labels } = existing.metadata;
+  if (options.returnsTo?.includes(namespace) !== true || deletionTimestamp !== undefined) return false;
+  if (annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name) return false;
+  return isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario);
 }
 
 /** What of an object is its user's. Its owners and finalizers are those of the region, and so are notes that only it has. */

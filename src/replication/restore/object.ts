@@ -9,7 +9,7 @@ import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { decideIn } from './decide-in.ts';
 import { forgottenBy } from './kept-fields.ts';
-import { restoreLiving, unreadableData } from './living-object.ts';
+import { isLeftBehind, restoreLiving, unreadableData } from './living-object.ts';
 import { accountMissing, beingDeleted, foreign, type Obstacle } from './obstacles.ts';
 import { besideDefault } from './only-default.ts';
 import { leftToOperator } from './operators.ts';
@@ -87,6 +87,8 @@ async function fulfil(replay: Replay, desired: DesiredObject, signal: AbortSigna
     const unreadable = unreadableData(key, point.manifest, cluster.name);
     if (unreadable !== undefined) return unreadable;
   }
+  if (existing !== undefined && isLeftBehind(replay, captured, existing))
+    return restoreLiving(replay, desired, existing, existing.kind !== 'PersistentVolumeClaim', signal);
   const decision = await decideIn({ cluster, point, scenario }, key, { captured, existing, type }, signal);
   switch (decision.kind) {
     case 'create':

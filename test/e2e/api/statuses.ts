@@ -1,62 +1,10 @@
 /** A status of each kind with every field set: what the API server gives back must equal it. */
-import type { Condition } from '../../../src/api/v1alpha1/common.ts';
+
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
-import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import { dnsOf, scenario } from './manifests.ts';
-
-/** Nothing of it optional. */
-type Whole<T> = T extends readonly (infer Item)[]
-  ? Whole<Item>[]
-  : T extends object
-    ? { [Key in keyof T]-?: Whole<Exclude<T[Key], undefined>> }
-    : T;
-
-const time = '2026-01-02T03:04:05Z';
-
-function condition(type: string): Whole<Condition> {
-  return {
-    type,
-    status: 'True',
-    observedGeneration: 1,
-    lastTransitionTime: time,
-    reason: 'Tested',
-    message: 'Set by a test.',
-  };
-}
-
-const store: Whole<StoreSpec> = {
-  filesystem: { path: '/var/lib/antipode/points' },
-  s3: {
-    bucket: 'points',
-    prefix: 'dr/antipode',
-    region: 'us-east-1',
-    endpoint: 'https://s3.example.com',
-    forcePathStyle: true,
-    credentialsSecret: 'bucket',
-    caSecret: 'bucket-ca',
-    encryption: { algorithm: 'aws:kms', kmsKeyId: 'key' },
-  },
-};
-
-const point: Whole<PointStatus> = {
-  name: 'shop-20260102-030405',
-  sequence: 7,
-  capturedAt: time,
-  verifiedAt: time,
-  confirmedAt: time,
-  provenAt: time,
-  objects: 57,
-  bytes: 5_000_000_000,
-  digest: `sha256:${'0'.repeat(64)}`,
-  claimsWithData: 2,
-  claims: 3,
-  dataRegion: 'eu-north',
-  foreign: true,
-  store,
-};
+import { condition, move, placement, point, store, time, transforms, type Whole } from './status-parts.ts';
 
 /** The accepted spec is compared as it is; its own optional fields are the business of other tests. */
 export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
@@ -64,6 +12,19 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   observedGeneration: 1,
   phase: 'Protected',
   activeRegion: 'eu-west',
+  placement,
+  gates: [{ region: 'eu-west', state: 'Closed', epoch: 3, closable: true }],
+  divergence: {
+    region: 'eu-west',
+    since: time,
+    overlapMillis: 1000,
+    objects: 1,
+    changes: ['Added Secret/shop/new'],
+    claims: ['PersistentVolumeClaim/shop/db'],
+    file: 'antipode/divergence/dr/shop/3.json',
+    keptUntil: time,
+  },
+  movedBy: ['go'],
   acceptedGeneration: 1,
   acceptedSpec: drScenarioSpec.parse(scenario(dnsOf(['192.0.2.1'], ['192.0.2.2'])).spec),
   recoveryPoint: point,
@@ -205,18 +166,8 @@ export const executionStatus: Whole<DRExecutionStatus> = {
     exclude: ['ConfigMap/shop/prices'],
     excludeKinds: ['Certificate.cert-manager.io'],
     moved: [{ from: 'shop', to: 'shop-dr' }],
-    transforms: [
-      {
-        name: 'north',
-        match: "object.kind == 'Ingress'",
-        storageClasses: [{ from: 'fast', to: 'premium' }],
-        ingressClasses: [{ from: 'alb', to: 'nginx' }],
-        images: [{ from: 'registry.west.example', to: 'registry.north.example' }],
-        nodeLabels: [{ key: 'topology.kubernetes.io/zone', from: 'eu-west-1a', to: 'eu-north-1a' }],
-        namespaces: [{ from: 'shop', to: 'shop-dr' }],
-        patch: [{ op: 'add', path: '/spec/tls', value: '[]' }],
-      },
-    ],
+    transforms,
+    move,
     hooks: [
       {
         name: 'reindex',

@@ -51,6 +51,7 @@ export async function installOn(lab: Lab, options: InstallOptions = {}): Promise
     log: () => readFile(logFile, 'utf8'),
     async remove() {
       await operator.stop();
+      await letGo(lab.objective, 'drx,drs');
       await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);
       await forgetPoints(lab.objective);
@@ -61,15 +62,20 @@ export async function installOn(lab: Lab, options: InstallOptions = {}): Promise
 
 /** Without an operator nobody lets go of them, and their stores go with the test. */
 export async function forgetPoints(objective: LabCluster): Promise<void> {
+  await letGo(objective, 'recoverypoints');
+  await objective.kubectl(['delete', 'recoverypoints', '-A', '--all']);
+}
+
+async function letGo(objective: LabCluster, kinds: string): Promise<void> {
   const { items }: { items: { metadata: Fields }[] } = JSON.parse(
-    await objective.kubectl(['get', 'recoverypoints', '-A', '-o', 'json']),
+    await objective.kubectl(['get', kinds, '-A', '-o', 'json']),
   );
-  if (items.length === 0) return;
-  const released = items.map((item) => ({ ...item, metadata: { ...item.metadata, finalizers: [] } }));
+  const held = items.filter(({ metadata }) => metadata['finalizers'] !== undefined);
+  if (held.length === 0) return;
+  const released = held.map((item) => ({ ...item, metadata: { ...item.metadata, finalizers: [] } }));
   await objective.kubectl(['replace', '-f', '-'], {
     input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items: released }),
   });
-  await objective.kubectl(['delete', 'recoverypoints', '-A', '--all']);
 }
 
 export function aRegionHealth(cluster: LabCluster): Fields {

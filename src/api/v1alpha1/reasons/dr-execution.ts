@@ -11,6 +11,12 @@ export const drExecutionReasons = {
   OneExecutionAtATime: 'Another execution runs on the scenario; nothing was touched.',
   AlreadyFailedOver:
     'The scenario already runs in the recovery region, and restoring over it would lose changes; nothing was touched.',
+  AlreadyRun: 'A DRExecution of this name has moved the scenario before; nothing was touched.',
+  RunsElsewhere: 'The application is not in the region that the move is to leave; nothing was touched.',
+  NotClosable: 'A Switchover or Failback could not close one of the regions; nothing was touched.',
+  LastMoveUnsettled:
+    'The region that the last move left is not closed yet, or copying has not turned round; nothing was touched.',
+  NamesStuck: 'A name could not follow a Switchover or Failback; nothing was touched.',
   NoVerifiedRecoveryPoint:
     'There is no recovery point that may be taken: it does not exist, has the data of its volumes in another region than the recovery region, or is not verified while no person asked for it; nothing was touched.',
   RecoveryPointDamaged: 'The recovery point no longer matches its digests; nothing was touched.',
@@ -26,7 +32,7 @@ export const drExecutionReasons = {
     'An automatic failover found the recovery region failed or unreachable; nothing was touched.',
   MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss; nothing was touched.',
   VolumeDataMissing:
-    'An automatic failover would bring volume claims back empty, and failover.allowEmptyVolumes does not allow it; nothing was touched.',
+    'An automatic failover, a Switchover or a Failback would bring volume claims back empty, and failover.allowEmptyVolumes does not allow it; nothing was touched.',
   MuchVanished:
     'Much of the application had vanished from the source, and nobody has said that it was meant; nothing was touched.',
   WaitsForApproval: 'It begins when a person approves it; the message says how.',
@@ -40,6 +46,9 @@ export const drExecutionReasons = {
   StepsRunning: 'Steps are still to be done.',
   Paused: 'A person has paused it: no further step begins.',
   Recovered: 'Every unit is ready in the recovery region and every name answers there.',
+  Moved: 'A Switchover or Failback has brought the application to its other region, with all its data.',
+  RolledBack:
+    'A Switchover or Failback was given up before a name had moved; the message says why, and where the application is.',
   Restored: 'What was asked for is there again.',
   FailoverBegan:
     'A failover has begun meanwhile: nothing more is put back, and what was put back stays; of a test, everything is removed.',

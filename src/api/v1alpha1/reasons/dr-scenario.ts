@@ -103,6 +103,19 @@ export const drScenarioReasons = {
   NotificationLost: 'A receiver of spec.notify was not told of something within a day, and will not be.',
   ReceiverNotAllowed:
     'Whoever installed Antipode does not let scenarios name this receiver in spec.notify, so it is told nothing.',
+  // Closable
+  MayClose: 'Antipode may close both regions, and move the application both ways.',
+  MayNotClose:
+    'Antipode may not close a region: its account or the rules of its owner do not allow it. Failovers work all the same.',
+  // Fenced
+  OtherRegionClosed: 'The application can run in its active region alone.',
+  RegionClosing: 'The region that was left is being closed, or what it had of its own is being listed.',
+  RegionSilent:
+    'The region that was left does not answer: it may serve those who reach it, and is closed when it answers.',
+  NotFenced: 'Antipode may not close the region that was left: stop the application there by hand.',
+  PersonDecides: 'It is in doubt where the application is to run; the message says how a person tells.',
+  GateClosed: 'The gate of the active region is closed: nothing runs there, and nothing is captured.',
+  GatesLeft: 'The scenario was deleted; the Event says which region stays closed, and how to open it.',
 } as const satisfies Record<string, string>;
 
 export type DRScenarioReason = keyof typeof drScenarioReasons;

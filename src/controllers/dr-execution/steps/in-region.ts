@@ -50,7 +50,12 @@ export async function inRegion(
     target: access.cluster,
     seen: context.look(access.cluster),
     point: opened.point,
-    options: { conflicts, volumes, ...(overwrites && { overwrites }) },
+    options: {
+      conflicts,
+      volumes,
+      ...(overwrites && { overwrites }),
+      ...(plan.move?.returns && { returnsTo: plan.move.to.namespaces }),
+    },
     rules: rulesOf(plan, cache),
   });
 }

@@ -8,6 +8,7 @@ import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts
 import { isUnattended } from '../../../domain/operated.ts';
 import { heldAgainst } from '../../../domain/standing/held.ts';
 import type { Evidence } from '../../../domain/volumes/evidence.ts';
+import { isParked, unpark } from '../../../gates/pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
 import type { Cache } from '../deps.ts';
@@ -54,8 +55,12 @@ async function applyUnit(
   const obstacles = outcomes.filter(isObstacle);
   if (obstacles.length > 0) return inTheWay(obstacles);
   const applied = outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? [outcome] : []));
+  // The last copy of a planned move has Jobs and Pods as closing left them.
+  const started = await Promise.all(
+    applied.map(async ({ object }) => (isParked(object) ? unpark(target, object, signal) : object)),
+  );
   const readiness = await readinessContext(
-    applied.map(({ object }) => object),
+    started,
     { target: context.seen.cluster, rules: context.rules, manifest: point.manifest },
     signal,
   );
@@ -63,7 +68,14 @@ async function applyUnit(
     note === undefined ? [] : [`${objectKey(object)}: ${note}`],
   );
   const states = await withData(
-    applied.map(({ object }, index) => seenAs(keys[index] ?? objectKey(object), object, readiness, context)),
+    started.map((object, index) =>
+      seenAs(
+        (object.kind === 'Pod' ? undefined : keys[index]) ?? objectKey(object),
+        object,
+        readiness,
+        context,
+      ),
+    ),
     context,
     signal,
   );

@@ -1,8 +1,11 @@
 /** What each kind of step does; how the kinds depend on each other is in domain/execution/step-kinds.ts. */
 import type { StepKind } from '../../../domain/execution/step-kinds.ts';
+import { capture } from './capture.ts';
 import { check } from './check.ts';
 import { cleanup } from './cleanup.ts';
+import { clear } from './clear.ts';
 import { dns } from './dns.ts';
+import { close, open, reopen, withdraw } from './gates.ts';
 import { prepare } from './prepare.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';
@@ -10,6 +13,12 @@ import type { StepActions } from './step.ts';
 
 export const STEPS: Readonly<Record<StepKind, StepActions>> = {
   Prepare: prepare,
+  Close: close,
+  Capture: capture,
+  Clear: clear,
+  Open: open,
+  Withdraw: withdraw,
+  Reopen: reopen,
   Restore: restore,
   DNS: dns,
   Check: check,

@@ -3,6 +3,8 @@
  * yet, so that what appears is protected at once and not after a backoff of
  * minutes. Asks for these names alone, and for nothing while none is missing.
  */
+
+import { oriented } from '../../../domain/placement/reverse.ts';
 import { afterLook, nothingRemembered, type PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Clusters } from '../../../kube/cluster.ts';
@@ -61,7 +63,7 @@ export function createAppearances({ appearances, scenarios, clusters }: Appearan
 
 function sourceOf({ parsed }: ScenarioWorld): string | undefined {
   const spec = parsed.kind === 'valid' ? parsed.spec : parsed.status.acceptedSpec;
-  return spec?.source.region;
+  return spec && oriented(spec, parsed.status.placement).source.region;
 }
 
 /** Those of the names that the source has; none while it cannot be asked. */

@@ -3,7 +3,7 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { claimsOf } from '../../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../../domain/protection/vanished.ts';
-import type { Instant } from '../../../domain/time.ts';
+import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
 import { rightsOf, type ScenarioWorld } from '../world.ts';
 
@@ -13,7 +13,9 @@ export function failoverFacts(
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
+  const { placement } = world.parsed.status;
   return {
+    arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: world.object.metadata.name,
     spec,
     activeRegion,

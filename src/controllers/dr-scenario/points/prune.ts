@@ -8,7 +8,7 @@ import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { POINTS_GONE_ANNOTATION } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
+import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { placing } from '../../../domain/protection/point-store.ts';
@@ -20,6 +20,7 @@ import type { Engine } from '../../../replication/engine.ts';
 import type { PointUse } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
+import { departurePoint } from '../../departure.ts';
 import { executionsOf, useOf } from '../../executions.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
 import { resourceOf } from '../../resources.ts';
@@ -119,7 +120,16 @@ async function pointUse(
   const offered = [...listed, ...objects.filter(isThere).map(({ metadata }) => metadata.name)];
   const holds = new Map(objects.map((point) => [point.metadata.name, textAt(point, 'spec', 'keep')]));
   if (vanished !== undefined) holds.set(vanished.point, MISTAKE);
-  return { ...useOf(await executionsOf(key, objective, signal), offered), holds };
+  const use = useOf(await executionsOf(key, objective, signal), offered);
+  const departure = departurePoint(drScenarioStatus.safeParse(scenario['status']).data ?? {});
+  return {
+    ...use,
+    inUse: new Map([
+      ...use.inUse,
+      ...(departure === undefined ? [] : [[departure, 'the way back'] as const]),
+    ]),
+    holds,
+  };
 }
 
 const isThere = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp === undefined;

@@ -6,6 +6,7 @@ import { firstFew } from '../../../domain/first-few.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Difference, StandbyReport } from '../../../replication/standby-report.ts';
 import type { Decision } from '../decide.ts';
+import { isLeft } from '../gates/view.ts';
 import type { ScenarioWorld } from '../world.ts';
 import { isWanted, type StandbyCache } from './standby.ts';
 
@@ -33,6 +34,12 @@ export function standbyView(
   // What a failover has put to work is no standby any more; nothing of it may be taken away as one.
   if (activeRegion !== inForce.source.region)
     return ended(world, 'FailedOver', 'a failover has put it to work');
+  if (isLeft(world.parsed.status, inForce.recovery.region))
+    return ended(
+      world,
+      'NoStandby',
+      `${inForce.recovery.region} is closed, and keeps the objects of the application's last time there`,
+    );
   if (before !== undefined && (!isWanted(inForce) || before.region !== inForce.recovery.region))
     return leaving(world, before, cache);
   if (inForce.replication.standby !== 'Warm')

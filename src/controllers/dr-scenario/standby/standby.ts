@@ -18,6 +18,7 @@ import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import type { ActDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
+import { isLeft } from '../gates/view.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
 interface Wanted {
@@ -85,6 +86,7 @@ export function standbyRequestOf(
   // The source may be about to be judged lost: a failover must find the recovery cluster at rest.
   if (world.regions.get(inForce.source.region)?.verdict === 'Unreachable') return undefined;
   const { status } = world.parsed;
+  if (isLeft(status, inForce.recovery.region)) return undefined;
   const { standby } = status;
   const wants = isWanted(inForce);
   const wanted = (region: string): Wanted => ({

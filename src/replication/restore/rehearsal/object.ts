@@ -4,6 +4,7 @@
  * recovery itself brings), that is an answer of its own, and never a yes.
  */
 
+import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import type { Finding } from '../../../domain/protection/feasibility-finding.ts';
@@ -138,7 +139,8 @@ export class Rehearser {
         if (forgotten !== undefined) return { kind: 'obstacle', obstacle: forgotten };
         const owners = await this.#target.owners.of(captured, signal);
         const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
-        const object = existing === undefined ? prepared.object : asBound(prepared.object, existing);
+        const object =
+          existing === undefined ? prepared.object : asFilled(asBound(prepared.object, existing), existing);
         return this.#dryRun(key, object, { force: true, newAs: isNew ? type.resource : undefined }, signal);
       }
       case 'complement': {
@@ -197,6 +199,13 @@ export class Rehearser {
       return explain(this.#point, key, object, error);
     }
   }
+}
+
+/** What the source's claim was once filled from is never written: one that is there keeps its own, or makes way. */
+function asFilled(object: KubeObject, existing: KubeObject): KubeObject {
+  if (object.kind !== 'PersistentVolumeClaim') return object;
+  const { dataSource, dataSourceRef } = fieldsAt(existing, 'spec') ?? {};
+  return { ...object, spec: { ...fieldsAt(object, 'spec'), dataSource, dataSourceRef } };
 }
 
 async function once<Value>(

@@ -1,0 +1,44 @@
+/** What a new move has to know of those before it. Pure. */
+import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
+import type { Placement, Reversed } from '../../../api/v1alpha1/placement.ts';
+import { findCondition } from '../../../domain/conditions.ts';
+import type { ScenarioFacts } from '../../../domain/execution/admit.ts';
+import { nextEpoch } from '../../../domain/placement/epochs.ts';
+import { type Executed, placementAfter } from '../../../domain/placement/placement.ts';
+import { reversalOf } from '../../../domain/placement/reverse.ts';
+
+export interface Whereabouts {
+  /** Of the new move. */
+  readonly epoch: number;
+  readonly placement?: Placement | undefined;
+  readonly gates?: readonly GateStatus[];
+  readonly reversed?: Reversed | undefined;
+}
+
+type Rules = Pick<ScenarioFacts, 'isReversed' | 'hasRun' | 'notClosable' | 'notFenced'>;
+
+/** @param name of the new execution */
+export function whereaboutsOf(
+  name: string,
+  status: DRScenarioStatus,
+  others: readonly Executed[],
+  scenarioUid: string | undefined,
+): Whereabouts & { readonly rules: Rules } {
+  const { acceptedSpec, gates = [], movedBy = [], conditions = [] } = status;
+  const placement = placementAfter(status.placement, others, scenarioUid);
+  const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
+  const [closable, fenced] = ['Closable', 'Fenced'].map((type) => findCondition(conditions, type));
+  return {
+    epoch: nextEpoch([placement, ...gates, ...others.map((other) => other.status.plan?.move)]),
+    placement,
+    gates,
+    reversed,
+    rules: {
+      isReversed: reversed !== undefined,
+      hasRun: movedBy.includes(name),
+      notClosable: closable?.status === 'True' ? undefined : (closable?.message ?? 'they were not asked yet'),
+      notFenced: fenced?.status === 'False' ? fenced.message : undefined,
+    },
+  };
+}

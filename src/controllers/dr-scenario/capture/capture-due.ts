@@ -1,0 +1,81 @@
+/** When the next capture of a scenario is due. Pure. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import type { Length } from '../../../domain/protection/earliest-deadline.ts';
+import { closedSince, firstOpen, type Window } from '../../../domain/protection/exclusion-windows.ts';
+import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
+import {
+  type CaptureHistory,
+  captureBefore,
+  type NextCapture,
+  nextCapture,
+} from '../../../domain/protection/schedule.ts';
+import {
+  elapsed,
+  type Instant,
+  instant,
+  type Millis,
+  millis,
+  minutes,
+  parseDuration,
+  type Tick,
+} from '../../../domain/time.ts';
+import { type ScenarioWorld } from '../world.ts';
+import { rankOf } from './capture-rank.ts';
+
+export type CaptureDecision =
+  /** Due, with what decides who goes first. */
+  | { readonly kind: 'now'; readonly deadline: Tick; readonly length: Length }
+  /** Why then, in a sentence. */
+  | { readonly kind: 'wait'; readonly delay: Millis; readonly because: string }
+  /** Not while this lasts; looked at again when the world changes. */
+  | { readonly kind: 'held'; readonly reason: DRScenarioReason; readonly message: string };
+
+export interface Now {
+  /** For ages. */
+  readonly tick: Tick;
+  /** For records. */
+  readonly instant: Instant;
+}
+
+export function scheduled(
+  world: ScenarioWorld,
+  spec: DRScenarioSpec,
+  cache: PastCaptures,
+  now: Now,
+  plan: typeof nextCapture,
+): CaptureDecision {
+  const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
+  const history = {
+    rpo,
+    ...cache,
+    spread: spreadOf(world.object.metadata.uid ?? ''),
+    now: now.tick,
+  };
+  const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, plan);
+  if (due.delay > 0) return { kind: 'wait', ...due };
+  return { kind: 'now', ...rankOf(world, cache, rpo, now) };
+}
+
+function outsideWindows(
+  windows: readonly Window[],
+  history: CaptureHistory,
+  now: Instant,
+  plan: typeof nextCapture,
+): NextCapture {
+  const due = plan(history);
+  const moment = instant(now + due.delay);
+  const closed = closedSince(windows, moment);
+  const before = closed === undefined ? undefined : captureBefore(elapsed(now, closed), history);
+  if (before !== undefined) return before;
+  const open = firstOpen(windows, moment);
+  if (open === undefined) return { delay: minutes(60), because: 'the exclusion windows leave no time open' };
+  return open > moment ? { delay: elapsed(now, open), because: 'an exclusion window ends then' } : due;
+}
+
+/** 0 to 1, always the same for one scenario: FNV-1a of its uid. */
+function spreadOf(uid: string): number {
+  let hash = 0x81_1c_9d_c5;
+  for (const character of uid) hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01_00_01_93) >>> 0;
+  return hash / 0xff_ff_ff_ff;
+}

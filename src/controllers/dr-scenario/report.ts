@@ -1,0 +1,100 @@
+/** Tells metrics, the log and Events what has changed with a scenario's status. */
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { findCondition } from '../../domain/conditions.ts';
+import { isWell } from '../../domain/overview/well.ts';
+import { claimsOf } from '../../domain/protection/data-at-risk.ts';
+import { currentAsOf } from '../../domain/protection/point-age.ts';
+import { type Millis, millis, parseDuration } from '../../domain/time.ts';
+import type { EventRecorder } from '../../kube/events.ts';
+import type { Log } from '../../kube/log.ts';
+import { type Key, keyText } from '../../kube/reconciler.ts';
+import type { Metrics } from '../../metrics/metrics.ts';
+import type { CaptureOutcome } from './capture/outcome.ts';
+import { type Decision } from './decide.ts';
+import type { Stored } from './points/stored.ts';
+import { proofFacts } from './proof/tests.ts';
+import { stateForMetrics } from './state-for-metrics.ts';
+import { type ScenarioWorld } from './world.ts';
+
+export interface ReportDeps {
+  readonly log: Log;
+  readonly events: EventRecorder;
+  readonly metrics: Pick<Metrics, 'proof' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
+}
+
+export function report(
+  key: Key,
+  world: ScenarioWorld,
+  decision: Decision,
+  outcome: CaptureOutcome | undefined,
+  status: DRScenarioStatus,
+  deps: ReportDeps,
+): void {
+  const name = keyText(key);
+  const fields = { scenario: name, cluster: decision.inForce?.source.region };
+  deps.metrics.scenarioState(name, stateForMetrics(world.executions, status));
+  if (decision.inForce !== undefined) {
+    deps.metrics.scenario(name, factsOf(decision.inForce, status));
+    deps.metrics.proof(name, proofFacts(decision.inForce, status));
+  }
+  if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
+  if (outcome?.kind === 'succeeded') {
+    const { manifest } = outcome.point;
+    deps.log.info(
+      { ...fields, point: manifest.name, objects: manifest.objects.length, millis: Math.round(outcome.took) },
+      'recovery point verified',
+    );
+  }
+  if (outcome?.kind === 'failed') deps.log.warn({ ...fields, reason: outcome.reason }, outcome.message);
+  if (outcome?.stored?.problem !== undefined) reportProblem(world, outcome.stored, fields, deps);
+  for (const warning of outcome?.warnings ?? []) {
+    deps.log.warn(fields, warning);
+    if (world.parsed.status.graph?.warnings?.includes(warning) === true) continue;
+    deps.events.record(world.object, 'Warning', 'UnknownDependency', warning);
+  }
+  for (const condition of status.conditions ?? []) {
+    const before = findCondition(world.parsed.status.conditions ?? [], condition.type);
+    if (before?.status === condition.status && before.reason === condition.reason) continue;
+    deps.events.record(
+      world.object,
+      isWell(condition) ? 'Normal' : 'Warning',
+      condition.reason,
+      `${condition.type} is ${condition.status}: ${condition.message}`,
+    );
+  }
+}
+
+/** What is missing is an event once, and a line of the log with each capture. */
+function reportProblem(
+  { object, points }: ScenarioWorld,
+  { missing = [], problem = '' }: Stored,
+  fields: object,
+  { log, events }: ReportDeps,
+): void {
+  log.warn(fields, problem);
+  const told = new Set(points.missing.map(({ name }) => name));
+  if (missing.some((name) => !told.has(name)))
+    events.record(object, 'Warning', 'RecoveryPointsMissing', problem);
+}
+
+function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
+  const { recoveryPoint, replication, rpo, rto } = status;
+  const duration = replication?.lastCaptureMillis;
+  const { copied, atRisk } = claimsOf(status, spec);
+  return {
+    rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
+    rto: parseDuration(spec.objectives.rto) ?? millis(0),
+    currentAsOf: recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint),
+    achievedRpo: optionalMillis(rpo?.achievedMillis),
+    achievedRto: optionalMillis(rto?.achievedMillis),
+    predictedRto: optionalMillis(rto?.predictedP50Millis),
+    claims: { copied, missing: atRisk.length },
+    lastCapture:
+      recoveryPoint === undefined || duration === undefined
+        ? undefined
+        : { duration: millis(duration), objects: recoveryPoint.objects, bytes: recoveryPoint.bytes },
+  };
+}
+
+const optionalMillis = (value: number | undefined): Millis | undefined =>
+  value === undefined ? undefined : millis(value);

@@ -1,0 +1,105 @@
+/** Where an application runs after its executions have ended, or a person has decided. Pure. */
+import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import type { Departure, Placement } from '../../api/v1alpha1/placement.ts';
+import { hasEnded } from '../execution/ended.ts';
+import type { ExecutionPlan } from '../execution/plan-kind.ts';
+import { hasBegun, isCommitted } from '../execution/rollback.ts';
+import { isServing } from '../execution/serving.ts';
+import { subjectOf } from '../execution/step-kinds.ts';
+import { isOpenIn, placementAt } from './epochs.ts';
+
+export interface Executed {
+  readonly name: string;
+  readonly spec: Pick<DRExecutionSpec, 'leaveOut'>;
+  readonly status: DRExecutionStatus;
+}
+
+/** Of the highest epoch; among equals the first. */
+export const newestOf = (placements: readonly (Placement | undefined)[]): Placement | undefined =>
+  placements.filter((one) => one !== undefined).toSorted((a, b) => b.epoch - a.epoch)[0];
+
+/** @param known what the scenario's status says, which outlives executions */
+export function placementAfter(
+  known: Placement | undefined,
+  executions: readonly Executed[],
+  scenarioUid: string | undefined,
+): Placement | undefined {
+  const own = executions.filter(({ status }) => status.plan?.scenarioUid === scenarioUid);
+  return newestOf([known, ...own.map(placementBy)]);
+}
+
+/** Undefined while it runs, and when the application is where it was and nothing of it was closed. */
+export function placementBy(execution: Executed): Placement | undefined {
+  const { plan, steps = [], phase } = execution.status;
+  const reached = aimOf(execution);
+  if (plan?.move === undefined || reached === undefined || !hasEnded(execution)) return undefined;
+  const { move } = plan;
+  const direction = move.reversed === undefined ? {} : { reversed: move.reversed };
+  if (move.planned === true && !isCommitted(steps)) {
+    if (!hasBegun(steps, 'Close')) return undefined;
+    const { left, ...back } = placementAt('back', {
+      move,
+      execution: execution.name,
+      startedAt: reached.startedAt,
+    });
+    const hasRun = move.returns === true || hasBegun(steps, 'Open');
+    const there = hasRun ? { left, ...(move.departure && { departure: move.departure }) } : {};
+    return { ...back, state: 'Whole', settled: true, ...there, ...direction };
+  }
+  if (move.planned === true || phase === 'Succeeded') return reached;
+  if (!isServing(execution.status)) return undefined;
+  // A source that was not lost still serves what did not come up.
+  const { left, ...partial } = reached;
+  const isLeft =
+    plan.sourceVerdict === 'Failed' &&
+    steps.every((step) => step.kind !== 'DNS' || step.phase === 'Succeeded');
+  return { ...partial, state: 'Partial', ...(isLeft ? { left } : {}), ...direction };
+}
+
+/** Where a move was to bring it. */
+export function aimOf(execution: Executed): Placement | undefined {
+  const { plan, startedAt } = execution.status;
+  if (plan?.move === undefined || startedAt === undefined) return undefined;
+  const over = placementAt('over', { move: plan.move, execution: execution.name, startedAt });
+  return { ...over, state: 'Whole', departure: departureOf(execution, plan) };
+}
+
+function departureOf({ spec, status: { steps = [] } }: Executed, plan: ExecutionPlan): Departure {
+  const { recoveryPoint, store, transforms, exclude, excludeKinds } = plan;
+  const missing = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded');
+  return {
+    recoveryPoint,
+    leaveOut: [...(spec.leaveOut ?? []), ...missing.map(subjectOf)],
+    ...(plan.move?.planned && { lossless: true }),
+    ...(store && { store }),
+    ...(transforms && { transforms }),
+    ...(exclude && { exclude }),
+    ...(excludeKinds && { excludeKinds }),
+  };
+}
+
+/**
+ * What a person's `<region>@<epoch>` makes of the newest move; undefined when it is of earlier days, or names neither of its regions.
+ * @param known of status, gates and executions, however those ended
+ */
+export function placementSaid(
+  said: string | undefined,
+  known: readonly (Placement | undefined)[],
+): Placement | undefined {
+  const [, region = '', digits] = /^(.+)@(\d{1,9})$/.exec(said?.trim() ?? '') ?? [];
+  const epoch = Number(digits ?? 0);
+  const last = newestOf(known.filter((one) => one?.left !== undefined));
+  if (last?.left === undefined || epoch <= (newestOf(known)?.epoch ?? 0)) return undefined;
+  const { execution: _by, closedAt: _at, reversed, ...kept } = last;
+  const direction = reversed?.away === region ? { reversed } : {};
+  if (isOpenIn(last, region)) return { ...kept, epoch, state: 'Whole', ...direction };
+  if (last.left.region !== region) return undefined;
+  return {
+    epoch,
+    state: 'Whole',
+    startedAt: last.startedAt,
+    active: last.left,
+    left: last.active,
+    ...direction,
+  };
+}

@@ -1,0 +1,77 @@
+/** What a region has written after the recovery point by which it was left: found once it is closed, and kept in the store. */
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { PARKED_ANNOTATION } from '../../api/ownership.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { differingFields } from '../../domain/placement/merge.ts';
+import type { PointManifest } from '../../domain/protection/point.ts';
+import { fromRfc3339, type Instant } from '../../domain/time.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import type { OpenPoint } from '../../replication/engine.ts';
+import { normalize } from '../../replication/objects/normalize.ts';
+import type { ScenarioName } from '../../replication/scenario.ts';
+import type { Store } from '../../store/store.ts';
+import { isParked } from '../pods.ts';
+import { keysIn, liveObjects } from './objects.ts';
+
+export interface Change {
+  readonly key: string;
+  readonly change: 'Added' | 'Changed' | 'Deleted';
+  readonly fields?: readonly string[];
+  /** As the region had it. */
+  readonly object?: KubeObject;
+}
+
+/** @param now what a capture of the region would have. @throws KubeError */
+export async function changesSince(
+  point: OpenPoint,
+  now: Pick<PointManifest, 'objects' | 'leftOut'>,
+  { cluster, namespaces }: { readonly cluster: Cluster; readonly namespaces: readonly string[] },
+  signal: AbortSignal,
+): Promise<readonly Change[]> {
+  const digests = new Map(point.manifest.objects.map(({ key, digest }) => [key, digest]));
+  const differing = now.objects.filter(({ key, digest }) => digests.get(key) !== digest);
+  const live = (await liveObjects(cluster, keysIn(differing, namespaces), signal)).map(
+    ({ object }) => object,
+  );
+  // What closing did is none of the region's doing.
+  const parkedPods = live
+    .filter(isParked)
+    .map(({ metadata }) => `Pod/${metadata.namespace}/${metadata.annotations?.[PARKED_ANNOTATION]}`);
+  const there = new Set([...[...now.objects, ...now.leftOut].map(({ key }) => key), ...parkedPods]);
+  const deleted = keysIn(point.manifest.objects, namespaces).filter((key) => !there.has(key));
+  return [
+    ...live.filter((object) => !isParked(object)).flatMap((object) => changeOf(normalize(object), point)),
+    ...deleted.map((key) => ({ key, change: 'Deleted' as const })),
+  ];
+}
+
+function changeOf(object: KubeObject, point: OpenPoint): readonly Change[] {
+  const key = objectKey(object);
+  const before = point.object(key);
+  if (before === undefined) return [{ key, change: 'Added', object }];
+  const fields = differingFields(normalize(before), object);
+  return fields.length === 0 ? [] : [{ key, change: 'Changed', fields, object }];
+}
+
+export const describeChange = ({ key, change, fields }: Change): string =>
+  `${change} ${key}${fields === undefined ? '' : `: ${firstFew(fields, 5)}`}`;
+
+const folderOf = ({ namespace, name }: ScenarioName): string => `antipode/divergence/${namespace}/${name}/`;
+
+/** The day after which it goes is in its name, so that it goes also when no status tells of it any more. */
+export const divergenceFile = (scenario: ScenarioName, epoch: number, keptUntil: string): string =>
+  `${folderOf(scenario)}${epoch}-until-${keptUntil.slice(0, 10)}.json`;
+
+/** @throws StoreError */
+export async function removeExpired(
+  store: Store,
+  scenario: ScenarioName,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const key of await store.list(folderOf(scenario), signal)) {
+    const day = /-until-([-0-9]{10})\.json$/.exec(key)?.[1];
+    const until = day === undefined ? undefined : fromRfc3339(`${day}T23:59:59Z`);
+    if (until !== undefined && until < now) await store.remove(key, signal);
+  }
+}

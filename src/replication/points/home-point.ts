@@ -1,0 +1,47 @@
+/** A recovery point of the recovery region as it is to be at home: without what transforms did, with what people did since. */
+import { fieldsAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import { merge } from '../../domain/placement/merge.ts';
+import type { OpenPoint } from '../engine.ts';
+import { objectDigest } from '../objects/digest.ts';
+import { type TransformedPoint, transformedPoint, withoutFailures } from './transformed-point.ts';
+
+export interface HomePoint {
+  readonly point: TransformedPoint;
+  /** What both a transform and people have changed, a sentence for each object. */
+  readonly conflicts: readonly string[];
+}
+
+/**
+ * @param away transformed by `back` already
+ * @param departed the point by which it left home, and that was transformed by `there`
+ * @throws InvalidTransformsError
+ */
+export function homePoint(
+  away: TransformedPoint,
+  departed: OpenPoint,
+  { there, back }: { readonly there: readonly TransformSpec[]; readonly back: readonly TransformSpec[] },
+): HomePoint {
+  const restored = transformedPoint(withoutFailures(transformedPoint(departed, there)), back);
+  const merged = new Map<string, KubeObject>();
+  const conflicts: string[] = [];
+  for (const { key } of away.manifest.objects) {
+    const [home, base, now] = [departed.object(key), restored.object(key), away.object(key)];
+    if (home === undefined || base === undefined || now === undefined) continue;
+    const { fields, conflicts: paths } = merge({ home, base, away: now });
+    const metadata = { ...fieldsAt(fields, 'metadata'), name: now.metadata.name };
+    merged.set(key, { apiVersion: now.apiVersion, kind: now.kind, ...fields, metadata });
+    if (paths.length > 0)
+      conflicts.push(
+        `${key}: ${firstFew(paths, 5)} is as it was at home; a transform had set it, and it was changed since`,
+      );
+  }
+  const object = (key: string) => merged.get(key) ?? away.object(key);
+  const digestOf = (key: string) => {
+    const found = object(key);
+    return found && objectDigest(found);
+  };
+  return { point: { ...away, object, objectDigest: digestOf }, conflicts };
+}

@@ -1,0 +1,109 @@
+/** What the statuses of several kinds have, with every field set. */
+import type { Condition } from '../../../src/api/v1alpha1/common.ts';
+import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
+import type { StoreSpec } from '../../../src/api/v1alpha1/dr-scenario-store.ts';
+
+import type { Departure, MovePlan, Placement, Side } from '../../../src/api/v1alpha1/placement.ts';
+
+/** Nothing of it optional. */
+export type Whole<T> = T extends readonly (infer Item)[]
+  ? Whole<Item>[]
+  : T extends object
+    ? { [Key in keyof T]-?: Whole<Exclude<T[Key], undefined>> }
+    : T;
+
+export const time = '2026-01-02T03:04:05Z';
+
+export function condition(type: string): Whole<Condition> {
+  return {
+    type,
+    status: 'True',
+    observedGeneration: 1,
+    lastTransitionTime: time,
+    reason: 'Tested',
+    message: 'Set by a test.',
+  };
+}
+
+export const store: Whole<StoreSpec> = {
+  filesystem: { path: '/var/lib/antipode/points' },
+  s3: {
+    bucket: 'points',
+    prefix: 'dr/antipode',
+    region: 'us-east-1',
+    endpoint: 'https://s3.example.com',
+    forcePathStyle: true,
+    credentialsSecret: 'bucket',
+    caSecret: 'bucket-ca',
+    encryption: { algorithm: 'aws:kms', kmsKeyId: 'key' },
+  },
+};
+
+export const point: Whole<PointStatus> = {
+  name: 'shop-20260102-030405',
+  sequence: 7,
+  capturedAt: time,
+  verifiedAt: time,
+  confirmedAt: time,
+  provenAt: time,
+  objects: 57,
+  bytes: 5_000_000_000,
+  digest: `sha256:${'0'.repeat(64)}`,
+  claimsWithData: 2,
+  claims: 3,
+  dataRegion: 'eu-north',
+  foreign: true,
+  store,
+};
+
+export const transforms: Whole<Departure>['transforms'] = [
+  {
+    name: 'north',
+    match: "object.kind == 'Ingress'",
+    storageClasses: [{ from: 'fast', to: 'premium' }],
+    ingressClasses: [{ from: 'alb', to: 'nginx' }],
+    images: [{ from: 'registry.west.example', to: 'registry.north.example' }],
+    nodeLabels: [{ key: 'topology.kubernetes.io/zone', from: 'eu-west-1a', to: 'eu-north-1a' }],
+    namespaces: [{ from: 'shop', to: 'shop-dr' }],
+    patch: [{ op: 'add', path: '/spec/tls', value: '[]' }],
+  },
+];
+
+const side = (region: string): Whole<Side> => ({
+  region,
+  namespaces: ['shop'],
+  members: ['Deployment/shop/web'],
+  tooMany: true,
+});
+const ofMove: Whole<Pick<Placement, 'epoch' | 'departure' | 'reversed'>> = {
+  epoch: 3,
+  departure: {
+    recoveryPoint: point.name,
+    store,
+    lossless: true,
+    transforms,
+    leaveOut: ['Job/shop/once'],
+    exclude: ['Secret/shop/old'],
+    excludeKinds: ['Lease'],
+  },
+  reversed: { home: 'eu-west', away: 'eu-north', strangers: ['Service/shop/other'] },
+};
+
+export const placement: Whole<Placement> = {
+  ...ofMove,
+  state: 'Whole',
+  execution: 'go',
+  startedAt: time,
+  active: side('eu-north'),
+  left: side('eu-west'),
+  closedAt: time,
+  settled: true,
+};
+export const move: Whole<MovePlan> = {
+  ...ofMove,
+  from: side('eu-west'),
+  to: side('eu-north'),
+  planned: true,
+  closable: true,
+  returns: true,
+};

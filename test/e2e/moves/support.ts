@@ -1,0 +1,108 @@
+/** One scenario on a lab where Antipode may close both regions, as a user drives and sees it. */
+import { waitFor } from '../../../hack/harness/wait.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { type Fields, textAt } from '../../../src/api/fields.ts';
+import type { KubeObject } from '../../../src/api/object.ts';
+import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import { type DRScenarioStatus, drScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { type Antipode, apply, conditionIn, isProtected, untilScenario } from '../support/antipode.ts';
+
+export const BOTH_WAYS = { regionValues: ['bothWays=true'] };
+
+export function scenarioOn(
+  lab: Lab,
+  antipode: Antipode,
+  key: { readonly namespace: string; readonly name: string },
+) {
+  const kubectl = (...args: string[]) => lab.objective.kubectl(['-n', key.namespace, ...args]);
+  const until = async (what: string, accept: (status: DRScenarioStatus) => boolean) =>
+    drScenarioStatus.parse(
+      await untilScenario(lab, antipode, key, what, (status) => accept(drScenarioStatus.parse(status))),
+    );
+  const start = (name: string, spec: Fields) =>
+    apply(lab.objective, [
+      {
+        apiVersion: 'antipode.dev/v1alpha1',
+        kind: 'DRExecution',
+        metadata: { namespace: key.namespace, name },
+        spec: { scenario: key.name, ...spec },
+      },
+    ]);
+  const untilExecution = async (
+    name: string,
+    accept = (status: DRExecutionStatus) => status.finishedAt !== undefined,
+  ) => {
+    try {
+      return await waitFor({ what: `DRExecution ${name}`, seconds: 180, every: 400 }, async () => {
+        const { status = {} }: { status?: DRExecutionStatus } = JSON.parse(
+          await kubectl('get', 'drx', name, '-o', 'json'),
+        );
+        return accept(status) ? status : undefined;
+      });
+    } catch (error) {
+      console.log(await kubectl('get', 'drx', name, '-o', 'yaml'), (await antipode.log()).slice(-6000));
+      throw error;
+    }
+  };
+  return {
+    kubectl,
+    until,
+    start,
+    untilExecution,
+    execute: (name: string, spec: Fields) => start(name, spec).then(() => untilExecution(name)),
+    /** And ready for a move. */
+    untilProtectedIn: ({ name }: LabCluster) =>
+      until(
+        `protected in ${name}`,
+        (status) =>
+          status.activeRegion === name &&
+          status.phase !== 'FailingOver' &&
+          isProtected(status) &&
+          conditionIn(status, 'Closable')?.status === 'True' &&
+          conditionIn(status, 'Fenced')?.status !== 'False',
+      ),
+  };
+}
+export type Scenario = ReturnType<typeof scenarioOn>;
+
+export async function objectsIn(
+  cluster: LabCluster,
+  kinds: string,
+  namespaces: readonly string[],
+): Promise<readonly KubeObject[]> {
+  const lists = await Promise.all(
+    namespaces.map((namespace) => cluster.kubectl(['-n', namespace, 'get', kinds, '-o', 'json'])),
+  );
+  return lists.flatMap((text) => (JSON.parse(text) as { items: KubeObject[] }).items);
+}
+
+/** The label `app` of each Pod that has not ended. */
+export async function appsIn(cluster: LabCluster, ...namespaces: string[]): Promise<readonly string[]> {
+  const pods = await objectsIn(cluster, 'pods', namespaces);
+  const live = pods.filter((pod) => !['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? ''));
+  return live.map(({ metadata }) => metadata.labels?.['app'] ?? metadata.name).toSorted();
+}
+
+export function aDeployment(namespace: string, name: string, labels: Fields = {}): Fields {
+  const template = { metadata: { labels: { app: name } }, spec: { containers: [{ name, image: name }] } };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace, name, labels },
+    spec: { selector: { matchLabels: { app: name } }, template },
+  };
+}
+
+/** Later tests find no gate, and none of these namespaces at work. */
+export async function removeFromRegions(lab: Lab, namespaces: readonly string[]): Promise<void> {
+  for (const cluster of [lab.source, lab.recovery]) {
+    await cluster.start();
+    await cluster.kubectl(['delete', 'namespace', '--ignore-not-found', '--wait=false', ...namespaces]);
+    await cluster.kubectl([
+      'delete',
+      'validatingadmissionpolicy,validatingadmissionpolicybinding',
+      '-l',
+      'antipode.dev/gate',
+    ]);
+  }
+}

@@ -1,0 +1,185 @@
+/** The demo's shop with its data: lost and failed over, brought home, then there and back on purpose. */
+import { readFile } from 'node:fs/promises';
+import { join } from 'node:path';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
+import { STORAGE_CLASS } from '../../../hack/harness/csi-objects.ts';
+import { askAuthority } from '../../../hack/harness/dns.ts';
+import { deployShop, loadShop } from '../../../hack/harness/shop.ts';
+import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { objectKey } from '../../../src/api/object.ts';
+import { differingFields } from '../../../src/domain/placement/merge.ts';
+import { normalize } from '../../../src/replication/objects/normalize.ts';
+import { getLab } from '../lab.ts';
+import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
+import {
+  aDeployment,
+  appsIn,
+  BOTH_WAYS,
+  objectsIn,
+  removeFromRegions,
+  type Scenario,
+  scenarioOn,
+} from './support.ts';
+
+const [FRONT, DATA, FRONT_AWAY] = ['round', 'round-data', 'round-away'];
+const KEY = { namespace: 'round-dr', name: 'shop' };
+const HOSTNAME = 'round.dr.test';
+const KINDS = 'deploy,sts,job,svc,cm,secret,sa,role,rolebinding,hpa,pdb,netpol,ingress,promotions';
+let lab: Lab;
+let csi: LabCsi;
+let antipode: Antipode;
+let scenario: Scenario;
+let atStart: object;
+let apps: readonly string[];
+/** The volume of the database as the lost region left it. */
+let lost: { readonly path: string; readonly rows: number };
+
+const atHome = async () =>
+  Object.fromEntries(
+    (await objectsIn(lab.source, KINDS, [FRONT, DATA])).map((one) => [objectKey(one), normalize(one)]),
+  );
+const volumeIn = (cluster: LabCluster) =>
+  (cluster === lab.source ? csi.source : csi.recovery).volumePath(DATA, 'data-db-0');
+const away = (...args: string[]) => lab.recovery.kubectl(['-n', FRONT_AWAY, ...args]);
+
+/** @returns how many rows there are then */
+async function write(path: string): Promise<number> {
+  const writer = await startWriter(path, { rowsPerSecond: 200 });
+  await writer.reached(5);
+  await writer.stop();
+  return (await readRows(path)).rows;
+}
+
+async function expectMoved(name: string, kind: string, from: LabCluster, to: LabCluster) {
+  const rows = await write(await volumeIn(from));
+  const status = await scenario.execute(name, { kind });
+  expect(status.message).toMatch(`moved to ${to.name}: lost nothing,`);
+  expect(await readRows(await volumeIn(to))).toMatchObject({ rows, corrupt: [] });
+  expect((await askAuthority(lab.dns.server, HOSTNAME))?.[0]).toMatch(
+    to === lab.source ? /^127\.1\./ : /^127\.2\./,
+  );
+  expect(await appsIn(from, FRONT, FRONT_AWAY, DATA)).toEqual(from === lab.source ? [] : ['neighbour']);
+  await scenario.untilProtectedIn(to);
+  return status;
+}
+
+beforeAll(async () => {
+  lab = await getLab();
+  await apply(lab.recovery, [aNamespace(FRONT_AWAY), aDeployment(FRONT_AWAY, 'neighbour')]);
+  csi = await ensureCsi(lab, { backend: 'shared' });
+  antipode = await installOn(lab, BOTH_WAYS);
+  scenario = scenarioOn(lab, antipode, KEY);
+  const shop = await loadShop(FRONT);
+  const manifest = shop.manifest.replaceAll(
+    '"accessModes"',
+    `"storageClassName":"${STORAGE_CLASS}","accessModes"`,
+  );
+  await deployShop(lab.source, { ...shop, manifest });
+  await write(await volumeIn(lab.source));
+  [atStart, apps] = await Promise.all([atHome(), appsIn(lab.source, FRONT, DATA)]);
+  const transforms = [
+    { name: 'place', namespaces: [{ from: FRONT, to: FRONT_AWAY }] },
+    {
+      name: 'smaller',
+      match: "object.kind == 'Deployment' && object.metadata.name == 'cart'",
+      patch: [{ op: 'replace', path: '/spec/replicas', value: '1' }],
+    },
+  ];
+  const web = (namespace: string) => ({ service: { namespace, name: 'web' } });
+  const dns = {
+    records: [{ hostname: HOSTNAME, source: web(FRONT), recovery: web(FRONT_AWAY) }],
+    authoritativeServers: [lab.dns.server],
+  };
+  const edges = [{ before: `StatefulSet/${DATA}/db`, after: `Deployment/${FRONT}/orders` }];
+  const spec = {
+    objectives: { rpo: '1h', rto: '10m' },
+    replication: { transforms },
+    dependencies: { edges },
+    dns,
+  };
+  await apply(lab.objective, [
+    aNamespace(KEY.namespace),
+    aScenario(lab, { ...KEY, namespaces: [FRONT, DATA], spec }),
+  ]);
+  await scenario.untilProtectedIn(lab.source);
+}, ADD_ON_TIMEOUT_MS);
+
+afterAll(async () => {
+  await antipode?.remove();
+  await removeFromRegions(lab, [FRONT, DATA, FRONT_AWAY]);
+});
+
+test('a lost region that comes back is closed, what it wrote last is listed, and copying turns round', async () => {
+  const path = await volumeIn(lab.source);
+  lost = { path, rows: await write(path) };
+  await lab.source.kubectl([
+    '-n',
+    FRONT,
+    'patch',
+    'cm',
+    'web-config',
+    '-p',
+    '{"data":{"late":"never copied"}}',
+  ]);
+  await lab.source.kill();
+  expect((await scenario.execute('lost', { kind: 'Failover' })).phase).toBe('Succeeded');
+  await scenario.until('not fenced', (status) => conditionIn(status, 'Fenced')?.reason === 'RegionSilent');
+
+  await lab.source.start();
+
+  const { divergence } = await scenario.untilProtectedIn(lab.recovery);
+  expect(await appsIn(lab.source, FRONT, DATA)).toEqual([]);
+  await expect(lab.source.kubectl(['-n', FRONT, 'run', 'by-hand', '--image=x'])).rejects.toThrow(
+    /closed by Antipode: DRScenario round-dr\/shop runs in eu-north/,
+  );
+  expect(divergence?.changes).toEqual([`Changed ConfigMap/${FRONT}/web-config: data.late`]);
+  expect(divergence?.claims).toContain(`PersistentVolumeClaim/${DATA}/data-db-0`);
+  expect(await readFile(join(antipode.storeDir, divergence?.file ?? ''), 'utf8')).toContain('never copied');
+  const reviewed = await scenario.until(
+    'reviewed',
+    (status) => conditionIn(status, 'Feasible')?.status !== 'Unknown',
+  );
+  expect(reviewed.feasibility?.findings?.filter(({ reason }) => reason === 'RecoveryRefuses') ?? []).toEqual(
+    [],
+  );
+});
+
+test('a second Failover does not bring it back by mistake', async () => {
+  expect((await scenario.execute('lost-again', { kind: 'Failover' })).message).toMatch(
+    /AlreadyFailedOver.*Failback/,
+  );
+});
+
+test('a Failback brings home every row, and keeps the volume with what was never copied', async () => {
+  await away('set', 'image', 'deployment/cart', '*=cart:next');
+  await away('create', 'configmap', 'born-away');
+  await away('delete', 'promotion', 'autumn');
+
+  await expectMoved('home', 'Failback', lab.recovery, lab.source);
+
+  expect(await volumeIn(lab.source)).not.toBe(lost.path);
+  expect((await readRows(lost.path)).rows).toBe(lost.rows);
+});
+
+test('there and back once more, all is as at the start but for what users have changed', async () => {
+  await expectMoved('storm', 'Switchover', lab.source, lab.recovery);
+  expect(await away('get', 'deployment/cart', '-o', 'jsonpath={.spec.replicas} {..image}')).toBe(
+    '1 cart:next',
+  );
+  await expectMoved('home-again', 'Failback', lab.recovery, lab.source);
+
+  expect(differingFields(atStart, await atHome()).toSorted()).toEqual([
+    `ConfigMap/${FRONT}/born-away`,
+    `Deployment.apps/${FRONT}/cart.spec.template.spec.containers`,
+    `Promotion.shop.example.com/${FRONT}/autumn`,
+  ]);
+  expect(await appsIn(lab.source, FRONT, DATA)).toEqual(apps);
+});
+
+test('an execution that Git applies anew does not run again', async () => {
+  await scenario.kubectl('delete', 'drx', 'storm');
+  expect((await scenario.execute('storm', { kind: 'Switchover' })).message).toMatch('AlreadyRun');
+});
