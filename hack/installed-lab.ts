@@ -25,7 +25,9 @@ process.stdout.write(readFileSync(file, 'utf8'));
 async function install(on: Lab): Promise<Record<string, string>> {
   const { source, recovery, objective, dns } = on;
   await bundle();
-  const { kubeconfig } = await installAntipode(on, objective.directory);
+  const { kubeconfig } = await installAntipode(on, objective.directory, {
+    regionValues: process.env['VALUES']?.split(',').filter(Boolean) ?? [],
+  });
   const port = await freePort();
   const storeDir = join(objective.directory, 'points');
   const command = operatorCommand({

@@ -57,7 +57,7 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     afterwards: [
       `curl -s ${metricsUrl} | grep antipode_`,
       'npm run lab -- status',
-      `npm run lab -- start ${source.name}    # brings the lost region back`,
+      `npm run lab -- start ${source.name}    # brings the lost region back, which is then closed`,
     ],
   };
 }
@@ -92,10 +92,10 @@ const prepareVelero = (lab: Lab, { stage, say }: Stages): Promise<VeleroPlan> =>
 async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Promise<string> {
   const port = await freePort();
   await stage(
-    'Installing Antipode with its Helm chart: source may be read, recovery restored into',
+    'Installing Antipode with its Helm chart: either region may be closed and restored into',
     async () => {
       const regionValues = [
-        'volumes.snapshots=true',
+        'bothWays=true',
         'recovery.tests=true',
         ...(engine === 'velero' ? ['velero.enabled=true'] : []),
       ];

@@ -22,7 +22,7 @@ export const WISH_ANNOTATION = 'antipode.dev/wished';
 
 /** Label on the two objects of a gate: whose it is, as {@link SCENARIO_LABEL} says it. */
 export const GATE_LABEL = 'antipode.dev/gate';
-/** Annotation on a Job that a gate has suspended, and on the PodTemplate of a Pod that it has ended: the name of either. */
+/** Annotation on what closing has put aside, with its name: a suspended Job, a Pod in a PodTemplate, webhooks that fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
 /** Annotation on what makes Pods, so that it tries again at once: the epoch in which its gate was opened. */
 export const OPENED_ANNOTATION = 'antipode.dev/opened';

@@ -29,6 +29,19 @@ export const BINDINGS = typeOf(
   'validatingadmissionpolicybindings',
   false,
 );
+export const MUTATING = typeOf(
+  ADMISSION,
+  'MutatingWebhookConfiguration',
+  'mutatingwebhookconfigurations',
+  false,
+);
+export const VALIDATING = typeOf(
+  ADMISSION,
+  'ValidatingWebhookConfiguration',
+  'validatingwebhookconfigurations',
+  false,
+);
+export const SERVICES = typeOf('', 'Service');
 export const VOLUMES = typeOf('', 'PersistentVolume', 'persistentvolumes', false);
 export const CLAIMS = typeOf('', 'PersistentVolumeClaim');
 export const PODS = typeOf('', 'Pod');

@@ -14,6 +14,7 @@ import { createUnlessThere } from '../kube/create-unless-there.ts';
 import { inParallel } from '../kube/parallel.ts';
 import { normalize } from '../replication/objects/normalize.ts';
 import { AT_ONCE, JOBS, listIn, POD_CONTROLLERS, POD_TEMPLATES, PODS, removeExactly } from './kinds.ts';
+import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './webhooks.ts';
 
 export const hasEnded = (pod: KubeObject): boolean =>
   ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
@@ -49,6 +50,7 @@ export async function endPods(
   pods: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<void> {
+  await parkWebhooks(cluster, side, pods, signal);
   const makers = new Set(pods.map((pod) => controllerOf(pod)?.uid));
   const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) => makers.has(metadata.uid));
   const running = jobs.filter((job) => at(job, 'spec', 'suspend') !== true);
@@ -96,9 +98,11 @@ function podIn(template: KubeObject): KubeObject {
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: at(template, 'template', 'spec') };
 }
 
-/** Starts a Job or Pod that is parked, here or before it was copied. @returns what runs. @throws KubeError */
+/** Starts a Job, Pod or webhook that is parked, here or before it was copied. @returns what runs. @throws KubeError */
 export async function unpark(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<KubeObject> {
   if (object.kind === 'Job') return suspend(cluster, object, false, signal);
+  if (object.kind.endsWith('WebhookConfiguration')) return unparkWebhooks(cluster, object, signal);
+  if (object.kind !== 'PodTemplate') return object;
   const pod = podIn(object);
   return (await cluster.get(PODS, pod.metadata, signal)) ?? cluster.create(pod, signal);
 }
@@ -121,6 +125,8 @@ export async function wakePods(
       pod.metadata.deletionTimestamp === undefined && removeExactly(cluster, POD_TEMPLATES, template, signal)
     );
   });
+  for (const configuration of await webhookConfigurations(cluster, placement.active, signal))
+    if (isParked(configuration)) await unpark(cluster, configuration, signal);
   return woken.every(Boolean);
 }
 

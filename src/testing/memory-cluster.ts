@@ -71,6 +71,7 @@ function serving(
   };
   return partialCluster(name, {
     discover: async () => types,
+    typeFor: async ({ kind }) => types.find((type) => type.kind === kind),
     get: async (type, key) => {
       told('get', type);
       return objects.get(keyOf(type, key));

@@ -71,11 +71,3 @@ function byKey(list: unknown, key: string): Fields | undefined {
   const map = new Map(items.map((item) => [`[${String(item[key])}]`, item]));
   return map.size === list.length ? Object.fromEntries(map) : undefined;
 }
-
-/** Paths of the fields in which two values differ; never their values, which may be secret. */
-export function differingFields(one: unknown, other: unknown, path = ''): readonly string[] {
-  if (isDeepStrictEqual(one, other)) return [];
-  if (!isFields(one) || !isFields(other)) return [path];
-  const names = new Set([...Object.keys(one), ...Object.keys(other)]);
-  return [...names].flatMap((name) => differingFields(own(one, name), own(other, name), below(path, name)));
-}

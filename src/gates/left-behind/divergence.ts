@@ -2,11 +2,11 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { differingFields } from '../../domain/placement/merge.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { fromRfc3339, type Instant } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
+import { differingFields } from '../../replication/objects/compare.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../store/store.ts';

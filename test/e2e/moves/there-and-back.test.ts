@@ -10,7 +10,7 @@ import { deployShop, loadShop } from '../../../hack/harness/shop.ts';
 import { readRows, startWriter } from '../../../hack/harness/writer.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { objectKey } from '../../../src/api/object.ts';
-import { differingFields } from '../../../src/domain/placement/merge.ts';
+import { differingFields } from '../../../src/replication/objects/compare.ts';
 import { normalize } from '../../../src/replication/objects/normalize.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
@@ -173,7 +173,7 @@ test('there and back once more, all is as at the start but for what users have c
 
   expect(differingFields(atStart, await atHome()).toSorted()).toEqual([
     `ConfigMap/${FRONT}/born-away`,
-    `Deployment.apps/${FRONT}/cart.spec.template.spec.containers`,
+    `Deployment.apps/${FRONT}/cart.spec.template.spec.containers[0].image`,
     `Promotion.shop.example.com/${FRONT}/autumn`,
   ]);
   expect(await appsIn(lab.source, FRONT, DATA)).toEqual(apps);

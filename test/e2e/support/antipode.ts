@@ -1,4 +1,5 @@
 /** Antipode installed on the run's lab, with its regions declared: what the failover tests start from. */
+import { existsSync } from 'node:fs';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,12 +10,15 @@ import { freePort } from '../../../hack/harness/ports.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
+import { LEASE_NAME } from '../../../src/kube/lease-lock.ts';
 
 export interface Antipode {
   /** The one that runs now. */
   operator(): Operator;
   /** Kills it as `kill -9` does and starts another in its place. */
   killAndRestart(): Promise<void>;
+  /** Freezes it and gives its lease to another. @returns what wakes it: it believes that it leads until it finds out, and ends */
+  depose(): Promise<() => Promise<void>>;
   readonly storeDir: string;
   log(): Promise<string>;
   /** Stops the operator and deletes what was declared; the clusters stay. */
@@ -29,14 +33,16 @@ export async function installOn(lab: Lab, options: InstallOptions = {}): Promise
   const { kubeconfig } = await installAntipode(lab, directory, options);
   const storeDir = join(directory, 'points');
   const logFile = join(directory, 'operator.log');
-  const port = await freePort();
+  let [port, identity] = [await freePort(), 'e2e'];
+  const deposed: Operator[] = [];
+  const removeLease = () => lab.objective.kubectl(['-n', OPERATOR_NAMESPACE, 'delete', 'lease', LEASE_NAME]);
   const start = () =>
     startOperator({
       kubeconfig,
       namespace: OPERATOR_NAMESPACE,
       storeDir,
       logFile,
-      identity: 'e2e',
+      identity,
       port,
     });
   let operator = await start();
@@ -47,10 +53,25 @@ export async function installOn(lab: Lab, options: InstallOptions = {}): Promise
       await operator.kill();
       operator = await start();
     },
+    async depose() {
+      const { pid } = operator;
+      deposed.push(operator);
+      process.kill(pid, 'SIGSTOP');
+      await removeLease();
+      [port, identity] = [await freePort(), `e2e-${deposed.length}`];
+      operator = await start();
+      return async () => {
+        process.kill(pid, 'SIGCONT');
+        await waitFor({ what: 'the deposed operator to end', seconds: 120 }, async () =>
+          existsSync(`/proc/${pid}`) ? undefined : true,
+        );
+      };
+    },
     storeDir,
     log: () => readFile(logFile, 'utf8'),
     async remove() {
-      await operator.stop();
+      await Promise.all([operator.stop(), ...deposed.map((one) => one.kill())]);
+      if (deposed.length > 0) await removeLease();
       await letGo(lab.objective, 'drx,drs');
       await lab.objective.kubectl(['delete', 'drx,drs', '-A', '--all', '--wait=false']);
       await lab.objective.kubectl(['delete', 'rh', '--all', '--wait=false']);

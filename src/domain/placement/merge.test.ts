@@ -1,0 +1,74 @@
+import fc from 'fast-check';
+import { expect, test } from 'vitest';
+import { merge } from './merge.ts';
+
+const web = (image: string, more = {}) => ({ name: 'web', image, ...more });
+
+test.for([
+  {
+    what: 'what a transform set is as at home',
+    home: { replicas: 3 },
+    base: { replicas: 1 },
+    away: { replicas: 1 },
+    fields: { replicas: 3 },
+  },
+  {
+    what: 'what a transform removed comes back',
+    home: { a: 1, b: 1 },
+    base: { b: 1 },
+    away: { b: 2 },
+    fields: { a: 1, b: 2 },
+  },
+  {
+    what: 'what people removed stays away',
+    home: { a: 1, b: 1 },
+    base: { a: 2, b: 1 },
+    away: { a: 2 },
+    fields: { a: 1 },
+  },
+  {
+    what: 'a label of people stays, beside one of a transform',
+    home: {},
+    base: { labels: { dr: 'yes' } },
+    away: { labels: { dr: 'yes', team: 'a' } },
+    fields: { labels: { team: 'a' } },
+  },
+  {
+    what: 'lists are merged by their keys',
+    home: { list: [web('v1', { cpu: 4 })] },
+    base: { list: [web('v1', { cpu: 1 })] },
+    away: { list: [{ name: 'new' }, web('v2', { cpu: 1 })] },
+    fields: { list: [{ name: 'new' }, web('v2', { cpu: 4 })] },
+  },
+  {
+    what: 'what both changed is as at home, and listed',
+    home: { db: 'west' },
+    base: { db: 'north' },
+    away: { db: 'north-2' },
+    fields: { db: 'west' },
+    conflicts: ['db'],
+  },
+  {
+    what: "nothing is left of a transform's container that the server has completed",
+    home: { list: [web('v1')] },
+    base: { list: [web('v1'), { name: 'proxy' }] },
+    away: { list: [web('v1'), { name: 'proxy', pull: 'Always' }] },
+    fields: { list: [web('v1')] },
+    conflicts: ['list[proxy]'],
+  },
+])('$what', ({ fields, conflicts = [], ...versions }) => {
+  expect(merge(versions)).toEqual({ fields, conflicts });
+});
+
+test('when only one side has changed anything, the other has no say', () => {
+  const fields = fc.dictionary(
+    fc.constantFrom('a', 'labels', 'name', 'toString'),
+    fc.jsonValue({ maxDepth: 3 }),
+  );
+  fc.assert(
+    fc.property(fields, fields, (one, other) => {
+      expect(merge({ home: one, base: one, away: other })).toEqual({ fields: other, conflicts: [] });
+      expect(merge({ home: one, base: other, away: other })).toEqual({ fields: one, conflicts: [] });
+    }),
+  );
+});

@@ -1,0 +1,68 @@
+import { expect, test } from 'vitest';
+import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { oriented, reversedSpec } from './reverse.ts';
+
+const specOf = (
+  here: string,
+  there: string,
+  transforms: readonly object[] = [{ name: 'place', namespaces: [{ from: here, to: there }] }],
+) =>
+  drScenarioSpec.parse({
+    source: { region: here },
+    recovery: { region: there },
+    objectives: { rpo: '1m', rto: '5m' },
+    resources: { namespaces: [here, 'data'], exclude: [`Secret/${here}/west`, 'ClusterRole/west'] },
+    dependencies: { edges: [{ before: 'StatefulSet/data/db', after: `Deployment/${here}/web` }] },
+    replication: {
+      transforms,
+      hooks: [
+        {
+          name: 'flush',
+          when: 'BeforeCapture',
+          namespace: here,
+          podSelector: { app: 'db' },
+          command: ['sync'],
+        },
+      ],
+      volumes: { claims: [{ claim: `${here}/cache-*`, strategy: 'Exclude' }] },
+    },
+    verification: {
+      checks: [
+        { name: 'answers', http: { service: `${here}/web` } },
+        { name: 'runs', job: { fromCronJob: `${here}/check` } },
+      ],
+    },
+    dns: {
+      records: [
+        {
+          hostname: 'shop.example.com',
+          source: { addresses: [`${here}.example`] },
+          recovery: { addresses: [`${there}.example`] },
+        },
+      ],
+    },
+  });
+
+test('a spec that is turned round is what a person would have written for the other direction', () => {
+  expect(reversedSpec(specOf('west', 'north'), [])).toEqual(specOf('north', 'west'));
+});
+
+test('patches, and names of which two became one, are left to the merge', () => {
+  const storageClasses = [
+    { from: 'a', to: 'one' },
+    { from: 'b', to: 'one' },
+    { from: 'c', to: 'other' },
+  ];
+  const transforms = [
+    { name: 'classes', storageClasses },
+    { name: 'less', match: 'true', patch: [{ op: 'remove', path: '/spec/x' }] },
+  ];
+  expect(reversedSpec(specOf('west', 'north', transforms), []).replication.transforms).toEqual([
+    { name: 'classes', storageClasses: [{ from: 'other', to: 'c' }] },
+  ]);
+});
+
+test('a spec whose regions somebody has exchanged by hand is not turned again', () => {
+  const reversed = { home: 'west', away: 'north', strangers: [] };
+  expect(oriented(specOf('north', 'west'), { reversed })).toEqual(specOf('north', 'west'));
+});

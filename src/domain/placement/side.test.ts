@@ -1,0 +1,51 @@
+import { expect, test } from 'vitest';
+import { MAX_MEMBERS } from '../../api/v1alpha1/placement.ts';
+import { belongsTo, MOVER_LABEL, membersOf, sideOf } from './side.ts';
+
+const keys = [
+  'Deployment.apps/shop/web',
+  'CronJob.batch/shop/mail',
+  'Cluster.db.example/shop/db',
+  'ConfigMap/shop/web',
+  'Deployment.apps/platform/operator',
+];
+const members = membersOf(
+  keys.map((key) => ({ key })),
+  ['shop'],
+);
+const podOf = (kind: string, name: string, labels = {}) => ({
+  apiVersion: 'v1',
+  kind: 'Pod',
+  metadata: {
+    namespace: 'shop',
+    name: 'pod',
+    labels,
+    ownerReferences: [{ apiVersion: 'any/v1', kind, name, uid: '1' }],
+  },
+});
+
+test('what supports the application from another namespace is no member', () => {
+  expect(members).toEqual(['Deployment/shop/web', 'CronJob/shop/mail', 'Cluster/shop/db']);
+});
+
+test.for([
+  ['ReplicaSet', 'web-5d4f8c7b9', true],
+  ['Job', 'mail-29471020', true],
+  ['Cluster', 'db', true],
+  ['ReplicaSet', 'web-admin-5d4f8c7b9', false],
+  ['ReplicaSet', 'web-admin', false],
+  ['Job', 'mail-2', false],
+  ['StatefulSet', 'web', false],
+] as const)("a Pod of %s %s is the scenario's: %s", ([kind, name, isOwn]) => {
+  expect(belongsTo(sideOf('eu-west', ['shop'], members))(podOf(kind, name))).toBe(isOwn);
+});
+
+test("of a whole namespace every Pod is the scenario's, but those that copy data", () => {
+  const pods = [podOf('Job', 'new'), podOf('Job', 'mover', { [MOVER_LABEL.name]: MOVER_LABEL.value })];
+  expect(pods.map(belongsTo(sideOf('eu-west', ['shop'], undefined)))).toEqual([true, false]);
+});
+
+test('more members than a gate can name are said to be so, not cut off', () => {
+  const many = Array.from({ length: MAX_MEMBERS + 1 }, (_, index) => `Pod/shop/${index}`);
+  expect(sideOf('eu-west', ['shop'], many)).toMatchObject({ tooMany: true });
+});

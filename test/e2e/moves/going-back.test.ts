@@ -1,0 +1,179 @@
+/** Moves that do not go as planned, of an application that shares its namespace with others. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import { RUNS_IN_ANNOTATION } from '../../../src/api/v1alpha1/placement.ts';
+import { removalCommand } from '../../../src/gates/policy.ts';
+import { getLab } from '../lab.ts';
+import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
+import {
+  aDeployment,
+  appsIn,
+  BOTH_WAYS,
+  objectsIn,
+  removeFromRegions,
+  type Scenario,
+  scenarioOn,
+} from './support.ts';
+
+const NAMESPACE = 'shared-place';
+const KEY = { namespace: 'shared-place-dr', name: 'mine' };
+const MINE = { team: 'mine' };
+const PATIENT = { timeout: 90_000, interval: 400 };
+/** Of the application, for LimitRanges in its namespace. */
+const WEBHOOK = {
+  apiVersion: 'admissionregistration.k8s.io/v1',
+  kind: 'ValidatingWebhookConfiguration',
+  metadata: { name: NAMESPACE },
+  webhooks: [
+    {
+      name: 'limits.shop.example',
+      admissionReviewVersions: ['v1'],
+      sideEffects: 'None',
+      clientConfig: { service: { namespace: NAMESPACE, name: 'web' } },
+      namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': NAMESPACE } },
+      rules: [{ apiGroups: [''], apiVersions: ['v1'], resources: ['limitranges'], operations: ['CREATE'] }],
+    },
+  ],
+};
+let lab: Lab;
+let antipode: Antipode;
+let scenario: Scenario;
+
+const home = (...args: string[]) => lab.source.kubectl(['-n', NAMESPACE, ...args]);
+const expectApps = (cluster: LabCluster, apps: readonly string[]) =>
+  expect.poll(() => appsIn(cluster, NAMESPACE), PATIENT).toEqual(apps);
+const failurePolicyIn = (cluster: LabCluster) =>
+  cluster.kubectl(['get', WEBHOOK.kind, NAMESPACE, '-o', 'jsonpath={.webhooks[0].failurePolicy}']);
+const waitsForNames = ({ message = '' }: DRExecutionStatus) => message.includes('all is done but the names');
+
+function declare() {
+  const records = [
+    {
+      hostname: 'shared-place.dr.test',
+      source: { addresses: ['192.0.2.9'] },
+      recovery: { addresses: ['198.51.100.9'] },
+    },
+  ];
+  const spec = {
+    resources: { namespaces: [NAMESPACE], labelSelector: { matchLabels: MINE } },
+    // Its Pod finds no node, so that it is at work all the time.
+    dependencies: {
+      readiness: [
+        { name: 'long', match: "object.kind == 'Job'", ready: 'true' },
+        { name: 'broken', match: "object.kind == 'ConfigMap'", ready: 'false', failed: 'true' },
+      ],
+    },
+    dns: { records, authoritativeServers: [lab.dns.server], moment: 'OnRequest' },
+  };
+  return apply(lab.objective, [
+    aNamespace(KEY.namespace),
+    aScenario(lab, { ...KEY, namespaces: [NAMESPACE], spec }),
+  ]);
+}
+
+beforeAll(async () => {
+  lab = await getLab();
+  antipode = await installOn(lab, BOTH_WAYS);
+  scenario = scenarioOn(lab, antipode, KEY);
+  const metadata = (name: string) => ({ namespace: NAMESPACE, name, labels: MINE });
+  const containers = [{ name: 'main', image: 'main' }];
+  const template = {
+    metadata: { labels: { app: 'job' } },
+    spec: { containers, restartPolicy: 'Never', nodeSelector: { no: 'node' } },
+  };
+  await apply(lab.source, [
+    aNamespace(NAMESPACE),
+    aDeployment(NAMESPACE, 'web', MINE),
+    aDeployment(NAMESPACE, 'web-other'),
+    { apiVersion: 'v1', kind: 'Pod', metadata: metadata('bare'), spec: { containers } },
+    { apiVersion: 'batch/v1', kind: 'Job', metadata: metadata('job'), spec: { backoffLimit: 0, template } },
+    {
+      apiVersion: 'v1',
+      kind: 'Service',
+      metadata: metadata('web'),
+      spec: { selector: { app: 'web' }, ports: [{ port: 443 }] },
+    },
+    WEBHOOK,
+    { apiVersion: 'v1', kind: 'ConfigMap', metadata: metadata('broken') },
+  ]);
+  await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
+  await declare();
+  await scenario.untilProtectedIn(lab.source);
+});
+
+afterAll(async () => {
+  await antipode?.remove();
+  await removeFromRegions(lab, [NAMESPACE]);
+  for (const cluster of [lab.source, lab.recovery])
+    await cluster.kubectl(['delete', WEBHOOK.kind, NAMESPACE, '--ignore-not-found']);
+});
+
+test('a Switchover of which something fails goes back by itself, and Pods of others never notice', async () => {
+  const otherPod = async () =>
+    (await objectsIn(lab.source, 'pods', [NAMESPACE])).find(
+      ({ metadata }) => metadata.labels?.['app'] === 'web-other',
+    )?.metadata.uid;
+  const before = await otherPod();
+
+  const { phase, message } = await scenario.execute('fails', { kind: 'Switchover' });
+
+  expect([phase, message]).toEqual([
+    'Failed',
+    expect.stringMatching(/^went back: eu-west is open again.*broken/),
+  ]);
+  await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
+  expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
+  expect(await otherPod()).toBe(before);
+  expect(await failurePolicyIn(lab.source)).toBe('Fail');
+  await home('delete', 'configmap', 'broken');
+  await scenario.untilProtectedIn(lab.source);
+});
+
+test('a closed region lets Pods of others start, and none of the scenario', async () => {
+  await scenario.start('held', { kind: 'Switchover' });
+  await scenario.untilExecution('held', waitsForNames);
+
+  await home('scale', 'deployment/web-other', '--replicas=2');
+
+  await expectApps(lab.source, ['web-other', 'web-other']);
+  await expectApps(lab.recovery, ['bare', 'job', 'web']);
+  expect(await Promise.all([lab.source, lab.recovery].map(failurePolicyIn))).toEqual(['Ignore', 'Fail']);
+  await home('scale', 'deployment/web-other', '--replicas=1');
+});
+
+test('a scenario that is deleted in the middle of a move goes back first, and says what it left closed', async () => {
+  await scenario.kubectl('delete', 'drs', KEY.name, '--timeout=180s');
+
+  expect((await scenario.untilExecution('held')).message).toMatch(/^went back/);
+  await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
+  expect(await appsIn(lab.recovery, NAMESPACE)).toEqual([]);
+  await expect
+    .poll(() => scenario.kubectl('get', 'events', '--field-selector=reason=GatesLeft'), PATIENT)
+    .toContain('left closed: eu-north;');
+});
+
+test('a scenario that is made anew from Git learns from the gates where it runs', async () => {
+  await declare();
+  await scenario.untilProtectedIn(lab.source);
+  expect(
+    (await scenario.execute('goes', { kind: 'Switchover', control: { moveNames: true } })).message,
+  ).toMatch(/^moved/);
+  await scenario.kubectl('delete', 'drs,drx', '--all', '--timeout=180s');
+
+  await declare();
+
+  await scenario.untilProtectedIn(lab.recovery);
+  await expectApps(lab.source, ['web-other']);
+  await expectApps(lab.recovery, ['bare', 'job', 'web']);
+});
+
+test('a home that somebody has opened by hand is not closed again, and a person says where it runs', async () => {
+  await lab.source.kubectl(removalCommand(KEY).split(' ').slice(1));
+  await scenario.until('in doubt', (status) => conditionIn(status, 'Fenced')?.reason === 'PersonDecides');
+
+  await scenario.kubectl('annotate', 'drs', KEY.name, `${RUNS_IN_ANNOTATION}=${lab.source.name}@100`);
+
+  await expectApps(lab.recovery, []);
+  await expectApps(lab.source, ['bare', 'job', 'web', 'web-other']);
+});
