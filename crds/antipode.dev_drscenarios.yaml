@@ -1102,6 +1102,16 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                    waitPeriod:
+                      description: 'For so long after the end of a move, no failover starts by itself. Default: no such time.'
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                          message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                        - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                          message: must be 1s or longer
+                      type: string
+                      minLength: 2
+                      maxLength: 16
                     allowEmptyVolumes:
                       description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
                       default: false
@@ -1117,6 +1127,12 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                priority:
+                  description: 'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.'
+                  type: integer
+                  minimum: -1000000
+                  maximum: 1000000
+                  format: int32
                 dns:
                   description: Names that move to the recovery region.
                   default:
@@ -2424,6 +2440,12 @@ spec:
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                        waitPeriod:
+                          description: 'For so long after the end of a move, no failover starts by itself. Default: no such time.'
+                          type: string
+                          minLength: 2
+                          maxLength: 16
+                          pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         allowEmptyVolumes:
                           description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
                           type: boolean
@@ -2433,6 +2455,12 @@ spec:
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                    priority:
+                      description: 'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.'
+                      type: integer
+                      minimum: -1000000
+                      maximum: 1000000
+                      format: int32
                     dns:
                       description: Names that move to the recovery region.
                       type: object

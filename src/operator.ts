@@ -117,6 +117,7 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     looks: queue('looks'),
     hooks: queue('hooks'),
     evidence: queue('evidence'),
+    turns: queue('turns'),
     news: queue('news'),
     deliveries: queue('deliveries', DELIVERY_BACKOFF),
   };
@@ -151,6 +152,7 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     run('looks', 4, REVIEW_DEADLINE),
     run('hooks', 8, HOOKS_DEADLINE),
     run('evidence', 2),
+    run('turns', 1),
     run('news', 1),
     run('deliveries', 4),
   ]);

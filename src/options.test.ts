@@ -11,6 +11,7 @@ describe('the command line', () => {
         namespace: 'antipode',
         identity: 'pod-1',
         listen: { host: undefined, port: 8080 },
+        failovers: { atOnce: 10, perHour: 0 },
         lease: { duration: 15_000 },
       },
     });
@@ -24,6 +25,8 @@ describe('the command line', () => {
     [[...required, '--log-level', 'loud'], '--log-level is "loud"'],
     [[...required, '--lease-duration', '1s'], '--lease-duration must exceed --lease-renew-deadline'],
     [[...required, '--lease-duration', 'soon'], 'durations such as 15s'],
+    [[...required, '--failovers-at-once=-1'], '--failovers-at-once is "-1": write a whole number'],
+    [[...required, '--failovers-per-hour='], '--failovers-per-hour is "": write a whole number'],
     [[...required, '--nonsense'], '--nonsense'],
     [
       [...required, '--notify', '[{"name":"pager","webhook":{"url":"pager"}}]'],

@@ -5,6 +5,7 @@ import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from './controllers/notifications/audience.ts';
 import type { AccessPolicy } from './domain/access.ts';
 import { type Millis, parseDuration } from './domain/time.ts';
+import type { FailoverLimits } from './domain/turns/line.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 
 export interface Options {
@@ -23,6 +24,7 @@ export interface Options {
   /** With node, for Pods in recovery regions: a test looks with it whether it is isolated. */
   readonly probeImage: string;
   readonly notify: NotifyOptions;
+  readonly failovers: FailoverLimits;
   readonly lease: { readonly duration: Millis; readonly renewDeadline: Millis; readonly retryPeriod: Millis };
 }
 
@@ -50,6 +52,8 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
                             none of their own (default [])
   --allowed-receivers LIST  addresses that spec.notify of scenarios may name, with all below them and commas between
                             (default: any, with --closed-regions none)
+  --failovers-at-once N     automatic failovers that are at work at the same time; 0 is no limit (default 10)
+  --failovers-per-hour N    automatic failovers that begin within an hour; 0 is no limit (default 0)
   --log-level LEVEL         ${LOG_LEVELS.join(', ')} (default info)
   --lease-duration 15s      how long a lost leader is waited for; also --lease-renew-deadline 10s, --lease-retry-period 2s
 `;
@@ -74,6 +78,8 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   }
   const lease = parseLease(read);
   if (typeof lease === 'string') return { kind: 'invalid', message: lease };
+  const failovers = parseFailovers(read);
+  if (typeof failovers === 'string') return { kind: 'invalid', message: failovers };
   const receivers = notify.safeParse(parseJson(read.notify));
   if (!receivers.success)
     return { kind: 'invalid', message: '--notify is no JSON of receivers as in spec.notify of a DRScenario' };
@@ -84,6 +90,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     listen,
     kubeconfig,
     lease,
+    failovers,
     storeDir: read['store-dir'],
     logLevel: read['log-level'],
     probeImage: read['probe-image'],
@@ -109,6 +116,8 @@ function readFlags(args: readonly string[]) {
         'probe-image': { type: 'string', default: 'antipode' },
         notify: { type: 'string', default: '[]' },
         'allowed-receivers': { type: 'string' },
+        'failovers-at-once': { type: 'string', default: '10' },
+        'failovers-per-hour': { type: 'string', default: '0' },
         'log-level': { type: 'string', default: 'info' },
         'lease-duration': { type: 'string', default: '15s' },
         'lease-renew-deadline': { type: 'string', default: '10s' },
@@ -128,6 +137,17 @@ function allowedOf(isClosed: boolean, list: string | undefined): readonly string
     .map((one) => one.trim())
     .filter((one) => one !== '');
   return allowed ?? (isClosed ? [] : undefined);
+}
+
+const LIMIT_FLAGS = ['failovers-at-once', 'failovers-per-hour'] as const;
+
+function parseFailovers(
+  flags: Readonly<Record<(typeof LIMIT_FLAGS)[number], string>>,
+): FailoverLimits | string {
+  const wrong = LIMIT_FLAGS.find((flag) => !/^\d+$/.test(flags[flag]));
+  return wrong === undefined
+    ? { atOnce: Number(flags['failovers-at-once']), perHour: Number(flags['failovers-per-hour']) }
+    : `--${wrong} is "${flags[wrong]}": write a whole number, or 0 for no limit`;
 }
 
 type LeaseFlags = Readonly<Record<'lease-duration' | 'lease-renew-deadline' | 'lease-retry-period', string>>;

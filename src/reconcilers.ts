@@ -15,6 +15,7 @@ import { createDiscovery } from './controllers/dr-scenario/points/discovery.ts';
 import { createGarbage } from './controllers/dr-scenario/points/garbage.ts';
 import { createStandbys } from './controllers/dr-scenario/standby/standbys.ts';
 import { drillGarbage } from './controllers/drill-garbage.ts';
+import { failoverTurns } from './controllers/failover-turns/turns.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { notificationReconcilers } from './controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from './controllers/objective-region.ts';
@@ -47,7 +48,7 @@ import { ANTIPODE_VERSION } from './version.ts';
 /** Time one query to one authoritative DNS server may take. */
 const DNS_QUERY_TIMEOUT = seconds(2);
 
-/** Reviews, captures, appearances, standbys, garbage, finds and looks are triggered by scenarios alone, hooks and evidence by executions, not by what is watched. */
+/** Reviews, captures, appearances, standbys, garbage, finds and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
 type OfScenarios =
   | 'reviews'
   | 'captures'
@@ -58,7 +59,7 @@ type OfScenarios =
   | 'names'
   | 'looks';
 export type AllQueues = Queues &
-  Readonly<Record<OfScenarios | 'hooks' | 'evidence' | 'deliveries', WorkQueue>>;
+  Readonly<Record<OfScenarios | 'hooks' | 'turns' | 'evidence' | 'deliveries', WorkQueue>>;
 
 export interface ReconcilerDeps {
   readonly clock: Clock;
@@ -122,10 +123,12 @@ export function createReconcilers(
   });
   const appearances = createAppearances({ ...common, ...queues });
   const hooks = createHookRuns({ ...queues, clock });
+  const turns = failoverTurns({ ...queues, clock, watched, limits: options.failovers });
   const { notify, namespace } = options;
   return {
     ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace }),
     hooks: hooks.reconcile,
+    turns: turns.reconcile,
     evidence: evidenceReconciler({
       ...common,
       namespace: options.namespace,
@@ -167,6 +170,7 @@ export function createReconcilers(
       ...dns,
       observer: metrics,
       hooks,
+      turns,
       objectiveUid,
       probeImage: options.probeImage,
       evidence: queues.evidence,

@@ -49,7 +49,9 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
     scenarios.add(keyText(key));
     // An execution may have been waiting for its scenario.
     for (const execution of executionInformer.list()) {
-      if (execution.metadata.namespace === key.namespace) executions.add(keyText(execution.metadata));
+      const isOwn =
+        execution.metadata.namespace === key.namespace && textAt(execution, 'spec', 'scenario') === key.name;
+      if (isOwn) executions.add(keyText(execution.metadata));
     }
   };
   const executionChanged = (key: Key, object: KubeObject | undefined): void => {

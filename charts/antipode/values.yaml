@@ -52,6 +52,12 @@ access:
   # https://hooks.example.com/team-shop. Empty: any, unless closed. Those of notify are always allowed.
   receivers: []
 
+# Limits of automatic failovers, for all scenarios together; 0 is no limit. The others wait, and begin by
+# spec.priority of their scenarios: see docs/automatic-failover.md.
+failovers:
+  atOnce: 10
+  perHour: 0
+
 # Who hears of regions and failovers, for all scenarios without a spec.notify of their own, in the same words.
 # Secrets with signing keys are in the namespace of this release.
 #   - name: pager

@@ -14,6 +14,8 @@ export interface OperatorOptions {
   readonly identity: string;
   /** Loopback port of /healthz, /readyz and /metrics. */
   readonly port: number;
+  /** More of its command line. */
+  readonly flags?: readonly string[];
 }
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -39,7 +41,14 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
     '--listen': `127.0.0.1:${options.port}`,
     '--identity': options.identity,
   };
-  return [process.execPath, HEAP, '--trace-warnings', PROGRAM, ...Object.entries(flags).flat()];
+  return [
+    process.execPath,
+    HEAP,
+    '--trace-warnings',
+    PROGRAM,
+    ...Object.entries(flags).flat(),
+    ...(options.flags ?? []),
+  ];
 }
 
 export interface Operator {

@@ -40,13 +40,14 @@ export function toCrd(
   const schemas = schemasOf(definition);
   if (schemas.kind === 'refused') return schemas;
   const name = `${definition.plural}.${GROUP}`;
-  const { kind, plural, singular, shortNames, scope } = definition;
+  const { kind, plural, singular, shortNames, scope, selectableFields } = definition;
   const names = { kind, listKind: `${kind}List`, plural, singular, shortNames, categories: [CATEGORY] };
   const version = {
     name: VERSION,
     served: true,
     storage: true,
     additionalPrinterColumns: definition.columns,
+    ...(selectableFields === undefined ? {} : { selectableFields }),
     subresources: { status: {} },
     schema: { openAPIV3Schema: wholeObject(definition, schemas.spec, schemas.status) },
   };

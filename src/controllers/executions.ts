@@ -1,4 +1,5 @@
 /** The executions of a scenario, as other controllers see them, and what recovery points they need. */
+import { textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import {
   type DRExecutionSpec,
@@ -10,6 +11,7 @@ import {
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
 import type { Key } from '../kube/reconciler.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import { resourceOf } from './resources.ts';
@@ -37,8 +39,16 @@ export async function executionsOf(
 ): Promise<readonly ExecutionView[]> {
   const { namespace, name } = scenario;
   const inNamespace = namespace === '' ? {} : { namespace };
-  const { items } = await objective.list(resourceOf(drExecutionKind), inNamespace, signal);
-  return items.flatMap(executionView).filter(({ spec }) => spec.scenario === name);
+  const type = resourceOf(drExecutionKind);
+  // Else each scenario of a namespace reads the journals of all, again and again.
+  const own = { ...inNamespace, fieldSelector: `spec.scenario=${name}` };
+  const { items } = await objective.list(type, own, signal).catch((error: unknown) => {
+    // The definition of an older release has no such selector.
+    if (error instanceof KubeError && error.code === 'Invalid')
+      return objective.list(type, inNamespace, signal);
+    throw error;
+  });
+  return items.filter((one) => textAt(one, 'spec', 'scenario') === name).flatMap(executionView);
 }
 
 function executionView(object: KubeObject): readonly ExecutionView[] {

@@ -67,6 +67,9 @@ spec:
             {{- with (.Values.access).receivers }}
             - --allowed-receivers={{ join "," . }}
             {{- end }}
+            {{- range $limit, $count := .Values.failovers }}
+            - --failovers-{{ kebabcase $limit }}={{ int $count }}
+            {{- end }}
             {{- with .Values.notify }}
             - {{ printf "--notify=%s" (toJson .) | quote }}
             {{- end }}

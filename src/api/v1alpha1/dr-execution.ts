@@ -155,6 +155,7 @@ export const drExecutionKind: KindDefinition = {
   spec: drExecutionSpec,
   status: drExecutionStatus,
   rules: [],
+  selectableFields: [{ jsonPath: '.spec.scenario' }],
   columns: [
     { name: 'Scenario', type: 'string', jsonPath: '.spec.scenario', description: 'What is operated on.' },
     { name: 'Kind', type: 'string', jsonPath: '.spec.kind', description: 'The operation.' },

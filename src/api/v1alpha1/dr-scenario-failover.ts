@@ -2,6 +2,15 @@
 import { z } from 'zod';
 import { durationText } from './text.ts';
 
+export const priority = z
+  .int()
+  .min(-1_000_000)
+  .max(1_000_000)
+  .optional()
+  .describe(
+    'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.',
+  );
+
 export const failover = z
   .object({
     mode: z
@@ -13,6 +22,9 @@ export const failover = z
     maxDataLoss: durationText('1s')
       .optional()
       .describe('Automatic failover is refused when more would be lost. Default: twice the RPO.'),
+    waitPeriod: durationText('1s')
+      .optional()
+      .describe('For so long after the end of a move, no failover starts by itself. Default: no such time.'),
     allowEmptyVolumes: z
       .boolean()
       .default(false)

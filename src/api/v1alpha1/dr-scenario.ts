@@ -2,7 +2,7 @@
 import { z } from 'zod';
 import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
-import { failover } from './dr-scenario-failover.ts';
+import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { missingStatus, pointStatus, pointsStatus, vanishedStatus } from './dr-scenario-points.ts';
@@ -37,6 +37,7 @@ export const drScenarioSpec = z.object({
   dependencies: dependencies.describe('What must be ready before what.'),
   replication: replication.describe('How recovery points are made and kept.'),
   failover: failover.describe('Who decides on a failover, and its limits.'),
+  priority,
   dns: dns.describe('Names that move to the recovery region.'),
   verification: verification.describe('What proves that it can be recovered.'),
   notify: notify.optional(),

@@ -30,4 +30,6 @@ export interface KindDefinition {
   /** CEL rules on the whole object, e.g. limits on metadata.name. */
   readonly rules: readonly CelRule[];
   readonly columns: readonly PrinterColumn[];
+  /** Fields by which the API server filters lists. Default: none but name and namespace. */
+  readonly selectableFields?: readonly { readonly jsonPath: string }[];
 }

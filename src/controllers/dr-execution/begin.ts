@@ -53,6 +53,11 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
     await publish(execution, waitingStatus(execution, approvalOf(execution, plan), now), deps, signal);
     return after(LATER);
   }
+  const held = deps.turns?.toBegin(key, world.facts);
+  if (held !== undefined) {
+    await publish(execution, waitingStatus(execution, held, now), deps, signal);
+    return after(held.again);
+  }
   deps.assertLeading();
   // The plan and the intent of the first step in one write.
   const unobserved = {
@@ -90,6 +95,8 @@ async function planned(
     return refuse('Cancelled', 'it was cancelled before it began, and nothing was touched');
   const admitted = await admission(world, execution, cache, deps, signal);
   if (admitted.kind !== 'admitted') return admitted;
+  const held = deps.turns?.toPrepare(execution, world.facts);
+  if (held !== undefined) return held;
   const { spec, point } = admitted;
   const store = deps.storePlace(inStoreOf(spec, point.store));
   const source = { engine: deps.engine(inStoreOf(spec, store)), store };

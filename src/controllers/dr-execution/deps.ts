@@ -19,6 +19,7 @@ import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { type LongRead, unread } from '../background-read.ts';
+import type { FailoverTurns } from '../failover-turns/turns.ts';
 import type { HookRuns } from './hook-runs.ts';
 
 export interface ExecutionObserver {
@@ -43,6 +44,8 @@ export interface ExecutionDeps {
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
+  /** Of automatic failovers. Default: there are no limits. */
+  readonly turns?: Omit<FailoverTurns, 'reconcile'>;
   /** Uid of the objective cluster; undefined when it could not be read. */
   readonly objectiveUid: string | undefined;
   /** With node; a test looks with it whether it is isolated. */

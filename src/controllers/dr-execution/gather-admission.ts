@@ -7,6 +7,7 @@ import type { Announced } from '../../domain/dns/desired.ts';
 import { type AdmissionFacts, AUTOMATIC_LABEL } from '../../domain/execution/admit.ts';
 import { unfinishedOf } from '../../domain/execution/earlier.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
+import { lastEndedMove } from '../../domain/execution/wait-period.ts';
 import { claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../domain/protection/vanished.ts';
 import type { Clock } from '../../domain/time.ts';
@@ -89,6 +90,7 @@ export async function gatherAdmission(
               activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
               points: knownPoints(objects, scenario.status, accepted).offered,
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
+              moved: lastEndedMove(others, scenario.uid),
               vanished: openQuestion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
               atRisk: acceptedSpec === undefined ? [] : claimsOf(scenario.status, acceptedSpec).atRisk,

@@ -16,6 +16,7 @@ import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { elapsed, formatDuration, type Instant } from '../time.ts';
 import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
 import { pointToGoOnWith, type Unfinished } from './earlier.ts';
+import { type EndedMove, tooSoonAfter } from './wait-period.ts';
 
 /** Label of executions that no person asked for: the stricter rules apply to them. */
 export const AUTOMATIC_LABEL = 'antipode.dev/automatic';
@@ -54,6 +55,8 @@ export interface ScenarioFacts {
   readonly vanished?: string | undefined;
   /** The point that has it. */
   readonly vanishedFrom?: string | undefined;
+  /** Its last move. Default: there was none. */
+  readonly moved?: EndedMove | undefined;
   /** Says where the scenario is, and what the installation lets it do; undefined where that was checked before. */
   readonly rights?: Pick<AccessFacts, 'namespace' | 'policy'> | undefined;
 }
@@ -209,6 +212,8 @@ function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: Poin
   if (vanished !== undefined) return refuse('MuchVanished', unanswered(vanished));
   const empty = emptyVolumes(facts.scenario?.atRisk, spec);
   if (empty !== undefined) return refuse('VolumeDataMissing', empty);
+  const tooSoon = tooSoonAfter(facts.scenario?.moved, spec, now);
+  if (tooSoon !== undefined) return refuse('WaitPeriod', tooSoon);
   const current = currentAsOf(point);
   const budget = lossAllowed(spec);
   const isKnown = current !== undefined && !isAhead(elapsed(current, now));

@@ -15,13 +15,14 @@ export function executionNews(execution: KubeObject): readonly News[] {
   return kind === 'Test' ? proofFailed(execution) : [];
 }
 
-/** One that began by itself, and that a person has to approve. */
+/** One that began by itself, and that a person has to approve, or that may have to wait for an hour. */
 function waiting(execution: KubeObject): readonly News[] {
   const admitted = arrayAt(execution, 'status', 'conditions').find(
     (one) => textAt(one, 'type') === 'Admitted',
   );
-  const reason: DRExecutionReason = 'WaitsForApproval';
-  if (textAt(admitted, 'reason') !== reason) return [];
+  const reason = textAt(admitted, 'reason');
+  const isLimited = reason === ('FailoversPerHour' satisfies DRExecutionReason);
+  if (!isLimited && reason !== ('WaitsForApproval' satisfies DRExecutionReason)) return [];
   const { scenario, name, message } = about(execution);
   const since = textAt(admitted, 'lastTransitionTime') ?? '';
   return [
@@ -29,7 +30,10 @@ function waiting(execution: KubeObject): readonly News[] {
       event: 'FailoverWaiting',
       since,
       scenario,
-      summary: `The failover of ${scenario} is ready since ${since}, and begins when a person approves it.`,
+      occasion: isLimited ? reason : undefined,
+      summary: isLimited
+        ? `The failover of ${scenario} waits since ${since}: no more may begin by themselves in this hour.`
+        : `The failover of ${scenario} is ready since ${since}, and begins when a person approves it.`,
       action: `Decide. DRExecution ${name} ${message}.`,
     }),
   ];

@@ -68,6 +68,15 @@ describe('the status of an execution', () => {
     expect(eventsOf(execution)).toEqual(events);
   });
 
+  it.each([
+    ['FailoversPerHour', ['FailoverWaiting']],
+    ['FailoversAtOnce', []],
+  ])('tells of one that %s holds: %j', (reason, events) => {
+    const conditions = [{ type: 'Admitted', reason, lastTransitionTime: minute(1) }];
+
+    expect(eventsOf({ ...anExecution({}), status: { phase: 'Pending', conditions } })).toEqual(events);
+  });
+
   it('tells who has to approve a failover that began by itself', () => {
     const conditions = [{ type: 'Admitted', reason: 'WaitsForApproval', lastTransitionTime: minute(1) }];
     const execution = {

@@ -20,6 +20,14 @@ export const failingOver: Rule = ({ running }) => {
       next: `approve ${name}`,
       execution: name,
     };
+  if (findCondition(status.conditions ?? [], 'Admitted')?.reason === 'FailoversPerHour')
+    return {
+      urgency: 'Act',
+      state: 'Down, held by the limit of the hour',
+      why: status.message ?? name,
+      next: `cancel ${name} and fail over by hand, or wait for its turn`,
+      execution: name,
+    };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
   return failed.length === 0
     ? underWay(running, 'Failing over')

@@ -90,6 +90,7 @@ function checkDurations(spec: DRScenarioSpec): Rejection | undefined {
     ['objectives.rpo', spec.objectives.rpo],
     ['objectives.rto', spec.objectives.rto],
     ['failover.maxDataLoss', spec.failover.maxDataLoss],
+    ['failover.waitPeriod', spec.failover.waitPeriod],
     ['failover.stepTimeout', spec.failover.stepTimeout],
     ['dns.timeout', spec.dns.timeout],
     ['replication.retention.maxAge', spec.replication.retention.maxAge],

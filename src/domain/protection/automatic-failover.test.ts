@@ -39,6 +39,18 @@ describe('automatic failover', () => {
     expect(decideFailover({ ...lost, existing })).toMatchObject({ kind: 'started', phase: 'Pending' });
   });
 
+  it('waits out the quiet time after a move where one is set, and says so beforehand', () => {
+    const moved = { name: 'home-1', endedAt: instant(failedAt - 59 * 60_000) };
+    const quiet = { ...lost, moved, spec: { ...spec, failover: { ...spec.failover, waitPeriod: '1h' } } };
+    const well = { ...quiet, source: { ...lost.source, verdict: 'Healthy' as const } };
+    const message = expect.stringMatching(/until 2026-03-01T12:01:00.*home-1.*by hand/);
+
+    expect(decideFailover(well)).toEqual({ kind: 'withheld', message });
+    expect(decideFailover(quiet)).toEqual({ kind: 'denied', rule: 'WaitPeriod', message });
+    expect(decideFailover({ ...quiet, now: instant(failedAt + 60_000) }).kind).toBe('start');
+    expect(decideFailover({ ...lost, moved }).kind).toBe('start');
+  });
+
   it('does nothing in Manual mode', () => {
     const manual = { ...spec, failover: { ...spec.failover, mode: 'Manual' as const } };
     expect(decideFailover({ ...lost, spec: manual })).toEqual({ kind: 'manual' });

@@ -10,6 +10,7 @@ import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-e
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { admit, type RegionFacts, type ScenarioFacts, unanswered } from '../execution/admit.ts';
 import type { PointFacts } from '../execution/choose-point.ts';
+import { tooSoonAfter } from '../execution/wait-period.ts';
 import type { Instant } from '../time.ts';
 import { emptyVolumes } from './data-at-risk.ts';
 
@@ -25,6 +26,7 @@ export interface FailoverFacts {
   readonly atRisk?: readonly string[];
   /** What of the source has vanished, while nobody has said that it was meant. */
   readonly vanished?: string | undefined;
+  readonly moved?: ScenarioFacts['moved'];
   readonly rights?: ScenarioFacts['rights'];
   /** Names of the scenario's executions that have not ended. */
   readonly running: readonly string[];
@@ -57,7 +59,8 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     source.since === undefined
   ) {
     const vanished = facts.vanished && unanswered(facts.vanished);
-    const why = [source.withheld, vanished, emptyVolumes(facts.atRisk, spec)].filter(
+    const tooSoon = tooSoonAfter(facts.moved, spec, facts.now);
+    const why = [source.withheld, vanished, tooSoon, emptyVolumes(facts.atRisk, spec)].filter(
       (text) => text !== undefined,
     );
     return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
@@ -82,6 +85,7 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
       points: facts.points,
       atRisk: facts.atRisk ?? [],
       vanished: facts.vanished,
+      moved: facts.moved,
       rights: facts.rights,
     },
     running: facts.running,

@@ -44,6 +44,7 @@ describe('helm', () => {
     ['a namespace that cannot be one', 'scenarioNamespaces={Shop}', 'scenarioNamespaces'],
     ['reading every custom group, which would be writing', 'source.customGroups={*}', 'customGroups'],
     ['a receiver without an address', 'notify[0].name=pager', 'notify'],
+    ['a negative limit of failovers', 'failovers.atOnce=-1', 'atOnce'],
     ['a size that is none', 'store.sizeLimit=large', 'sizeLimit'],
   ])('refuses %s', async (_what, value, field) => {
     await expect(render([value])).rejects.toThrow(field);
@@ -55,6 +56,12 @@ describe('helm', () => {
     expect(manifests.match(/^kind: CustomResourceDefinition$/gm)).toHaveLength(kinds.length);
     expect(manifests.match(/^ +helm.sh\/resource-policy: keep$/gm)).toHaveLength(kinds.length);
     expect(await render(['crds.install=false'])).not.toContain('CustomResourceDefinition');
+  });
+
+  it('passes limits of failovers on, also 0, and none where an older release has left no values', async () => {
+    const limits = ['failovers.atOnce=0', 'failovers.perHour=20'];
+    expect(await render(limits)).toMatch(/--failovers-at-once=0\s+- --failovers-per-hour=20/);
+    expect(await render(['failovers=null'])).not.toContain('--failovers');
   });
 
   it('writes a ServiceMonitor only when asked', async () => {

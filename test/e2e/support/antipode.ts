@@ -24,7 +24,12 @@ export interface Antipode {
 /** How fast a lost region is judged Failed in the tests, in seconds. */
 export const FAILED_FOR = 5;
 
-export async function installOn(lab: Lab, options: InstallOptions = {}): Promise<Antipode> {
+/** @param flags of the operator */
+export async function installOn(
+  lab: Lab,
+  options: InstallOptions = {},
+  flags: readonly string[] = [],
+): Promise<Antipode> {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-e2e-'));
   const { kubeconfig } = await installAntipode(lab, directory, options);
   const storeDir = join(directory, 'points');
@@ -38,6 +43,7 @@ export async function installOn(lab: Lab, options: InstallOptions = {}): Promise
       logFile,
       identity: 'e2e',
       port,
+      flags,
     });
   let operator = await start();
   await apply(lab.objective, [aRegionHealth(lab.source), aRegionHealth(lab.recovery)]);

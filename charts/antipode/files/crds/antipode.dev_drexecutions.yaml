@@ -55,6 +55,8 @@ spec:
           jsonPath: .status.message
           description: What it is doing or why it ended.
           priority: 1
+      selectableFields:
+        - jsonPath: .spec.scenario
       subresources:
         status: {}
       schema:

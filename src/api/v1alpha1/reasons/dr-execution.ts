@@ -29,6 +29,12 @@ export const drExecutionReasons = {
     'An automatic failover would bring volume claims back empty, and failover.allowEmptyVolumes does not allow it; nothing was touched.',
   MuchVanished:
     'Much of the application had vanished from the source, and nobody has said that it was meant; nothing was touched.',
+  WaitPeriod:
+    'An automatic failover would follow the last move sooner than failover.waitPeriod allows; nothing was touched.',
+  FailoversAtOnce:
+    'An automatic failover waits for its turn: the installation allows only so many at once. The message has its place.',
+  FailoversPerHour:
+    'An automatic failover waits for its turn: the installation allows only so many an hour. The message has its place.',
   WaitsForApproval: 'It begins when a person approves it; the message says how.',
   Cancelled: 'A person has cancelled it; the message says what stays.',
   ReadingRecoveryPoint: 'The recovery point is being read; a large one over a slow line takes its time.',

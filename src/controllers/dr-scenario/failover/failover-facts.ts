@@ -1,5 +1,6 @@
 /** What an automatic failover is judged on, as a scenario's reconcile knows it. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { lastEndedMove } from '../../../domain/execution/wait-period.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { claimsOf } from '../../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../../domain/protection/vanished.ts';
@@ -22,6 +23,7 @@ export function failoverFacts(
     points: world.points.offered,
     atRisk: claimsOf(world.parsed.status, spec).atRisk,
     vanished: openQuestion(world.parsed.status),
+    moved: lastEndedMove(world.executions, world.object.metadata.uid),
     rights: rightsOf(world),
     running: world.executions.filter(isFailingOver).map(({ name }) => name),
     existing: new Map(world.executions.map(({ name, status }) => [name, status])),
