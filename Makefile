@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-kind bench bench-drill bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-kind bench bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -36,6 +36,9 @@ bench: node_modules/.installed ## Measure the promises of the README and print t
 
 bench-drill: node_modules/.installed ## Measure tests of a recovery point beside a failover of it (ARGS="500" for 500 objects)
 	@node --import tsx test/bench/drill.ts $(ARGS)
+
+bench-region: node_modules/.installed ## Measure the loss of a region with 100 shops beside kubectl apply (ARGS="20" for 20)
+	@node --import tsx test/bench/region.ts $(ARGS)
 
 bench-replication: node_modules/.installed ## Measure copies and restores beside Velero (ARGS="--large" for 10,000 objects)
 	@node --import tsx test/bench/replication.ts $(ARGS)

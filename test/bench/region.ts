@@ -1,0 +1,192 @@
+/**
+ * `make bench-region`: a region with many shops dies, and each fails over by itself. Shows how long that takes
+ * beside plain `kubectl apply`, and the most important ones beside one alone. Ends with 1 when a limit is passed.
+ */
+import { rm } from 'node:fs/promises';
+import { dirname } from 'node:path';
+import { bundle } from '../../hack/bundle.ts';
+import { deployShop, loadShop, type Shop } from '../../hack/harness/shop.ts';
+import { waitFor } from '../../hack/harness/wait.ts';
+import { startLab } from '../../hack/lab/lab.ts';
+import type { Lab } from '../../hack/lab/types.ts';
+import { fieldsAt, textAt } from '../../src/api/fields.ts';
+import type { KubeObject } from '../../src/api/object.ts';
+import { drExecutionKind } from '../../src/api/v1alpha1/dr-execution.ts';
+import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { resourceOf } from '../../src/controllers/resources.ts';
+import { isEndPhase } from '../../src/domain/execution/ended.ts';
+import { connect } from '../e2e/connect.ts';
+import {
+  type Antipode,
+  aNamespace,
+  apply,
+  aScenario,
+  conditionIn,
+  installOn,
+  isProtected,
+} from '../e2e/support/antipode.ts';
+import { type Figure, print } from './figures.ts';
+import { applyPlainly } from './region-shops.ts';
+import { sampleOf } from './scrape.ts';
+
+const USAGE = 'node --import tsx test/bench/region.ts [SHOPS [flags of the operator]]';
+const [given = '100', ...flags] = process.argv.slice(2);
+if (!/^[1-9]\d*$/.test(given)) throw new Error(`SHOPS: "${given}" is not a whole number above 0\n${USAGE}`);
+const count = Number(given);
+const namespace = 'region-dr';
+const FIRST = Math.min(10, count);
+/** Seconds, of each stage. */
+const PATIENCE = 180 + 15 * count;
+
+const nameOf = ({ namespaces: [front] }: Shop): string => front;
+const secondsAt = (text: string | undefined): number => Date.parse(text ?? '') / 1000;
+
+/** The last one is the most important. Waits for their reviews too, which would disturb what is measured. */
+async function protect(lab: Lab, shops: readonly Shop[], mode: 'Manual' | 'Automatic'): Promise<void> {
+  const common = { objectives: { rpo: '1h', rto: '1h' }, failover: { mode, allowEmptyVolumes: true } };
+  const scenarios = shops.map((shop, priority) =>
+    aScenario(lab, {
+      namespace,
+      name: nameOf(shop),
+      namespaces: shop.namespaces,
+      spec: { ...common, priority },
+    }),
+  );
+  await apply(lab.objective, [aNamespace(namespace), ...scenarios]);
+  await until(lab, drScenarioKind, `${shops.length} shops to be protected`, shops.length, (scenario) => {
+    const status = fieldsAt(scenario, 'status') ?? {};
+    const reason = mode === 'Manual' ? 'ManualMode' : 'Armed';
+    return (
+      isProtected(status) &&
+      conditionIn(status, 'AutomaticFailover')?.reason === reason &&
+      status['feasibility'] !== undefined
+    );
+  });
+}
+
+/** Watches until so many objects are as wanted. @returns these */
+async function until(
+  lab: Lab,
+  kind: typeof drScenarioKind,
+  what: string,
+  wanted: number,
+  isWanted: (object: KubeObject) => boolean,
+): Promise<readonly KubeObject[]> {
+  const client = await connect(lab.objective);
+  const stop = new AbortController();
+  const watch = client.informer(resourceOf(kind), { namespace }, stop.signal);
+  try {
+    return await waitFor({ what, seconds: PATIENCE }, async () => {
+      const found = watch.list().filter(isWanted);
+      if (found.length < wanted) throw new Error(`${found.length} are`);
+      return found;
+    });
+  } finally {
+    stop.abort();
+    await client.close();
+  }
+}
+
+/** @returns seconds from its creation to its end */
+async function failOverAlone(lab: Lab, shop: Shop): Promise<number> {
+  const scenario = nameOf(shop);
+  const metadata = { namespace, name: scenario };
+  await apply(lab.objective, [
+    {
+      apiVersion: 'antipode.dev/v1alpha1',
+      kind: 'DRExecution',
+      metadata,
+      spec: { scenario, kind: 'Failover' },
+    },
+  ]);
+  const created = Date.now() / 1000;
+  const [seconds = Number.NaN] = await untilBack(lab, [shop], async () => created);
+  return seconds;
+}
+
+/** @param since in seconds of the epoch @returns for each shop the seconds from then to the end of its failover */
+async function untilBack(
+  lab: Lab,
+  shops: readonly Shop[],
+  since: () => Promise<number>,
+): Promise<readonly number[]> {
+  const names = shops.map(nameOf);
+  const indexOf = (execution: KubeObject) => names.indexOf(textAt(execution, 'spec', 'scenario') ?? '');
+  const ended = await until(
+    lab,
+    drExecutionKind,
+    `${shops.length} failovers to be over`,
+    shops.length,
+    (one) => indexOf(one) >= 0 && isEndPhase(textAt(one, 'status', 'phase')),
+  );
+  const failed = ended.find((one) => textAt(one, 'status', 'phase') !== 'Succeeded');
+  if (failed !== undefined)
+    throw new Error(`${failed.metadata.name}: ${textAt(failed, 'status', 'message')}`);
+  const from = await since();
+  return ended
+    .toSorted((a, b) => indexOf(a) - indexOf(b))
+    .map((one) => secondsAt(textAt(one, 'status', 'finishedAt')) - from);
+}
+
+async function loseRegion(
+  lab: Lab,
+  antipode: Antipode,
+  shops: readonly Shop[],
+  { plain, alone }: { readonly plain: number; readonly alone: number },
+): Promise<readonly Figure[]> {
+  const before = await sampleOf(antipode.operator());
+  await lab.source.kill();
+  const verdict = ['get', 'rh', lab.source.name, '-o', 'jsonpath={.status.verdictSince}'];
+  const times = await untilBack(lab, shops, () => lab.objective.kubectl(verdict).then(secondsAt));
+  const after = await sampleOf(antipode.operator());
+  const [all, first] = [Math.max(...times), Math.max(...times.slice(-FIRST))];
+  return [
+    { what: `plain kubectl apply of ${count} shops, until all are up`, value: plain, unit: 's' },
+    { what: `from the verdict until ${count} shops are back`, value: all, unit: 's' },
+    { what: '  beside kubectl apply', value: all / plain, unit: 'x', limit: 0.7 },
+    { what: 'one shop alone', value: alone, unit: 's' },
+    { what: `from the verdict until the first ${FIRST} are back`, value: first, unit: 's' },
+    { what: '  beside one alone', value: first / alone, unit: 'x', limit: 1 },
+    {
+      what: 'operator processor time for each shop',
+      value: (1000 * (after.cpu - before.cpu)) / count,
+      unit: 'ms',
+    },
+    { what: 'operator memory (RSS) at the end', value: after.mebibytes, unit: 'MiB' },
+  ];
+}
+
+async function measure(lab: Lab): Promise<readonly Figure[]> {
+  // The first failover makes what shops share, and warms the operator: it would flatter the comparison.
+  const [warmUp, single] = await Promise.all([loadShop('warm-up'), loadShop('alone')]);
+  const shops = await Promise.all(Array.from({ length: count }, (_, index) => loadShop(`shop-${index}`)));
+  await Promise.all([warmUp, single].map((shop) => deployShop(lab.source, shop)));
+  const plain = await applyPlainly(lab.source, shops, PATIENCE);
+  console.log(`kubectl has brought up ${count} shops in ${plain.toFixed(1)} s`);
+  const antipode = await installOn(lab, {}, flags);
+  try {
+    await protect(lab, [warmUp, single], 'Manual');
+    await failOverAlone(lab, warmUp);
+    const alone = await failOverAlone(lab, single);
+    await protect(lab, shops, 'Automatic');
+    console.log('all are protected; the region dies');
+    return await loseRegion(lab, antipode, shops, { plain, alone });
+  } catch (error) {
+    console.log((await antipode.log()).slice(-8000));
+    throw error;
+  } finally {
+    // What was declared goes with the lab; deleting it object by object takes long.
+    await antipode.operator().stop();
+    await rm(dirname(antipode.storeDir), { recursive: true, force: true });
+  }
+}
+
+await bundle();
+const lab = await startLab({ progress: (line) => console.log(line) });
+try {
+  const figures = await measure(lab);
+  print(figures);
+  if (figures.some(({ value, limit = Infinity }) => value > limit)) process.exitCode = 1;
+} finally {
+  await lab.stop();
+}
