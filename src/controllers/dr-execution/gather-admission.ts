@@ -8,6 +8,7 @@ import { type AdmissionFacts, AUTOMATIC_LABEL } from '../../domain/execution/adm
 import { unfinishedOf } from '../../domain/execution/earlier.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
 import { MOVES } from '../../domain/execution/move-kinds.ts';
+import { lastEndedMove } from '../../domain/execution/wait-period.ts';
 import { oriented } from '../../domain/placement/reverse.ts';
 import { claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../domain/protection/vanished.ts';
@@ -104,6 +105,7 @@ export async function gatherAdmission(
               activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
               points: knownPoints(objects, scenario.status, accepted).offered,
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
+              moved: lastEndedMove(others, scenario.uid),
               vanished: openQuestion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
               atRisk: acceptedSpec === undefined ? [] : claimsOf(scenario.status, acceptedSpec).atRisk,
