@@ -35,6 +35,10 @@ export const between = (earlier: Tick, later: Tick): Millis => (later - earlier)
 /** Wall-clock difference; for reports only, both moments from the same machine. */
 export const elapsed = (earlier: Instant, later: Instant): Millis => (later - earlier) as Millis;
 
+/** A user's duration may be longer than dates go. */
+export const laterBy = (moment: Instant, duration: Millis): Instant =>
+  instant(Math.min(moment + duration, Date.UTC(9999, 11, 31)));
+
 export const toRfc3339 = (moment: Instant): string => new Date(moment).toISOString();
 
 /** @returns undefined when `text` is not an RFC 3339 time. */

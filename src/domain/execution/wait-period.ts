@@ -1,7 +1,7 @@
 /** The quiet time after a move: regions that fail by turns must not throw an application back and forth. Pure. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { fromRfc3339, type Instant, instant, parseDuration, toRfc3339 } from '../time.ts';
+import { fromRfc3339, type Instant, laterBy, parseDuration, toRfc3339 } from '../time.ts';
 import { hasEnded } from './ended.ts';
 import { isMove } from './plan-kind.ts';
 
@@ -31,9 +31,6 @@ export function lastEndedMove(
     .at(-1);
 }
 
-/** A duration may be longer than dates go. */
-const LAST_DATE = Date.UTC(9999, 11, 31);
-
 /** @returns why no failover starts by itself yet, in words that stay the same while it lasts; undefined when one may */
 export function tooSoonAfter(
   move: EndedMove | undefined,
@@ -42,6 +39,6 @@ export function tooSoonAfter(
 ): string | undefined {
   const period = parseDuration(waitPeriod);
   if (move === undefined || period === undefined || now >= move.endedAt + period) return undefined;
-  const until = toRfc3339(instant(Math.min(move.endedAt + period, LAST_DATE)));
+  const until = toRfc3339(laterBy(move.endedAt, period));
   return `no failover starts by itself until ${until}, which is failover.waitPeriod (${waitPeriod}) after the last move, DRExecution ${move.name}: create a DRExecution by hand to move it sooner`;
 }

@@ -6,7 +6,7 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { fromRfc3339, type Instant, instant, parseDuration, toRfc3339 } from '../../domain/time.ts';
+import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import type { GatePlace } from '../gate.ts';
 import { CLAIMS, PODS, removeExactly, VOLUMES } from '../kinds.ts';
 import { hasEnded } from '../pods.ts';
@@ -17,7 +17,7 @@ const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
 
 /** Until when what is put aside now is kept, in RFC 3339. */
 export const keptUntil = ({ failover }: DRScenarioSpec, now: Instant): string =>
-  toRfc3339(instant(now + (parseDuration(failover.keepDivergence ?? '720h') ?? 0)));
+  toRfc3339(laterBy(now, parseDuration(failover.keepDivergence ?? '') ?? minutes(30 * 24 * 60)));
 
 /** Deletes the claim, once the API server has said that its volume is retained. @throws KubeError */
 export async function retireClaim(

@@ -1,5 +1,5 @@
 /** Moves that do not go as planned, of an application that shares its namespace with others. */
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { RUNS_IN_ANNOTATION } from '../../../src/api/v1alpha1/placement.ts';
@@ -19,6 +19,7 @@ import {
 const NAMESPACE = 'shared-place';
 const KEY = { namespace: 'shared-place-dr', name: 'mine' };
 const MINE = { team: 'mine' };
+const IS_RESTORED = "'antipode.dev/scenario' in object.metadata.labels";
 const PATIENT = { timeout: 90_000, interval: 400 };
 /** Of the application, for LimitRanges in its namespace. */
 const WEBHOOK = {
@@ -42,7 +43,7 @@ let scenario: Scenario;
 
 const home = (...args: string[]) => lab.source.kubectl(['-n', NAMESPACE, ...args]);
 const expectApps = (cluster: LabCluster, apps: readonly string[]) =>
-  expect.poll(() => appsIn(cluster, NAMESPACE), PATIENT).toEqual(apps);
+  vi.waitFor(async () => expect(await appsIn(cluster, NAMESPACE)).toEqual(apps), PATIENT);
 const failurePolicyIn = (cluster: LabCluster) =>
   cluster.kubectl(['get', WEBHOOK.kind, NAMESPACE, '-o', 'jsonpath={.webhooks[0].failurePolicy}']);
 const waitsForNames = ({ message = '' }: DRExecutionStatus) => message.includes('all is done but the names');
@@ -61,7 +62,12 @@ function declare() {
     dependencies: {
       readiness: [
         { name: 'long', match: "object.kind == 'Job'", ready: 'true' },
-        { name: 'broken', match: "object.kind == 'ConfigMap'", ready: 'false', failed: 'true' },
+        {
+          name: 'broken',
+          match: "object.kind == 'ConfigMap'",
+          ready: `!(${IS_RESTORED})`,
+          failed: IS_RESTORED,
+        },
       ],
     },
     dns: { records, authoritativeServers: [lab.dns.server], moment: 'OnRequest' },
