@@ -75,7 +75,13 @@ export type Session = z.infer<typeof session>;
 
 const API = `/api/kube/apis/${API_VERSION}`;
 /** What names of executions end with, before a few characters that make them unique. */
-const SUFFIX = { Failover: 'over', Restore: 'back', Test: 'test' } as const;
+const SUFFIX = {
+  Failover: 'over',
+  Switchover: 'move',
+  Failback: 'home',
+  Restore: 'back',
+  Test: 'test',
+} as const;
 
 const createdAt = ({ metadata }: Item): Instant => fromRfc3339(metadata.creationTimestamp) ?? instant(0);
 

@@ -34,3 +34,7 @@ const Line = ({ label, value, onValue }: LineProps) => (
     />
   </label>
 );
+
+/** What is still to be written, where a name confirms. */
+export const missing = (name: string, typed: string, reason: string): string | undefined =>
+  typed.trim() !== name ? `Type ${name} first.` : reason.trim() === '' ? 'Give a reason first.' : undefined;

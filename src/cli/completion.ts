@@ -5,6 +5,7 @@
  */
 import { Command, type Option } from 'commander';
 import { textAt } from '../api/fields.ts';
+import { type KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
@@ -31,6 +32,9 @@ interface Candidates {
 /** By the name of an argument or option in the help, what of the cluster it names. */
 const NAMED: ReadonlyMap<string, ResourceType> = new Map([
   ['scenario', resourceOf(drScenarioKind)],
+  // Those that the scenario names: not everybody may list RegionHealths.
+  ['region', resourceOf(drScenarioKind)],
+  ['from', resourceOf(drScenarioKind)],
   ['execution', resourceOf(drExecutionKind)],
   ['point', resourceOf(recoveryPointKind)],
 ]);
@@ -109,14 +113,21 @@ async function named(what: string, words: readonly string[], around: Surrounding
   try {
     await withObjective(options.opts<CommonOptions>(), around, async (objective, namespace) => {
       const { items } = await objective.list(type, { namespace }, around.signal);
-      names = items
-        // Points are those of the scenario that stands before.
-        .filter((object) => what !== 'point' || words.includes(textAt(object, 'spec', 'scenario') ?? ''))
-        .map(({ metadata }) => metadata.name);
+      names = items.flatMap((object) => namesIn(object, what, words));
       return { kind: 'done', text: '', notes: [] };
     });
   } catch {
     // Whoever presses Tab wants no error in the middle of their line.
   }
   return { lines: names };
+}
+
+/** Points and regions are those of the scenario that stands before. */
+function namesIn(object: KubeObject, what: string, words: readonly string[]): readonly string[] {
+  const { name } = object.metadata;
+  if (what === 'region' || what === 'from')
+    return words.includes(name)
+      ? ['source', 'recovery'].flatMap((side) => textAt(object, 'spec', side, 'region') ?? [])
+      : [];
+  return what !== 'point' || words.includes(textAt(object, 'spec', 'scenario') ?? '') ? [name] : [];
 }

@@ -1,35 +1,41 @@
 /** Says what a failover would cost now, and lets the user decide. */
 import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { survey } from '../domain/overview/facts.ts';
+import { isReversed, type Surveyed } from '../domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
-import type { Cluster } from '../kube/cluster.ts';
-import { type Outcome, problem } from './outcome.ts';
-import { readFacts } from './read-overview.ts';
-import type { ScenarioKey } from './read-scenario.ts';
-import { line } from './said.ts';
+import { announcement, askFor, type Consent } from './confirm.ts';
+import type { Outcome } from './outcome.ts';
 import { span } from './span.ts';
 import { type StartOptions, teller } from './start-execution.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** @returns why there is to be none; undefined when it may begin. @throws KubeError */
-export async function confirmFailover(
-  objective: Cluster,
-  { namespace, name }: ScenarioKey,
-  { point, output, yes }: Pick<StartOptions, 'point' | 'output'> & { readonly yes?: true },
+/** @returns why there is to be none; undefined when it may begin */
+export function confirmFailover(
+  facts: Surveyed,
+  options: StartOptions & Consent,
   around: Surroundings,
 ): Promise<Outcome | undefined> {
-  const { value, notes } = await readFacts(objective, { namespace, name }, around.signal);
-  const scenario = value.scenarios.find((one) => one.name === name);
-  if (scenario === undefined)
-    return { ...problem(`there is no DRScenario ${namespace}/${name}: choose its namespace with -n`), notes };
-  const facts = { ...value, now: around.clock.now() };
-  const preview = previewFailover(survey(scenario, facts), point ?? 'latest');
-  teller(output, around)(previewText(name, preview));
-  if (yes === true || around.ask === undefined) return undefined;
-  const answer = await around.ask(`Type ${name} to fail over: `);
-  return answer.trim() === name ? undefined : problem(`nothing was done: the answer was not ${name}`);
+  const { name } = facts.scenario;
+  const preview = previewFailover(facts, options.point ?? 'latest');
+  const { from, to, source } = preview;
+  const lacksFrom = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
+  const lines = [
+    ...costOf(preview),
+    `source: ${preview.closes === true && source !== 'Left' ? closing(preview) : SOURCE[source](from)}`,
+    ...(lacksFrom
+      ? [`a failover home needs --from ${from} unless that is lost; a failback loses nothing`]
+      : []),
+  ];
+  teller(options.output, around)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
+  return askFor(name, 'fail over', options, around);
 }
+
+const mayServe = ({ source }: FailoverPreview): boolean => source === 'Serves' || source === 'Unknown';
+
+const closing = ({ from, source }: FailoverPreview): string =>
+  source === 'Serves'
+    ? `${from} still serves, and is closed after the failover: what changes there until then is lost too`
+    : `${from} ${source === 'Lost' ? 'is lost' : 'may still serve'}; after the failover it is closed as soon as it answers`;
 
 const SOURCE: Readonly<Record<FailoverPreview['source'], (from: string) => string>> = {
   Left: () => 'it has failed over already: only a failover that did not end well can be repeated',
@@ -39,14 +45,12 @@ const SOURCE: Readonly<Record<FailoverPreview['source'], (from: string) => strin
   Lost: (from) => `${from} is lost`,
 };
 
-function previewText(name: string, preview: FailoverPreview): string {
-  const { from, to, point, noPoint, lossMillis, emptyClaims, emptyClaimNames, source } = preview;
+function costOf(preview: FailoverPreview): readonly string[] {
+  const { point, noPoint, lossMillis, emptyClaims, emptyClaimNames } = preview;
   const loss = lossMillis === undefined ? 'an unknown time' : span(lossMillis);
   const names = emptyClaimNames.length === 0 ? '' : `: ${firstFew(emptyClaimNames, 5)}`;
-  const lines = [
+  return [
     ...(point === undefined ? [`recovery point: ${noPoint}`] : [`recovery point: ${point}`, `lost: ${loss}`]),
     ...(emptyClaims === 0 ? [] : [`without data: ${counted(emptyClaims, 'volume claim')}${names}`]),
-    `source: ${SOURCE[source](from)}`,
   ];
-  return `Failover of ${name} from ${from} to ${to}\n${lines.map((text) => `  ${line(text)}\n`).join('')}`;
 }

@@ -3,6 +3,7 @@ import type { Command } from 'commander';
 import type { Control } from '../api/v1alpha1/dr-execution-control.ts';
 import { maySkip } from '../domain/execution/control.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { tooLateToCancel, whenCancelled } from '../domain/execution/went-back.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
@@ -57,8 +58,14 @@ const ASKED: readonly {
   },
   {
     name: 'cancel',
-    description: 'end an execution; what was restored stays, of a test nothing does',
-    change: () => changed({ cancelled: true }, 'ends'),
+    description:
+      'end an execution; what was restored stays, of a test nothing does, a planned move goes back',
+    change: ({ status }) => {
+      const late = tooLateToCancel(status);
+      return late === undefined
+        ? changed({ cancelled: true }, whenCancelled(status))
+        : problem(`${late}: nothing was changed`);
+    },
   },
   {
     name: 'retry',

@@ -1,35 +1,49 @@
-/** `antipode test`, `failover` and `restore`: each creates a DRExecution and follows it to its end. */
+/** `antipode test`, `failover`, `switchover`, `failback` and `restore`: each creates a DRExecution and follows it to its end. */
 import type { Command } from 'commander';
-import type { Cluster } from '../kube/cluster.ts';
+import type { Surveyed } from '../domain/overview/facts.ts';
+import { type PlannedKind } from '../domain/overview/move-preview.ts';
+import { type Consent, readSurveyed, withConsent } from './confirm.ts';
 import { confirmFailover } from './confirm-failover.ts';
+import { confirmMove, VERBS } from './confirm-move.ts';
 import type { Outcome } from './outcome.ts';
 import { executionsOnly, type StartOptions, start, type Wish, wishOf } from './start-execution.ts';
 import type { Surroundings } from './surroundings.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from './with-objective.ts';
 
-interface FailoverOptions extends StartOptions {
-  readonly yes?: true;
+interface FailoverOptions extends StartOptions, Consent {
   readonly leaveOut?: readonly string[];
 }
 
-const withStartOptions = (command: Command): Command =>
+const withFollowOptions = (command: Command): Command =>
   withAnswerOptions(command.argument('<scenario>', 'name of the DRScenario'))
-    .option('--point <name>', 'recovery point to take (default: the newest verified one)')
     .option('--reason <text>', 'why; kept in the report')
     .option('--no-wait', 'do not follow it to its end');
+
+const withStartOptions = (command: Command): Command =>
+  withFollowOptions(command).option(
+    '--point <name>',
+    'recovery point to take (default: the newest verified one)',
+  );
+
+const withFrom = (command: Command): Command =>
+  command.option('--from <region>', 'the region to leave: refused when the application is not there');
 
 /** @param confirm says why there is to be none. Default: nobody is asked */
 const startFor = (
   wish: Wish,
   options: StartOptions,
   around: Surroundings,
-  confirm?: (objective: Cluster, namespace: string) => Promise<Outcome | undefined>,
+  confirm?: (facts: Surveyed) => Promise<Outcome | undefined>,
 ): Promise<Outcome> =>
   withObjective(
     options,
     around,
-    async (objective, namespace) =>
-      (await confirm?.(objective, namespace)) ?? start(objective, namespace, wish, options, around),
+    async (objective, namespace) => {
+      const begin = () => start(objective, namespace, wish, options, around);
+      if (confirm === undefined) return begin();
+      const found = await readSurveyed(objective, { namespace, name: wish.scenario }, around);
+      return found.kind === 'problem' ? found : ((await confirm(found.facts)) ?? begin());
+    },
     executionsOnly,
   );
 
@@ -55,20 +69,26 @@ export const addRestoreCommand: AddCommand = (program, around, ended) => {
 };
 
 export const addFailoverCommand: AddCommand = (program, around, ended) => {
-  withStartOptions(
-    program.command('failover').description('bring a scenario up in its recovery region, and move its names'),
-  )
+  const command = program
+    .command('failover')
+    .description('bring a scenario up in its other region, and move its names');
+  withConsent(withFrom(withStartOptions(command)), 'fail over', around)
     .option('--leave-out <object...>', 'objects to leave out: Kind/namespace/name')
-    .option('--yes', 'do not ask; needed where nobody can answer')
-    .action(async (scenario: string, options: FailoverOptions, command: Command) => {
-      if (options.yes !== true && around.ask === undefined)
-        command.error('error: nobody can be asked without a terminal: pass --yes to fail over');
+    .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;
       const wish = { ...wishOf(scenario, 'Failover', options), ...(leaveOut && { leaveOut: [...leaveOut] }) };
-      ended(
-        await startFor(wish, options, around, (objective, namespace) =>
-          confirmFailover(objective, { namespace, name: scenario }, options, around),
-        ),
-      );
+      ended(await startFor(wish, options, around, (facts) => confirmFailover(facts, options, around)));
     });
+};
+
+export const addMoveCommands: AddCommand = (program, around, ended) => {
+  const add = (kind: PlannedKind, where: string): Command =>
+    withConsent(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], around)
+      .description(`move a scenario ${where} without loss; it is down meanwhile`)
+      .action(async (scenario: string, options: StartOptions & Consent) => {
+        const wish = wishOf(scenario, kind, options);
+        ended(await startFor(wish, options, around, (facts) => confirmMove(kind, facts, options, around)));
+      });
+  withFrom(add('Switchover', 'to its recovery region'));
+  add('Failback', 'home');
 };

@@ -9,7 +9,7 @@ import { describeLack } from '../domain/protection/lacking/lack.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
-import { readPublishedGraph, readScenario, type ScenarioKey } from './read-scenario.ts';
+import { directionNotes, readPublishedGraph, readScenario, type ScenarioKey } from './read-scenario.ts';
 
 export const GRAPH_FORMATS = ['tree', 'dot', 'mermaid', 'json'] as const;
 export type GraphFormat = (typeof GRAPH_FORMATS)[number];
@@ -46,6 +46,7 @@ export async function showGraph(
   const omission = omissionText(record);
   const notes = [
     ...(chosen?.notes ?? []),
+    ...directionNotes(found.status.acceptedSpec, found.status),
     ...ageNotes(record, found.status),
     ...(found.status.graph?.warnings ?? []),
     ...(found.status.feasibility?.notes ?? []).map(describeLack),

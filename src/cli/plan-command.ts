@@ -17,6 +17,7 @@ import { resourceOf } from '../controllers/resources.ts';
 import { hostnamesOf } from '../domain/dns/desired.ts';
 import { type Forecast, planDiff } from '../domain/graph/diff/plan-diff.ts';
 import type { Style } from '../domain/graph/render/style.ts';
+import { oriented } from '../domain/placement/reverse.ts';
 import { specRejections } from '../domain/protection/acceptance.ts';
 import { measuredDurations } from '../domain/protection/durations.ts';
 import { forecast } from '../domain/protection/forecast.ts';
@@ -26,7 +27,7 @@ import { KubeError } from '../kube/errors.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { compareGraphs } from './plan-graphs.ts';
 import { type Plan, planJson, planText } from './plan-text.ts';
-import { readScenario, type Scenario, type ScenarioKey } from './read-scenario.ts';
+import { directionNotes, readScenario, type Scenario, type ScenarioKey } from './read-scenario.ts';
 import type { ScenarioFile } from './scenario-file.ts';
 import { REGIONS, type SourceDeps } from './source-graph.ts';
 
@@ -55,12 +56,13 @@ export async function plan(
   const rejections = specRejections(file.spec);
   if (rejections.length > 0)
     return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
-  const before = present === undefined ? undefined : specInForce(present);
+  const before = present === undefined ? undefined : acceptedSpecOf(present);
   const { executions, notes: journalNotes } = await readJournals(key, deps, signal);
-  const graphs = await compareGraphs(key, { present, before, after: file.spec }, deps, signal);
+  const inForce = asTheyHold(present, before, file.spec);
+  const graphs = await compareGraphs(key, inForce, deps, signal);
   const forecasts = {
-    before: forecastFor(before ?? file.spec, executions),
-    after: forecastFor(file.spec, executions),
+    before: forecastFor(inForce.before ?? inForce.after, executions),
+    after: forecastFor(inForce.after, executions),
   };
   const found: Plan = {
     scenario: key,
@@ -80,6 +82,7 @@ export async function plan(
   const notes = [
     ...validation.notes,
     ...inForceNotes(present),
+    ...directionNotes(file.spec, present?.status),
     ...(await regionNotes(file.spec, deps, signal)),
     ...journalNotes,
     ...(graphs.kind === 'impossible' ? [] : graphs.notes),
@@ -88,6 +91,16 @@ export async function plan(
   return graphs.kind === 'impossible'
     ? { kind: 'problem', message: `this would not be accepted: ${graphs.message}`, text, notes }
     : { kind: 'done', text, notes };
+}
+
+/** Specs are compared as they are written, and what they protect is read where it runs. */
+function asTheyHold(
+  present: Scenario | undefined,
+  before: DRScenarioSpec | undefined,
+  after: DRScenarioSpec,
+) {
+  const placement = present?.status.placement;
+  return { present, before: before && oriented(before, placement), after: oriented(after, placement) };
 }
 
 interface Journals {
@@ -163,7 +176,7 @@ async function validate(
   }
 }
 
-const specInForce = (present: Scenario): DRScenarioSpec | undefined =>
+const acceptedSpecOf = (present: Scenario): DRScenarioSpec | undefined =>
   present.status.acceptedSpec ?? (present.kind === 'valid' ? present.spec : undefined);
 
 function inForceNotes(present: Scenario | undefined): readonly string[] {

@@ -23,7 +23,7 @@ const POINTS = resourceOf(recoveryPointKind);
 interface PointLine
   extends Pick<
     RecoveryPointStatus,
-    'sequence' | 'verifiedAt' | 'provenAt' | 'data' | 'bytes' | 'size' | 'missing'
+    'sequence' | 'verifiedAt' | 'provenAt' | 'data' | 'bytes' | 'size' | 'missing' | 'sourceRegion'
   > {
   readonly name: string;
   readonly capturedAt: string;
@@ -59,10 +59,22 @@ async function pointsOf(
   const lines = items.flatMap((object): readonly PointLine[] => {
     const parsed = parseResource(object, { spec: recoveryPointSpec, status: recoveryPointStatus });
     if (parsed.kind === 'invalid' || parsed.spec.scenario !== scenario) return [];
-    const { capturedAt = '', sequence, verifiedAt, provenAt, data, bytes, size, missing } = parsed.status;
+    const {
+      capturedAt = '',
+      sequence,
+      verifiedAt,
+      provenAt,
+      data,
+      bytes,
+      size,
+      missing,
+      sourceRegion,
+    } = parsed.status;
     const kept = parsed.spec.keep === undefined ? {} : { kept: parsed.spec.keep };
     const { name } = object.metadata;
-    return [{ name, capturedAt, sequence, verifiedAt, provenAt, data, bytes, size, missing, ...kept }];
+    return [
+      { name, capturedAt, sequence, verifiedAt, provenAt, data, bytes, size, missing, sourceRegion, ...kept },
+    ];
   });
   return newestFirst(lines);
 }
@@ -75,8 +87,11 @@ async function whyNone(objective: Cluster, key: ScenarioKey, signal: AbortSignal
 }
 
 function pointsText(points: readonly PointLine[], now: Instant): string {
+  const isMixed = new Set(points.flatMap(({ sourceRegion }) => sourceRegion ?? [])).size > 1;
+  const from = (text: string) => (isMixed ? [text] : []);
   const rows = points.map((point) => [
     point.name,
+    ...from(point.sourceRegion ?? '-'),
     since(point.capturedAt, now),
     since(point.verifiedAt, now),
     since(point.provenAt, now),
@@ -84,6 +99,6 @@ function pointsText(points: readonly PointLine[], now: Instant): string {
     point.size ?? '-',
     point.missing === true ? 'not whole in the store any more' : line(point.kept ?? ''),
   ]);
-  const titles = ['POINT', 'AGE', 'VERIFIED', 'PROVEN', 'DATA', 'SIZE', 'KEPT'];
+  const titles = ['POINT', ...from('FROM'), 'AGE', 'VERIFIED', 'PROVEN', 'DATA', 'SIZE', 'KEPT'];
   return `${table([titles, ...rows]).join('\n')}\n`;
 }

@@ -11,9 +11,15 @@ import { addCompletionCommand } from './completion-command.ts';
 import { addConsoleCommand } from './console-command.ts';
 import { addControlCommands } from './control-commands.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
-import { addFailoverCommand, addRestoreCommand, addTestCommand } from './execution-commands.ts';
+import {
+  addFailoverCommand,
+  addMoveCommands,
+  addRestoreCommand,
+  addTestCommand,
+} from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
 import { harmless } from './harmless.ts';
+import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
@@ -34,6 +40,8 @@ const COMMANDS: readonly AddCommand[] = [
   addPointsCommand,
   addTestCommand,
   addFailoverCommand,
+  addMoveCommands,
+  addOpenCommand,
   addRestoreCommand,
   addControlCommands,
   addReportCommand,

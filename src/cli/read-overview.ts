@@ -8,6 +8,7 @@ import { type Parsed, parseResource } from '../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import { isEndPhase } from '../domain/execution/ended.ts';
+import { MOVES } from '../domain/execution/move-kinds.ts';
 import {
   type ExecutionObject,
   type OverviewFacts,
@@ -82,9 +83,9 @@ function executionsToRead({ status }: ScenarioObject, isDetailed: boolean): read
   return [...new Set(names)];
 }
 
-/** Whether it says how the scenario is: it has not ended, or was a failover that did not succeed. */
+/** Whether it says how the scenario is: it has not ended, or was a move that did not succeed. */
 const isTold = ({ kind, phase }: NonNullable<ScenarioObject['status']['lastExecution']>): boolean =>
-  !isEndPhase(phase) || (kind === 'Failover' && phase !== 'Succeeded');
+  !isEndPhase(phase) || (MOVES.some((move) => move === kind) && phase !== 'Succeeded');
 
 export type ReadExecution = ExecutionObject & { readonly object: KubeObject };
 

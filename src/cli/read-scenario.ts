@@ -13,6 +13,7 @@ import { resourceOf } from '../controllers/resources.ts';
 import { findCondition } from '../domain/conditions.ts';
 import type { GraphRecord } from '../domain/graph/render/record.ts';
 import { unpack } from '../domain/graph/render/unpack.ts';
+import { reversalOf } from '../domain/placement/reverse.ts';
 import type { Cluster } from '../kube/cluster.ts';
 
 export type Scenario = Parsed<DRScenarioSpec, DRScenarioStatus>;
@@ -31,6 +32,17 @@ export async function readScenario(
 ): Promise<Scenario | undefined> {
   const object = await objective.get(SCENARIOS, key, signal);
   return object && parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
+}
+
+/** For what shows objects, while these are not of the region that the spec calls the source. */
+export function directionNotes(
+  spec: DRScenarioSpec | undefined,
+  status: DRScenarioStatus | undefined,
+): readonly string[] {
+  const reversal = spec && reversalOf(spec, status?.placement);
+  return reversal === undefined
+    ? []
+    : [`it has moved, and is copied from ${reversal.away} to ${reversal.home}`];
 }
 
 export type PublishedGraph =

@@ -1,8 +1,12 @@
 /** One scenario with what is not well, what runs, and its last test. Pure. */
 import type { Condition } from '../api/v1alpha1/common.ts';
+import { type DivergenceStatus, type GateStatus } from '../api/v1alpha1/dr-scenario-gates.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
+import { conditionOf } from '../domain/overview/assessment.ts';
 import {
+  directionOf,
   type ExecutionObject,
+  isReversed,
   type OverviewFacts,
   type ScenarioObject,
   survey,
@@ -22,6 +26,11 @@ interface ExecutionLine {
 export interface ScenarioDetail {
   readonly scenario: ScenarioLine;
   readonly conditions: readonly Pick<Condition, 'type' | 'status' | 'reason' | 'message'>[];
+  readonly direction: { readonly from: string; readonly to: string; readonly reversed: boolean };
+  /** Absent before its first move. */
+  readonly fenced?: Pick<Condition, 'status' | 'reason' | 'message'>;
+  readonly gates?: readonly GateStatus[];
+  readonly divergence?: DivergenceStatus;
   readonly running?: ExecutionLine;
   readonly lastTest?: ExecutionLine;
 }
@@ -31,8 +40,14 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
   const [lastTest] = facts.executions
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
+  const { gates, divergence } = scenario.status;
+  const fenced = conditionOf(surveyed, 'Fenced');
   return {
     scenario: lineOf(surveyed),
+    direction: { ...directionOf(scenario), reversed: isReversed(scenario) },
+    ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
+    ...(gates && { gates }),
+    ...(divergence && { divergence }),
     conditions: (scenario.status.conditions ?? [])
       .filter((condition) => !isWell(condition))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),

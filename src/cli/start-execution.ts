@@ -1,8 +1,9 @@
-/** Creates a DRExecution, the one thing that the command line ever writes, and follows it. */
+/** Creates a DRExecution, the one thing that the command line ever creates, and follows it. */
 import type { z } from 'zod';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
+import { wentBack } from '../domain/execution/went-back.ts';
 import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { describeEnd } from './execution-report.ts';
@@ -20,6 +21,7 @@ export type Wish = z.input<typeof drExecutionSpec>;
 export interface StartOptions extends AnswerOptions {
   readonly reason?: string;
   readonly point?: string;
+  readonly from?: string;
   /** False with `--no-wait`. */
   readonly wait: boolean;
 }
@@ -33,10 +35,15 @@ export const executionsOnly: Rights = {
 export const teller = (output: TextFormat, { stdout, stderr }: Surroundings): ((text: string) => void) =>
   output === 'json' ? stderr : stdout;
 
-export const wishOf = (scenario: string, kind: Wish['kind'], { reason, point }: StartOptions): Wish => ({
+export const wishOf = (
+  scenario: string,
+  kind: Wish['kind'],
+  { reason, point, from }: StartOptions,
+): Wish => ({
   scenario,
   kind,
   ...(reason === undefined ? {} : { reason }),
+  ...(from === undefined ? {} : { from }),
   ...(point === undefined ? {} : { recoveryPoint: point }),
 });
 
@@ -88,7 +95,9 @@ function outcomeOf(
       return status.phase === 'Succeeded'
         ? { kind: 'done', text, notes: [] }
         : {
-            ...problem(`${name} ${status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`),
+            ...problem(
+              `${name} ${wentBack(status) ? 'was given up' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
+            ),
             text,
           };
     }

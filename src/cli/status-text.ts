@@ -1,9 +1,11 @@
 /** `antipode status` for people: regions, then scenarios, those that need somebody first. Pure. */
 
+import { counted } from '../domain/counted.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import type { Urgency } from '../domain/overview/assessment.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/overview.ts';
-import type { Instant } from '../domain/time.ts';
+import { type Instant, millis } from '../domain/time.ts';
+import { moment } from '../evidence/words.ts';
 import { line } from './said.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
 import { since, span } from './span.ts';
@@ -91,6 +93,8 @@ export function detailText(detail: ScenarioDetail, shown: Shown): string {
   const { scenario, conditions, running, lastTest } = detail;
   const blocks = [
     scenarioLines([scenario], false, shown),
+    placeLines(detail),
+    divergenceLines(detail),
     conditions.length === 0
       ? ['All conditions are well.']
       : [
@@ -115,4 +119,31 @@ export function detailText(detail: ScenarioDetail, shown: Shown): string {
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
     .join('\n\n')}\n`;
+}
+
+function placeLines({
+  scenario,
+  direction: { from, to, reversed },
+  fenced,
+}: ScenarioDetail): readonly string[] {
+  if (fenced === undefined) return [];
+  return [
+    ...(scenario.region === from ? [`Copied: from ${from} to ${to}${reversed ? ', its home' : ''}`] : []),
+    `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${line(fenced.message)}`,
+  ];
+}
+
+function divergenceLines({ divergence }: ScenarioDetail): readonly string[] {
+  if (divergence === undefined) return [];
+  const { region, since: begun, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const lines = [
+    `both regions may have served for at most ${span(millis(overlapMillis))}`,
+    ...changes,
+    ...claims.map((claim) => `may have newer data: ${claim}`),
+    `the whole list is in the store until ${moment(keptUntil)}: ${file}`,
+  ];
+  return [
+    `Changed only in ${region} since ${moment(begun)}: ${counted(objects, 'object')}`,
+    ...lines.map((text) => `  ${line(text)}`),
+  ];
 }

@@ -7,6 +7,7 @@ import { normalize } from 'node:path/posix';
 import type { AccessRule } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { renaming } from './renaming.ts';
 import { fits } from './wildcard.ts';
 
 /** A RegionHealth has these rules; they are undefined when its owner has said nothing. */
@@ -117,16 +118,6 @@ const PATCH: AccessRequest = {
   isGranted: (rule) => rule.patches,
   missing: 'patches: true',
 };
-
-/** Returns a function that finds the name of a namespace in the recovery region. */
-export function renaming({ replication }: DRScenarioSpec): (name: string) => string {
-  const to = new Map(
-    replication.transforms.flatMap(({ namespaces = [] }) =>
-      namespaces.map((one) => [one.from, one.to] as const),
-    ),
-  );
-  return (name) => to.get(name) ?? name;
-}
 
 const covers = (patterns: readonly string[], name: string): boolean =>
   patterns.some((pattern) => fits(pattern, name));

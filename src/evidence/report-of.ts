@@ -9,6 +9,7 @@ import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../api/v1al
 import { findCondition } from '../domain/conditions.ts';
 import { AUTOMATIC_LABEL } from '../domain/execution/admit.ts';
 import type { ExecutionReport } from '../domain/execution/report.ts';
+import { wasGivenUp, wentBack } from '../domain/execution/went-back.ts';
 import { objectivesOf } from './objectives.ts';
 import { type ExecutionRecord, REPORT_FORMAT, type ReportCheck, type ReportStep } from './report.ts';
 
@@ -30,12 +31,14 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
     outcome: {
       phase: status.phase ?? '',
       ...present({ message: status.message, serving: report?.serving, lost: report?.lost }),
+      ...(wasGivenUp(status) && { wentBack: wentBack(status) }),
       ...present({ took: report?.took }),
       ...(report === undefined ? {} : { objectsRestored: report.objectsRestored }),
     },
     objectives: objectivesOf(status),
     steps: steps.map(stepOf),
-    checks: checksOf(status),
+    // They are of the region that it did not go to.
+    checks: wasGivenUp(status) ? [] : checksOf(status),
     claims: (report?.claims ?? []).map(({ claim, state, message, lost }) => ({
       claim,
       state,
@@ -67,11 +70,12 @@ function measuredOf({
 
 function askedOf(
   { namespace = '', name, uid = '' }: ObjectMeta,
-  { scenario, kind, recoveryPoint, objects, leaveOut, reason }: DRExecutionSpec,
+  { scenario, kind, recoveryPoint, objects, leaveOut, reason, from }: DRExecutionSpec,
 ): ExecutionRecord['execution'] {
   const asked = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
   return {
     ...asked,
+    ...present({ from }),
     ...(objects === undefined ? {} : { objects }),
     ...(leaveOut === undefined ? {} : { leaveOut }),
   };

@@ -62,8 +62,9 @@ const execution = z.object({
   name: text.describe('Name of the DRExecution.'),
   uid: text.describe('Tells it from others of its name.'),
   scenario: text.describe('The DRScenario that it was for.'),
-  kind: text.describe('The operation: `Failover`, `Restore`, …'),
+  kind: text.describe('The operation: `Failover`, `Switchover`, `Failback`, `Restore`, …'),
   recoveryPoint: text.describe('The recovery point as asked for: a name, or `latest`.'),
+  from: text.optional().describe('The region that a move was asked to leave.'),
   objects: z.array(text).optional().describe('What was to be put back.'),
   leaveOut: z.array(text).optional().describe('What was to be left out.'),
   reason: text.describe('Why, in the words of who asked.'),
@@ -82,6 +83,12 @@ const requestedBy = z.object({
 const outcome = z.object({
   phase: text.describe('`Succeeded`, `Failed` or `Refused`.'),
   message: text.optional().describe('The same in a sentence.'),
+  wentBack: z
+    .boolean()
+    .optional()
+    .describe(
+      'Of a Switchover or Failback that was given up: whether the region that it was to leave is open.',
+    ),
   serving: text.optional().describe('What serves users, since when; absent when nothing is known to.'),
   lost: text.optional().describe('How much was lost, for people; of a Restore, how old the objects are.'),
   took: text.optional().describe('How long it took, for people.'),

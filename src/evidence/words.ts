@@ -10,7 +10,10 @@ const OUTCOMES: Readonly<Record<string, string>> = {
 
 /** `Failover of shop succeeded`. */
 export function headline({ execution, outcome }: ExecutionRecord): string {
-  const ended = OUTCOMES[outcome.phase] ?? outcome.phase;
+  const ended =
+    outcome.wentBack === true
+      ? 'was given up: the application stays where it was'
+      : (OUTCOMES[outcome.phase] ?? outcome.phase);
   const isServed = outcome.phase === 'Failed' && outcome.serving !== undefined;
   return `${execution.kind} of ${execution.scenario} ${ended}${isServed ? ' in part: users are served' : ''}`;
 }

@@ -6,6 +6,7 @@ import { collectedGauges } from './collected-gauge.ts';
 export interface ConditionState {
   readonly type: string;
   readonly status: string;
+  readonly reason?: string;
 }
 
 /** @param label what the name of the object is told as */

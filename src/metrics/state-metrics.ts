@@ -8,7 +8,7 @@ const PHASES = drScenarioStatus.shape.phase.unwrap().options;
 
 export interface ScenarioState {
   readonly phase: NonNullable<DRScenarioStatus['phase']>;
-  /** The newest failover or restore, as long as its DRExecution exists. */
+  /** The newest move or restore, as long as its DRExecution exists. */
   readonly lastExecution: { readonly kind: string; readonly phase: string } | undefined;
   readonly conditions: readonly ConditionState[];
 }
@@ -22,12 +22,23 @@ export function stateMetrics(registry: Registry) {
   });
   gauge(
     'antipode_last_execution',
-    '1 for the kind and phase of the newest failover or restore.',
+    '1 for the kind and phase of the newest move or restore.',
     ['scenario', 'kind', 'phase'],
     (set) => {
       for (const [scenario, { lastExecution }] of known)
         if (lastExecution !== undefined)
           set({ scenario, kind: lastExecution.kind, phase: lastExecution.phase }, 1);
+    },
+  );
+  gauge(
+    'antipode_scenario_fence',
+    '1 for the reason of the condition Fenced.',
+    ['scenario', 'reason'],
+    (set) => {
+      for (const [scenario, state] of known) {
+        const { reason } = state.conditions.find(({ type }) => type === 'Fenced') ?? {};
+        if (reason !== undefined) set({ scenario, reason }, 1);
+      }
     },
   );
   const conditions = conditionMetrics(registry, 'antipode_scenario_condition', 'scenario');

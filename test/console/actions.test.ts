@@ -92,6 +92,7 @@ it('fails over by keyboard alone, once the name is typed', async () => {
     {
       scenario: 'shop',
       kind: 'Failover',
+      from: 'eu-west',
       recoveryPoint: 'latest',
       reason: expect.stringContaining('eu-west is lost since') as unknown,
       requestedBy: 'ada',

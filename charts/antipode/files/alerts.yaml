@@ -121,7 +121,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The last {{ $labels.kind }} of {{ $labels.scenario }} failed"
-          description: "Part of the application may be missing. Remove the cause that the failed steps of the DRExecution name, and create another one: it goes on from what is there."
+          description: "{{ if match `Switchover|Failback` $labels.kind }}The message of the DRExecution says where the application is, and what to mend{{ else }}Part of the application may be missing. Remove the cause that the failed steps of the DRExecution name, and create another one: it goes on from what is there{{ end }}."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
       - alert: AntipodeUnprotectedAfterFailover
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="FailedOver"}) == 1
@@ -129,9 +129,28 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} runs in its recovery region, and nothing protects it there"
-          description: "Nothing has been copied since the failover. Exchange source and recovery in the DRScenario."
+          summary: "{{ $labels.scenario }} has moved, and nothing protects it where it runs"
+          description: "Nothing has been copied since the move. Copying turns round once the region that was left is closed: the condition Fenced of the DRScenario says what that waits for."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeUnprotectedAfterFailover.md
+      # What needs a person is told soon; what ends by itself, when it has not for an hour. A move that runs has the gates to itself.
+      - record: antipode:scenario_closing
+        expr: |
+          max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent"})
+          unless max without (instance, pod, condition, status) (antipode_scenario_condition{condition="Closable", status="False"})
+      - alert: AntipodeRegionNotClosed
+        expr: |
+          (
+            max without (instance, pod, reason) (antipode_scenario_fence{reason=~"PersonDecides|GateClosed"})
+            or (antipode:scenario_closing and antipode:scenario_closing offset 55m)
+          )
+          unless max without (instance, pod, phase) (antipode_scenario_phase{phase="FailingOver"}) == 1
+        for: 5m
+        keep_firing_for: 5m
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ $labels.scenario }} may run in both of its regions, or in neither"
+          description: "The region that it left is not closed, or a person has to say where it is to run. Do what the condition Fenced of the DRScenario says."
+          runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionNotClosed.md
 
       - alert: AntipodeProofFailed
         expr: max without (instance, pod) (antipode_proof_succeeded) == 0 unless antipode:scenario_away

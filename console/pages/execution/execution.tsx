@@ -1,6 +1,8 @@
 /** One execution: as it runs, what it waits for; afterwards what came of it. */
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
+import { moves } from '../../../src/domain/execution/move-kinds.ts';
+import { isGoingBack } from '../../../src/domain/execution/went-back.ts';
 import { fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import type { ExecutionNow } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
@@ -29,6 +31,11 @@ export function Execution({ namespace, name }: { namespace: string; name: string
       {spec.kind === 'Test' && !hasEnded(execution) && (
         <Notice mark="ok">
           <p>It runs in namespaces of its own. What is at work is not touched, and copies go on.</p>
+        </Notice>
+      )}
+      {phase === 'Running' && isGoingBack(status) && (
+        <Notice mark="warn">
+          <p>The move is given up: the application goes back to {status.plan?.sourceRegion}.</p>
         </Notice>
       )}
       {phase === 'Pending' && (
@@ -60,7 +67,7 @@ export function Execution({ namespace, name }: { namespace: string; name: string
 function Head({ execution, now }: { execution: ExecutionNow; now: Instant }) {
   const { namespace, spec, status } = execution;
   const startedAt = fromRfc3339(status.startedAt ?? '');
-  const target = spec.kind === 'Failover' && status.plan ? ` to ${status.plan.recoveryRegion}` : '';
+  const target = moves(spec.kind) && status.plan ? ` to ${status.plan.recoveryRegion}` : '';
   return (
     <header class="page-head">
       <p>

@@ -1,4 +1,6 @@
 /** What came of an execution, in a word with its mark, and its figures against the objectives of its day. */
+
+import { wentBack } from '../../../src/domain/execution/went-back.ts';
 import { millis, parseDuration } from '../../../src/domain/time.ts';
 import type { ExecutionNow } from '../../live/executions.ts';
 import { Against } from '../../parts/figures.tsx';
@@ -16,6 +18,7 @@ const MARKS: Readonly<Record<Phase, Mark>> = {
 
 export const Outcome = ({ execution: { spec, status } }: { execution: ExecutionNow }) => {
   const { phase = 'Pending' } = status;
+  if (wentBack(status)) return <State mark="warn">{spec.kind} given up</State>;
   return (
     <State mark={MARKS[phase]}>
       {spec.kind} {phase.toLowerCase()}

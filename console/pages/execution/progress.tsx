@@ -39,12 +39,18 @@ export function Progress({ status, predicted, now }: Props) {
         <Fact term="Recovery time so far" note={rto && leftOf(elapsed(began, now), rto)}>
           <Against value={elapsed(began, now)} target={rto} />
         </Fact>
-        <Fact term="Lost" note={pointAt && `the recovery point is as of ${exact(pointAt, now)}`}>
-          <Against
-            value={pointAt && elapsed(pointAt, lostAt)}
-            target={parseDuration(plan?.objectives?.rpo ?? '')}
-          />
-        </Fact>
+        {plan?.move?.planned === true ? (
+          <Fact term="Lost" note="the last copy is made when nothing writes any more">
+            nothing
+          </Fact>
+        ) : (
+          <Fact term="Lost" note={pointAt && `the recovery point is as of ${exact(pointAt, now)}`}>
+            <Against
+              value={pointAt && elapsed(pointAt, lostAt)}
+              target={parseDuration(plan?.objectives?.rpo ?? '')}
+            />
+          </Fact>
+        )}
         {left !== undefined && <Fact term="Still to go">{left}</Fact>}
         <Fact term="Steps done">{progress?.replace('/', ' of ') ?? 'none'}</Fact>
       </Facts>

@@ -2,6 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
 import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
+import { tooLateToCancel, whenCancelled } from '../../../src/domain/execution/went-back.ts';
 import type { ExecutionNow } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
@@ -23,7 +24,10 @@ export function Steering({ execution }: { execution: ExecutionNow }) {
     steer(namespace, name, changes).catch((error: unknown) => setRefusal(messageOf(error)));
   };
   const open = steps.filter((step) => maySkip(step) && step.phase !== 'Succeeded' && !isWaived(step));
-  if (control.cancelled === true) return <p class="quiet">It was cancelled, and ends.</p>;
+  const late = tooLateToCancel(status);
+  // A planned move that goes on all the same may need a step left out.
+  if (control.cancelled === true && late === undefined)
+    return <p class="quiet">It was cancelled, and {whenCancelled(status)}.</p>;
   return (
     <section class="steering" aria-label="What you can do">
       <div class="buttons">
@@ -45,12 +49,12 @@ export function Steering({ execution }: { execution: ExecutionNow }) {
             Try failed steps again
           </Button>
         )}
-        {isSure ? (
+        {isSure && late === undefined ? (
           <Button look="danger" not={not} onClick={() => ask({ cancelled: true })}>
             Cancel it for good
           </Button>
         ) : (
-          <Button look="careful" not={not} onClick={() => setSure(true)}>
+          <Button look="careful" not={not ?? (late && `Too late: ${late}.`)} onClick={() => setSure(true)}>
             Cancel…
           </Button>
         )}

@@ -5,6 +5,12 @@ import { partsOf, shortName } from '../../parts/names.ts';
 
 const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> = {
   Prepare: () => 'Prepare the recovery region',
+  Close: () => 'Close the region that is left',
+  Capture: () => 'Make the last copy',
+  Clear: () => 'Clear what is left from before',
+  Open: () => 'Open the region that takes over',
+  Withdraw: () => 'Go back: close the other region',
+  Reopen: () => 'Go back: open where it ran',
   Restore: shortName,
   DNS: (hostname) => `Move ${hostname}`,
   Check: (name) => `Check: ${name}`,

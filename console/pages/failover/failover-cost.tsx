@@ -84,9 +84,9 @@ function Loss({ preview: { noPoint, lossMillis }, facts }: PartProps) {
   );
 }
 
-/** Nothing stops the source: what it serves beside the recovery region is lost, or has to be merged by hand. */
-function Source({ preview: { from, to, source }, facts: { active } }: PartProps) {
-  const beside = `beside ${to} until you stop it there`;
+/** What the source serves beside the recovery region is lost, or has to be merged by hand. */
+function Source({ preview: { from, to, source, closes }, facts: { active } }: PartProps) {
+  const beside = `beside ${to} until ${closes === true ? 'Antipode has closed it' : 'you stop it there'}`;
   // The dialog says so, and lets nothing be started.
   if (source === 'Left') return null;
   if (source === 'Lost')
@@ -100,8 +100,9 @@ function Source({ preview: { from, to, source }, facts: { active } }: PartProps)
   return (
     <Notice mark="bad">
       <p>
-        <b>{isKnown ? `${from} still serves.` : `${from} may still serve: it is ${verdict}.`}</b> Nothing
-        stops it: it would serve {beside}. {!isKnown && <bdi>{withStop(message)}</bdi>}
+        <b>{isKnown ? `${from} still serves.` : `${from} may still serve: it is ${verdict}.`}</b>{' '}
+        {closes === true ? 'It' : 'Nothing stops it: it'} would serve {beside}.{' '}
+        {!isKnown && <bdi>{withStop(message)}</bdi>}
       </p>
     </Notice>
   );

@@ -2,6 +2,8 @@
 import { useState } from 'preact/hooks';
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import {
+  activeRegionOf,
+  directionOf,
   isLost,
   isMoved,
   type ScenarioObject,
@@ -14,7 +16,7 @@ import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
-import { Confirmation } from '../../parts/confirmation.tsx';
+import { Confirmation, missing } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
 import { clock } from '../../parts/moment.ts';
 import { withStop } from '../../parts/names.ts';
@@ -30,7 +32,9 @@ interface Props {
 const LATEST = 'latest';
 
 export function Failover({ scenario, world }: Props) {
-  const { name, namespace, spec } = scenario;
+  const { name, namespace } = scenario;
+  // As when it was opened: what was typed for one direction is no consent to the other.
+  const [{ from, to }] = useState(() => directionOf(scenario));
   const { start, isStarting, refusal } = useStart(namespace);
   const [point, setPoint] = useState(LATEST);
   const [typed, setTyped] = useState('');
@@ -40,11 +44,11 @@ export function Failover({ scenario, world }: Props) {
     useWhyNot(scenario, world) ?? (isStarting ? 'It is being started.' : missing(name, typed, reason));
   const confirm = (): void => {
     if (not === undefined)
-      start({ scenario: name, kind: 'Failover', recoveryPoint: point, reason: reason.trim() });
+      start({ scenario: name, kind: 'Failover', from, recoveryPoint: point, reason: reason.trim() });
   };
   const leave = (): void => location.assign(scenarioHref(scenario));
   return (
-    <Dialog title={`Fail over ${name} to ${spec.recovery.region}`} onLeave={leave} onConfirm={confirm}>
+    <Dialog title={`Fail over ${name} to ${to}`} onLeave={leave} onConfirm={confirm}>
       <FailoverCost facts={facts} point={point} onPoint={setPoint} />
       <Confirmation
         reason={reason}
@@ -66,19 +70,16 @@ export function Failover({ scenario, world }: Props) {
   );
 }
 
-const missing = (name: string, typed: string, reason: string): string | undefined =>
-  typed.trim() !== name ? `Type ${name} first.` : reason.trim() === '' ? 'Give a reason first.' : undefined;
-
 /** Why there can be no failover now, whatever is typed. */
 function useWhyNot(scenario: ScenarioObject, { executions }: World): string | undefined {
   const { whyNot } = useLive();
-  const { namespace, spec } = scenario;
+  const { namespace } = scenario;
   // A test that runs gives way.
   const running = executionsOf(scenario, executions).find(
     (one) => !hasEnded(one) && one.spec.kind !== 'Test',
   );
   if (running !== undefined) return `${running.name} runs already.`;
-  if (isMoved(scenario)) return `It runs in ${spec.recovery.region} already.`;
+  if (isMoved(scenario)) return `It runs in ${activeRegionOf(scenario)} already.`;
   return whyNot(namespace);
 }
 

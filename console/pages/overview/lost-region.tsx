@@ -1,6 +1,6 @@
 /** The first thing read at night: what is lost, what recovers by itself, what waits for a person. */
 import type { Urgency } from '../../../src/domain/overview/assessment.ts';
-import type { RegionObject } from '../../../src/domain/overview/facts.ts';
+import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import type { Judged } from '../../../src/domain/overview/overview.ts';
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import { exact } from '../../parts/moment.ts';
@@ -49,7 +49,7 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
 
 function Tally({ region, lines }: { region: string; lines: readonly Judged[] }) {
   const hit = lines.filter(
-    ({ scenario, line }) => scenario.spec.source.region === region || line.region === region,
+    ({ scenario, line }) => directionOf(scenario).from === region || line.region === region,
   );
   const of = (urgency: Urgency) => hit.filter(({ line }) => line.urgency === urgency).length;
   const [waiting, running, back] = [of('Act'), of('Busy'), of('Moved')];

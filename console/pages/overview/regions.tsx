@@ -1,7 +1,7 @@
 /** Each region with its verdict, its zones and why, and what its loss would mean now. */
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
-import type { RegionObject } from '../../../src/domain/overview/facts.ts';
+import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import { type IfLost, ifLost } from '../../../src/domain/overview/if-lost.ts';
 import type { World } from '../../live/world.ts';
 import { count, withStop } from '../../parts/names.ts';
@@ -35,7 +35,7 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
   const { verdict = 'Unknown', zones = [], zonesHealthy, message } = status;
   // All scenarios are judged for it, so once a second is enough.
   const loss = useMemo(() => inWords(ifLost(name, world)), [name, world.now]);
-  const spare = world.scenarios.filter(({ spec }) => spec.recovery.region === name).length;
+  const spare = world.scenarios.filter((one) => directionOf(one).to === name).length;
   return (
     <article class={`place is-${verdict.toLowerCase()}`} aria-label={`Region ${name}`}>
       <header>

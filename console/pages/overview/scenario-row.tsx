@@ -1,5 +1,6 @@
 /** One scenario in the list: its state, RPO and RTO against their objectives, the last proof and the next step. */
 import { useMemo } from 'preact/hooks';
+import { directionOf } from '../../../src/domain/overview/facts.ts';
 import type { Judged, ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Against, Ago } from '../../parts/figures.tsx';
@@ -22,7 +23,7 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
     <RowName>
       <a href={scenarioHref(line)}>{line.name}</a>
       <span class="route">
-        {scenario.spec.source.region} → {line.recovery}
+        {directionOf(scenario).from} → {line.recovery}
       </span>
     </RowName>
     <Cell class="what">

@@ -1,8 +1,10 @@
 /** One scenario: what would be lost now, what there is to recover from, and what proves it. */
 import { isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
+import { oriented } from '../../../src/domain/placement/reverse.ts';
 import { type ExecutionNow, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
+import { type World } from '../../live/world.ts';
 import { withStop } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
@@ -14,9 +16,11 @@ import { Order } from '../graph/order.tsx';
 import { Missing } from '../missing.tsx';
 import { Claims } from './claims.tsx';
 import { Conditions } from './conditions.tsx';
+import { Gates } from './gates.tsx';
 import { History } from './history.tsx';
 import { IfLostNow } from './if-lost-now.tsx';
 import { LastTest } from './last-test.tsx';
+import { MoveButton } from './move-button.tsx';
 import { Points } from './points.tsx';
 import { TestButton } from './test-button.tsx';
 
@@ -35,10 +39,11 @@ export function Scenario({ namespace, name, isAsked }: Props) {
   const executions = executionsOf(scenario, world.executions);
   return (
     <>
-      <Head scenario={scenario} line={line} executions={executions} />
+      <Head world={world} scenario={scenario} line={line} executions={executions} />
       {isAsked && <Failover scenario={scenario} world={world} />}
       <Trouble scenario={scenario} line={line} />
       <IfLostNow scenario={scenario} world={world} />
+      <Gates scenario={scenario} now={world.now} />
       <Points scenario={scenario} world={world} />
       <Claims volumes={scenario.status.volumes ?? []} now={world.now} />
       <Order key={`${namespace}/${name}`} scenario={scenario} isCut={world.cut !== undefined} />
@@ -50,12 +55,13 @@ export function Scenario({ namespace, name, isAsked }: Props) {
 }
 
 interface HeadProps {
+  readonly world: World;
   readonly scenario: ScenarioObject;
   readonly line: ScenarioLine;
   readonly executions: readonly ExecutionNow[];
 }
 
-function Head({ scenario, line, executions }: HeadProps) {
+function Head({ world, scenario, line, executions }: HeadProps) {
   return (
     <header class="page-head with-buttons">
       <div>
@@ -79,13 +85,15 @@ function Head({ scenario, line, executions }: HeadProps) {
             Fail over…
           </a>
         )}
+        <MoveButton facts={survey(scenario, world)} />
         <TestButton scenario={scenario} executions={executions} />
       </div>
     </header>
   );
 }
 
-function about({ spec }: ScenarioObject, { region }: ScenarioLine): string {
+function about(scenario: ScenarioObject, { region }: ScenarioLine): string {
+  const spec = oriented(scenario.spec, scenario.status.placement);
   const mode = spec.failover.mode === 'Automatic' ? 'automatic' : 'by hand';
   return `runs in ${region}, ${spec.source.region} → ${spec.recovery.region}, namespaces ${spec.resources.namespaces.join(', ')}, failover ${mode}`;
 }

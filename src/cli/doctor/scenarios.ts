@@ -3,14 +3,17 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import type { ScenarioObject } from '../../domain/overview/facts.ts';
+import { towardsFence, towardsProtection } from '../../domain/overview/moves.ts';
 import { isWell } from '../../domain/overview/well.ts';
 import { type Finding, good } from './finding.ts';
 
 const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> = {
   Accepted: () => 'correct what is named: the last accepted spec stays in force',
-  Protected: ({ status }) => {
+  Fenced: towardsFence,
+  Protected: (scenario) => {
+    const { status } = scenario;
     if (findCondition(status.conditions ?? [], 'Protected')?.reason === 'FailedOver')
-      return 'protect it there: swap source and recovery in its spec';
+      return towardsProtection(scenario);
     const replicated = findCondition(status.conditions ?? [], 'Replicated');
     return replicated === undefined || replicated.status === 'True'
       ? 'see its condition Feasible: captures may be too slow for the RPO'
@@ -41,10 +44,10 @@ export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly F
 
 const findingOf = (
   { namespace, name }: ScenarioObject,
-  { type, status, message }: Condition,
+  { type, status, reason, message }: Condition,
   remedy: string,
 ): Finding => ({
-  state: status === 'False' ? 'Wrong' : 'Look',
+  state: status === 'False' && reason !== 'RegionClosing' ? 'Wrong' : 'Look',
   about: `scenario ${namespace}/${name}`,
   message: `${type}: ${message}`,
   remedy,

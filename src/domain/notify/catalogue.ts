@@ -33,17 +33,17 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   FailoverStarted: {
     type: 'dev.antipode.failover.started.v1',
     severity: 'warning',
-    when: 'A failover has begun.',
+    when: 'A failover, switchover or failback has begun.',
   },
   NamesMoved: {
     type: 'dev.antipode.failover.names-moved.v1',
     severity: 'info',
-    when: 'All names of a scenario lead to the recovery region: users are served from there.',
+    when: 'All names of a scenario lead to the region that takes over: users are served from there.',
   },
   FailoverEnded: {
     type: 'dev.antipode.failover.ended.v1',
     severity: 'warning',
-    when: 'A failover has succeeded, has failed or was refused.',
+    when: 'A failover, switchover or failback has succeeded, has failed, was given up or was refused.',
   },
   RPOMissed: {
     type: 'dev.antipode.rpo.missed.v1',

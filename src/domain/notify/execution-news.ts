@@ -5,12 +5,13 @@
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import { MOVES } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { type News, newsOf } from './news.ts';
 
 export function executionNews(execution: KubeObject): readonly News[] {
   const kind = textAt(execution, 'spec', 'kind');
-  if (kind === 'Failover')
+  if (MOVES.some((move) => move === kind))
     return [...waiting(execution), ...started(execution), ...namesMoved(execution), ...ended(execution)];
   return kind === 'Test' ? proofFailed(execution) : [];
 }
@@ -22,14 +23,14 @@ function waiting(execution: KubeObject): readonly News[] {
   );
   const reason: DRExecutionReason = 'WaitsForApproval';
   if (textAt(admitted, 'reason') !== reason) return [];
-  const { scenario, name, message } = about(execution);
+  const { move, scenario, name, message } = about(execution);
   const since = textAt(admitted, 'lastTransitionTime') ?? '';
   return [
     newsOf(execution, {
       event: 'FailoverWaiting',
       since,
       scenario,
-      summary: `The failover of ${scenario} is ready since ${since}, and begins when a person approves it.`,
+      summary: `The ${move} of ${scenario} is ready since ${since}, and begins when a person approves it.`,
       action: `Decide. DRExecution ${name} ${message}.`,
     }),
   ];
@@ -38,7 +39,7 @@ function waiting(execution: KubeObject): readonly News[] {
 function started(execution: KubeObject): readonly News[] {
   const since = textAt(execution, 'status', 'startedAt');
   if (since === undefined) return [];
-  const { scenario, name, source, recovery, until } = about(execution);
+  const { move, scenario, name, source, recovery, until } = about(execution);
   return [
     newsOf(execution, {
       event: 'FailoverStarted',
@@ -46,8 +47,8 @@ function started(execution: KubeObject): readonly News[] {
       until,
       scenario,
       region: source,
-      summary: `The failover of ${scenario} from ${source} to ${recovery} has begun at ${since}.`,
-      action: `It goes on by itself. DRExecution ${name} shows how far it is.`,
+      summary: `The ${move} of ${scenario} from ${source} to ${recovery} has begun at ${since}.`,
+      action: `${move === 'failover' ? '' : 'The application is down during the move. '}It goes on by itself. DRExecution ${name} shows how far it is.`,
     }),
   ];
 }
@@ -75,10 +76,16 @@ function namesMoved(execution: KubeObject): readonly News[] {
   ];
 }
 
-const ENDS: Readonly<Record<string, { readonly verb: string; readonly action: string }>> = {
+interface End {
+  readonly verb: string;
+  readonly action: string;
+}
+
+const ENDS: Readonly<Record<string, End>> = {
   Succeeded: {
     verb: 'has succeeded',
-    action: 'Its report says what was lost. Nothing protects the application in the new region yet.',
+    action:
+      'Its report says what was lost. The conditions Fenced and Protected of the DRScenario say when the old region is closed, and the application protected in the new one.',
   },
   Failed: {
     verb: 'has failed',
@@ -90,9 +97,26 @@ const ENDS: Readonly<Record<string, { readonly verb: string; readonly action: st
   },
 };
 
+/** Of one that did not succeed: another one would not go on from there, as a failover does. */
+function endOfPlanned(execution: KubeObject): End {
+  const reason: DRExecutionReason = 'RolledBack';
+  if (!arrayAt(execution, 'status', 'conditions').some((one) => textAt(one, 'reason') === reason))
+    return {
+      verb: 'has failed',
+      action: 'It has not gone back. Mend what the message names where the application is now.',
+    };
+  const reopen = arrayAt(execution, 'status', 'steps').find((step) => textAt(step, 'kind') === 'Reopen');
+  return reopen === undefined || textAt(reopen, 'phase') === 'Succeeded'
+    ? { verb: 'was given up', action: 'The application stays where it was, and nothing is lost.' }
+    : {
+        verb: 'has failed',
+        action: 'The application may be down. Do what the condition Fenced of the DRScenario says.',
+      };
+}
+
 function ended(execution: KubeObject): readonly News[] {
-  const { scenario, source, recovery, until, phase, message } = about(execution);
-  const end = ENDS[phase];
+  const { move, scenario, source, recovery, until, phase, message } = about(execution);
+  const end = phase === 'Failed' && move !== 'failover' ? endOfPlanned(execution) : ENDS[phase];
   if (end === undefined || until === undefined) return [];
   const to = recovery === undefined ? '' : ` to ${recovery}`;
   return [
@@ -102,7 +126,7 @@ function ended(execution: KubeObject): readonly News[] {
       until,
       scenario,
       region: source,
-      summary: `The failover of ${scenario}${to} ${end.verb} at ${until}: ${message}.`,
+      summary: `The ${move} of ${scenario}${to} ${end.verb} at ${until}: ${message}.`,
       action: end.action,
     }),
   ];
@@ -128,6 +152,7 @@ function about(execution: KubeObject) {
   const { namespace = '', name } = execution.metadata;
   return {
     name,
+    move: (textAt(execution, 'spec', 'kind') ?? '').toLowerCase(),
     scenario: `${namespace}/${textAt(execution, 'spec', 'scenario') ?? ''}`,
     source: textAt(execution, 'status', 'plan', 'sourceRegion'),
     recovery: textAt(execution, 'status', 'plan', 'recoveryRegion'),

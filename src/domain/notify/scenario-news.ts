@@ -26,7 +26,7 @@ function waiting(scenario: KubeObject): readonly News[] {
   const automatic = conditionOf(scenario, 'AutomaticFailover');
   if (replicated.reason !== 'SourceFailed' || !HELD.includes(automatic.reason)) return [];
   const { name, about } = aboutOf(scenario);
-  const recovery = textAt(scenario, 'spec', 'recovery', 'region');
+  const { recovery } = regionsOf(scenario);
   return [
     newsOf(scenario, {
       ...about,
@@ -70,7 +70,16 @@ function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof con
 function aboutOf(scenario: KubeObject) {
   const { namespace = '', name } = scenario.metadata;
   const text = `${namespace}/${name}`;
-  return { name: text, about: { scenario: text, region: textAt(scenario, 'spec', 'source', 'region') } };
+  return { name: text, about: { scenario: text, region: regionsOf(scenario).source } };
+}
+
+/** In the direction in which it is copied. */
+function regionsOf(scenario: KubeObject) {
+  const [source, recovery] = ['source', 'recovery'].map((side) => textAt(scenario, 'spec', side, 'region'));
+  const [home, away] = ['home', 'away'].map((side) =>
+    textAt(scenario, 'status', 'placement', 'reversed', side),
+  );
+  return home === source && away === recovery ? { source: away, recovery: home } : { source, recovery };
 }
 
 function conditionOf(object: KubeObject, type: string) {

@@ -6,19 +6,10 @@
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
 import { down, failingOver, underWay } from './down.ts';
-import { activeRegionOf, isLost, isMoved, type Surveyed } from './facts.ts';
+import { directionOf, isLost, type Surveyed } from './facts.ts';
+import { moved, movedInPart, moving, placeInDoubt, stayed } from './moves.ts';
 
 const PROOF_AGE = minutes(30 * 24 * 60);
-
-const moved: Rule = (facts) =>
-  isMoved(facts.scenario)
-    ? {
-        urgency: 'Moved',
-        state: 'Failed over',
-        why: `runs in ${activeRegionOf(facts.scenario)} and is not protected there`,
-        next: 'protect it there: swap source and recovery in its spec',
-      }
-    : undefined;
 
 const awaitsAnswer: Rule = (facts) => {
   const asked = [conditionOf(facts, 'SourceIntact'), conditionOf(facts, 'Replicated')].find((condition) =>
@@ -50,7 +41,7 @@ const recoveryLost: Rule = ({ recovery, scenario }) =>
     ? {
         urgency: 'Look',
         state: 'Runs, not protected',
-        why: `its recovery region ${scenario.spec.recovery.region} is lost; copies go on when it is back`,
+        why: `its recovery region ${directionOf(scenario).to} is lost; copies go on when it is back`,
         next: 'choose another recovery region if that takes long',
       }
     : undefined;
@@ -137,8 +128,11 @@ const daysOf = (age: number): string =>
 
 const RULES: readonly Rule[] = [
   failingOver,
+  moving,
+  placeInDoubt,
   suspended,
   down,
+  movedInPart,
   moved,
   awaitsAnswer,
   notAccepted,
@@ -152,6 +146,7 @@ const RULES: readonly Rule[] = [
   proofFailed,
   dataLeftOut,
   notProven,
+  stayed,
 ];
 
 export function assess(facts: Surveyed): Assessment {

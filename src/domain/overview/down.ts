@@ -3,11 +3,14 @@ import { findCondition } from '../conditions.ts';
 import { firstFew } from '../first-few.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
-import { activeRegionOf, isLost, isMoved, type Surveyed } from './facts.ts';
+import { activeRegionOf, directionOf, isLost, isMoved, type Surveyed } from './facts.ts';
 import { timeToDecide } from './figures.ts';
 
-export const failingOver: Rule = ({ running }) => {
-  if (running?.spec.kind !== 'Failover') return undefined;
+export const failingOver: Rule = ({ running }) =>
+  running?.spec.kind === 'Failover' ? onItsWay(running, 'Failing over') : undefined;
+
+/** Of a move, which may need a person. @param state once it has begun */
+export function onItsWay(running: NonNullable<Surveyed['running']>, state: string): Assessment {
   const { status, name } = running;
   if (
     status.phase !== 'Running' &&
@@ -22,15 +25,15 @@ export const failingOver: Rule = ({ running }) => {
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
   return failed.length === 0
-    ? underWay(running, 'Failing over')
+    ? underWay(running, state)
     : {
         urgency: 'Act',
-        state: 'Failing over, with failed steps',
+        state: `${state}, with failed steps`,
         why: `failed: ${firstFew(failed, 3)}`,
         next: `see why in DRExecution ${name}; the other steps go on`,
         execution: name,
       };
-};
+}
 
 /** @param state once it has begun */
 export function underWay(
@@ -55,7 +58,7 @@ export const down: Rule = (facts) => {
       urgency: 'Act',
       state: 'Down again',
       why: `${region}, where it was failed over to, is lost, and it was not protected there`,
-      next: `bring ${region} back, or what is left in ${scenario.spec.source.region}`,
+      next: `bring ${region} back, or what is left in ${directionOf(scenario).from}`,
     };
   if (scenario.status.recoveryPoint === undefined)
     return {
@@ -74,7 +77,12 @@ const failedToo: Rule = (facts) => {
     fromRfc3339(time),
   );
   // One that failed before has nothing to do with it.
-  if (failed === undefined || lost === undefined || started === undefined || elapsed(lost, started) < 0)
+  if (
+    failed?.spec.kind !== 'Failover' ||
+    lost === undefined ||
+    started === undefined ||
+    elapsed(lost, started) < 0
+  )
     return undefined;
   return {
     urgency: 'Act',
@@ -114,5 +122,5 @@ function failOver(facts: Surveyed): string {
   const left = timeToDecide(facts);
   const inTime =
     left > 0 ? `within ${formatDuration(left)} to keep the RTO` : 'now: the RTO can no longer be kept';
-  return `fail over to ${facts.scenario.spec.recovery.region} ${inTime}`;
+  return `fail over to ${directionOf(facts.scenario).to} ${inTime}`;
 }

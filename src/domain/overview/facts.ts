@@ -3,6 +3,8 @@ import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-e
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import { hasEnded } from '../execution/ended.ts';
+import { moves } from '../execution/move-kinds.ts';
+import { reversalOf } from '../placement/reverse.ts';
 import type { Instant } from '../time.ts';
 
 interface Named {
@@ -11,6 +13,7 @@ interface Named {
 }
 
 export interface ScenarioObject extends Named {
+  /** As it is written, wherever it runs. */
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;
 }
@@ -42,17 +45,27 @@ export interface Surveyed {
   readonly recovery: RegionObject | undefined;
   /** That has not ended. */
   readonly running: ExecutionObject | undefined;
-  /** The last execution, when that was a failover which did not succeed. */
+  /** The last execution, when that was a move which did not succeed. */
   readonly failed: ExecutionObject | undefined;
 }
 
+/** Whether it has left its home, and is copied there. */
+export const isReversed = ({ spec, status }: ScenarioObject): boolean =>
+  reversalOf(spec, status.placement) !== undefined;
+
+/** From which region it is copied to which. */
+export function directionOf(scenario: ScenarioObject): { readonly from: string; readonly to: string } {
+  const [home, away] = [scenario.spec.source.region, scenario.spec.recovery.region];
+  return isReversed(scenario) ? { from: away, to: home } : { from: home, to: away };
+}
+
 /** The region where a scenario runs. */
-export const activeRegionOf = ({ spec, status }: ScenarioObject): string =>
-  status.activeRegion ?? spec.source.region;
+export const activeRegionOf = (scenario: ScenarioObject): string =>
+  scenario.status.activeRegion ?? directionOf(scenario).from;
 
 /** Whether it runs elsewhere than where it is protected. */
 export const isMoved = (scenario: ScenarioObject): boolean =>
-  activeRegionOf(scenario) !== scenario.spec.source.region;
+  activeRegionOf(scenario) !== directionOf(scenario).from;
 
 export const isLost = (region: RegionObject | undefined): boolean => region?.status.verdict === 'Failed';
 
@@ -67,9 +80,9 @@ export function survey(scenario: ScenarioObject, { now, regions, executions }: O
     now,
     scenario,
     active: region(activeRegionOf(scenario)),
-    recovery: region(scenario.spec.recovery.region),
+    recovery: region(directionOf(scenario).to),
     running: isOver ? undefined : last,
-    failed: isOver && last.spec.kind === 'Failover' && last.status.phase !== 'Succeeded' ? last : undefined,
+    failed: isOver && moves(last.spec.kind) && last.status.phase !== 'Succeeded' ? last : undefined,
   };
 }
 

@@ -1,8 +1,10 @@
 /** What a failover would do now, for whoever is about to start one. Pure. */
 import { choosePoint } from '../execution/choose-point.ts';
+import { oriented } from '../placement/reverse.ts';
 import { claimsOf } from '../protection/data-at-risk.ts';
 import type { Millis } from '../time.ts';
-import { activeRegionOf, type Surveyed } from './facts.ts';
+import { conditionOf } from './assessment.ts';
+import { activeRegionOf, directionOf, type Surveyed } from './facts.ts';
 import { lossWith } from './figures.ts';
 
 export interface FailoverPreview {
@@ -22,17 +24,19 @@ export interface FailoverPreview {
    * `Unknown`: it may serve. `Left`: the application runs in the recovery region already.
    */
   readonly source: 'Serves' | 'Lost' | 'Unknown' | 'Left';
+  /** Antipode closes the source afterwards, as soon as that answers. */
+  readonly closes?: true;
 }
 
 /** @param recoveryPoint its name, or `latest` */
 export function previewFailover(facts: Surveyed, recoveryPoint: string): FailoverPreview {
   const { scenario } = facts;
   const { recoveryPoints = [] } = scenario.status;
-  const from = scenario.spec.source.region;
-  const to = scenario.spec.recovery.region;
+  const { from, to } = directionOf(scenario);
   const wanted = { scenario: scenario.name, recoveryPoint, sourceRegion: from, recoveryRegion: to };
   const choice = choosePoint(wanted, recoveryPoints, undefined);
-  const both = { from, to, source: sourceOf(facts) };
+  const closes = conditionOf(facts, 'Closable')?.status === 'True';
+  const both = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
   if (choice.kind === 'none')
     return { ...both, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
   const { point } = choice;
@@ -46,7 +50,7 @@ export function previewFailover(facts: Surveyed, recoveryPoint: string): Failove
 }
 
 function sourceOf({ active, scenario }: Surveyed): FailoverPreview['source'] {
-  if (activeRegionOf(scenario) === scenario.spec.recovery.region) return 'Left';
+  if (activeRegionOf(scenario) === directionOf(scenario).to) return 'Left';
   const verdict = active?.status.verdict;
   if (verdict === 'Failed') return 'Lost';
   return verdict === 'Healthy' || verdict === 'Degraded' ? 'Serves' : 'Unknown';
@@ -58,7 +62,7 @@ function emptyOf(
   { scenario: { spec, status } }: Surveyed,
 ): Pick<FailoverPreview, 'emptyClaims' | 'emptyClaimNames'> {
   if (name === status.recoveryPoint?.name) {
-    const { atRisk } = claimsOf(status, spec);
+    const { atRisk } = claimsOf(status, oriented(spec, status.placement));
     return { emptyClaims: atRisk.length, emptyClaimNames: atRisk };
   }
   const { claims = 0, claimsWithData = claims } =

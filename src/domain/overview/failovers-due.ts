@@ -7,7 +7,7 @@ import { lossAllowed } from '../protection/loss-allowed.ts';
 import { formatDuration } from '../time.ts';
 import { conditionOf, hasReason } from './assessment.ts';
 import { heldBy } from './down.ts';
-import { isLost, isMoved, type OverviewFacts, type Surveyed, survey } from './facts.ts';
+import { directionOf, isLost, isMoved, type OverviewFacts, type Surveyed, survey } from './facts.ts';
 import { type FailoverPreview, previewFailover } from './failover-preview.ts';
 import { type Judged, type ScenarioLine } from './overview.ts';
 
@@ -54,7 +54,7 @@ function unwellRecovery({ recovery, scenario }: Surveyed): string | undefined {
   // Where nothing runs yet, no probe can have passed: that alone speaks against nothing.
   const isUnproven = findCondition(conditions, 'Healthy')?.reason === 'NoProbePassedYet';
   if (verdict === 'Healthy' || verdict === 'Degraded' || isUnproven) return undefined;
-  return `its recovery region ${scenario.spec.recovery.region} is ${verdict}: ${message}`;
+  return `its recovery region ${directionOf(scenario).to} is ${verdict}: ${message}`;
 }
 
 function tooMuchLost({ scenario: { spec } }: Surveyed, { lossMillis }: FailoverPreview): string | undefined {

@@ -21,7 +21,7 @@ export interface Figures {
 export function figuresOf(facts: Surveyed): Figures {
   const { spec, status } = facts.scenario;
   const { loss, recovery } = isMoved(facts.scenario)
-    ? { loss: status.rpo?.achievedMillis, recovery: status.rto?.achievedMillis }
+    ? achieved(facts)
     : { loss: status.recoveryPoint && lossWith(status.recoveryPoint, facts), recovery: recoveryOf(facts) };
   return {
     ...(loss === undefined ? {} : { lossMillis: millis(loss) }),
@@ -30,6 +30,12 @@ export function figuresOf(facts: Surveyed): Figures {
     rtoMillis: parseDuration(spec.objectives.rto) ?? millis(0),
   };
 }
+
+/** The figures of the status are those of the last failover, which a planned move leaves as they are. */
+const achieved = ({ scenario: { status } }: Surveyed) =>
+  status.placement?.departure?.lossless === true
+    ? { loss: 0, recovery: undefined }
+    : { loss: status.rpo?.achievedMillis, recovery: status.rto?.achievedMillis };
 
 function recoveryOf({ now, scenario, running }: Surveyed): number | undefined {
   const predicted = scenario.status.rto?.predictedP95Millis;

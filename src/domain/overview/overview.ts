@@ -3,7 +3,14 @@ import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../time.ts';
 import { assess } from './assess.ts';
 import { type Assessment, URGENCIES } from './assessment.ts';
-import { activeRegionOf, type OverviewFacts, type ScenarioObject, type Surveyed, survey } from './facts.ts';
+import {
+  activeRegionOf,
+  directionOf,
+  type OverviewFacts,
+  type ScenarioObject,
+  type Surveyed,
+  survey,
+} from './facts.ts';
 import { type Figures, figuresOf, timeToDecide } from './figures.ts';
 
 export interface RegionLine {
@@ -20,6 +27,7 @@ export interface ScenarioLine extends Assessment, Figures {
   readonly name: string;
   /** Where it runs. */
   readonly region: string;
+  /** Where it is copied to: its home, once copying has turned round. */
   readonly recovery: string;
   /** When a test has last succeeded. */
   readonly provenAt?: string;
@@ -101,7 +109,7 @@ export function lineOf(surveyed: Surveyed): ScenarioLine {
     namespace: scenario.namespace,
     name: scenario.name,
     region: activeRegionOf(scenario),
-    recovery: scenario.spec.recovery.region,
+    recovery: directionOf(scenario).to,
     ...assess(surveyed),
     ...figuresOf(surveyed),
     ...(proven === undefined ? {} : { provenAt: proven.at }),

@@ -77,7 +77,7 @@ export const regions = (lost?: string): readonly RegionObject[] =>
 
 /** The last one of the scenario. */
 export const anExecution = (
-  kind: 'Failover' | 'Test' | 'Restore',
+  kind: ExecutionObject['spec']['kind'],
   status: DRExecutionStatus,
 ): ExecutionObject => ({
   namespace: 'dr',

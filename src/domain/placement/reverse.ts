@@ -6,7 +6,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../api/v1alpha1/placement.ts';
-import { renaming } from '../access.ts';
+import { renaming } from '../renaming.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
 

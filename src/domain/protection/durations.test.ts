@@ -38,6 +38,19 @@ const execution = (
 const web = 'Deployment.apps/shop/web';
 
 describe('measured durations', () => {
+  it('leave out what a planned move takes to close, copy and go back', () => {
+    const restored = restore(web, [600, 602, 610]);
+    const others = (['Close', 'Capture', 'Withdraw', 'Reopen'] as const).map((kind) => ({
+      ...restore(web, [0, undefined, 600]),
+      id: kind.toLowerCase(),
+      kind,
+    }));
+
+    expect(measuredDurations([execution(at(0), [...others, restored])], 'eu-north')).toEqual(
+      measuredDurations([execution(at(0), [restored])], 'eu-north'),
+    );
+  });
+
   it('tell applying from becoming ready', () => {
     const { units } = measuredDurations([execution(at(0), [restore(web, [10, 12, 40])])], 'eu-north');
 

@@ -57,6 +57,7 @@ const facts = (all: readonly Fact[]): Markup =>
 function asked(report: ExecutionRecord): Markup {
   const { execution, outcome, plan = {}, warnings } = report;
   const { sourceRegion, recoveryRegion, pointCapturedAt } = plan;
+  const isFromCopy = typeof pointCapturedAt === 'string' && outcome.wentBack === undefined;
   const where =
     sourceRegion === recoveryRegion
       ? `in ${String(sourceRegion)}`
@@ -73,7 +74,7 @@ function asked(report: ExecutionRecord): Markup {
     ['When', `${moment(report.requestedAt)}; ended ${moment(report.finishedAt)}`],
     ['Result', outcome.message],
     ['Users', outcome.serving],
-    ['Data', typeof pointCapturedAt === 'string' ? `a copy as of ${moment(pointCapturedAt)}` : undefined],
+    ['Data', isFromCopy ? `a copy as of ${moment(pointCapturedAt)}` : undefined],
     [
       'Look at',
       warnings.length === 0

@@ -7,7 +7,15 @@ import { mark } from './marks.ts';
 import { html, type Markup } from './markup.ts';
 
 /** What a step does, for people; a kind that is not here speaks for itself. */
-const DOING: Readonly<Record<string, string>> = { DNS: 'Move name' };
+const DOING: Readonly<Record<string, string>> = {
+  DNS: 'Move name',
+  Close: 'Close the region that is left',
+  Capture: 'Make the last copy',
+  Clear: 'Clear what is left from before',
+  Open: 'Open the region that takes over',
+  Withdraw: 'Go back: close the other region',
+  Reopen: 'Go back: open where it ran',
+};
 
 export function stepsTable(steps: readonly ReportStep[]): Markup {
   const inOrder = steps.toSorted((a, b) => startOf(a) - startOf(b));

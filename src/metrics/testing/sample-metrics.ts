@@ -3,7 +3,8 @@ import { type Clock, instant, millis, minutes, seconds } from '../../domain/time
 import { createMetrics, type Metrics } from '../metrics.ts';
 
 const SCENARIO = 'dr/shop';
-const CONDITIONS = ['Accepted', 'Replicated', 'SourceIntact', 'Feasible', 'DNSReady'];
+const CONDITIONS = ['Accepted', 'Replicated', 'SourceIntact', 'Feasible', 'DNSReady', 'Closable'];
+const UNFENCED = ['RegionClosing', 'RegionSilent', 'PersonDecides', 'GateClosed'];
 
 export interface SampleMetrics extends Metrics {
   /** Lets everything happen once more that is counted. */
@@ -41,6 +42,12 @@ function showScenario(metrics: Metrics, clock: Clock): void {
   metrics.scenarioState(SCENARIO, { phase: 'AtRisk', lastExecution, conditions: conditions('False') });
   metrics.scenarioState('dr/crm', { phase: 'Protected', lastExecution, conditions: conditions('True') });
   metrics.scenarioState('dr/new', { phase: 'Protecting', lastExecution, conditions: conditions('Unknown') });
+  for (const reason of UNFENCED)
+    metrics.scenarioState(`dr/${reason.toLowerCase()}`, {
+      phase: 'FailedOver',
+      lastExecution,
+      conditions: [{ type: 'Fenced', status: 'False', reason }],
+    });
   metrics.proof(SCENARIO, { interval: minutes(60), provenAt: ago(minutes(50)), succeeded: false });
 }
 

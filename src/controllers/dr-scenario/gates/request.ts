@@ -3,9 +3,10 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
 import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import { closingProblem, renaming } from '../../../domain/access.ts';
+import { closingProblem } from '../../../domain/access.ts';
 import { moves } from '../../../domain/execution/move-kinds.ts';
 import { aimOf, newestOf, placementAfter } from '../../../domain/placement/placement.ts';
+import { renaming } from '../../../domain/renaming.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { identityOf, rightsOf, type ScenarioWorld } from '../world.ts';
 

@@ -1,0 +1,61 @@
+/** After a move: which region is closed, and what that had of its own. */
+import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-gates.ts';
+import { findCondition } from '../../../src/domain/conditions.ts';
+import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
+import { Fact, Facts } from '../../parts/facts.tsx';
+import { exact } from '../../parts/moment.ts';
+import { count, withStop } from '../../parts/names.ts';
+import { Notice } from '../../parts/notice.tsx';
+import { Section } from '../../parts/section.tsx';
+import { span } from '../../parts/span.ts';
+
+export function Gates({ scenario: { spec, status }, now }: { scenario: ScenarioObject; now: Instant }) {
+  const { gates = [], conditions = [], divergence } = status;
+  const fenced = findCondition(conditions, 'Fenced');
+  if (fenced === undefined) return null;
+  return (
+    <Section id="gates" title="Where it can run">
+      <Notice mark={fenced.status === 'True' ? 'ok' : 'warn'}>
+        <p>
+          <bdi>{withStop(fenced.message)}</bdi>
+        </p>
+      </Notice>
+      <Facts>
+        {gates.map(({ region, state = 'Open' }) => (
+          <Fact key={region} term={region} note={region === spec.source.region ? 'its home' : undefined}>
+            {state}
+          </Fact>
+        ))}
+      </Facts>
+      {divergence !== undefined && <Divergence divergence={divergence} now={now} />}
+    </Section>
+  );
+}
+
+function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: Instant }) {
+  const { region, since, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const at = (time: string): string => `${exact(fromRfc3339(time) ?? now, now)} UTC`;
+  const listed = [...changes, ...claims.map((claim) => `may have newer data: ${claim}`)];
+  return (
+    <div class="divergence">
+      <h3>What {region} had of its own</h3>
+      <p>
+        {count(objects, 'object')} changed only there since {at(since)}. Both regions may have served for at
+        most {span(millis(overlapMillis))}.
+      </p>
+      {listed.length > 0 && (
+        <ul>
+          {listed.map((text) => (
+            <li key={text}>
+              <bdi>{text}</bdi>
+            </li>
+          ))}
+        </ul>
+      )}
+      <p class="quiet">
+        The whole list is in the store until {at(keptUntil)}: <bdi>{file}</bdi>
+      </p>
+    </div>
+  );
+}

@@ -1,0 +1,47 @@
+# `promtool test rules` runs this: when alerts about moves fire, and when they do not.
+rule_files: [../../../charts/antipode/files/alerts.yaml]
+evaluation_interval: 1m
+
+tests:
+  - name: what needs a person is told soon, a region that is not closed after an hour, one that may not be closed never
+    interval: 1m
+    input_series:
+      - { series: 'antipode_scenario_fence{scenario="dr/doubt", reason="PersonDecides", pod="a"}', values: 1x20 stale }
+      - { series: 'antipode_scenario_fence{scenario="dr/shut", reason="GateClosed", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_fence{scenario="dr/silent", reason="RegionSilent", pod="a"}', values: 1x30 stale }
+      - { series: 'antipode_scenario_fence{scenario="dr/silent", reason="RegionClosing", pod="a"}', values: _x31 1x59 }
+      - { series: 'antipode_scenario_fence{scenario="dr/closed", reason="OtherRegionClosed", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_fence{scenario="dr/by-hand", reason="NotFenced", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_fence{scenario="dr/read-only", reason="RegionSilent", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_fence{scenario="dr/moving", reason="GateClosed", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_condition{scenario="dr/read-only", condition="Closable", status="False", pod="a"}', values: 1x90 }
+      - { series: 'antipode_scenario_phase{scenario="dr/moving", phase="FailingOver", pod="a"}', values: 1x90 }
+    promql_expr_test:
+      - expr: count by (scenario) (ALERTS{alertname="AntipodeRegionNotClosed", alertstate="firing"})
+        eval_time: 10m
+        exp_samples:
+          - { labels: '{scenario="dr/doubt"}', value: 1 }
+          - { labels: '{scenario="dr/shut"}', value: 1 }
+      - expr: count by (scenario) (ALERTS{alertname="AntipodeRegionNotClosed", alertstate="firing"})
+        eval_time: 55m
+        exp_samples:
+          - { labels: '{scenario="dr/shut"}', value: 1 }
+      - expr: count by (scenario) (ALERTS{alertname="AntipodeRegionNotClosed", alertstate="firing"})
+        eval_time: 65m
+        exp_samples:
+          - { labels: '{scenario="dr/shut"}', value: 1 }
+          - { labels: '{scenario="dr/silent"}', value: 1 }
+
+  - name: of a planned move that failed it is not said that another goes on from there
+    interval: 1m
+    input_series:
+      - { series: 'antipode_last_execution{scenario="dr/shop", kind="Failback", phase="Failed", pod="a"}', values: 1x5 }
+    alert_rule_test:
+      - eval_time: 2m
+        alertname: AntipodeExecutionFailed
+        exp_alerts:
+          - exp_labels: { scenario: dr/shop, kind: Failback, severity: critical }
+            exp_annotations:
+              summary: The last Failback of dr/shop failed
+              description: The message of the DRExecution says where the application is, and what to mend.
+              runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
