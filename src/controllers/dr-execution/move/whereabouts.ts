@@ -28,7 +28,9 @@ export function whereaboutsOf(
   const { acceptedSpec, gates = [], movedBy = [], conditions = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
-  const [closable, fenced] = ['Closable', 'Fenced'].map((type) => findCondition(conditions, type));
+  const [closable, fenced, names] = ['Closable', 'Fenced', 'DNSReady'].map((type) => findCondition(conditions, type));
+  // Going back would close the region that they answer with.
+  const elsewhere = names?.reason === 'NamesElsewhere' ? names.message : undefined;
   return {
     epoch: nextEpoch([placement, ...gates, ...others.map((other) => other.status.plan?.move)]),
     placement,
@@ -38,7 +40,7 @@ export function whereaboutsOf(
       isReversed: reversed !== undefined,
       hasRun: movedBy.includes(name),
       notClosable: closable?.status === 'True' ? undefined : (closable?.message ?? 'they were not asked yet'),
-      notFenced: fenced?.status === 'False' ? fenced.message : undefined,
+      notFenced: fenced?.status === 'False' ? fenced.message : elsewhere,
     },
   };
 }
