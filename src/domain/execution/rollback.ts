@@ -12,10 +12,15 @@ const has = (steps: Steps, kind: StepKind): boolean => steps.some((step) => step
 export const hasBegun = (steps: Steps, kind: StepKind): boolean =>
   steps.some((step) => step.kind === kind && step.startedAt !== undefined);
 
+/** Of one that was left out after it had begun, nobody looks any more whether it has. */
+const mayHaveMoved = (name: StepStatus): boolean =>
+  name.phase === 'Succeeded' ||
+  name.appliedAt !== undefined ||
+  (isWaived(name) && name.startedAt !== undefined);
+
 /** Whether users are sent to the target: by a name, or without names because all is ready there. */
 export function isCommitted(steps: Steps): boolean {
-  const names = steps.filter(({ kind }) => kind === 'DNS');
-  if (names.some(({ phase, appliedAt }) => phase === 'Succeeded' || appliedAt !== undefined)) return true;
+  if (steps.some((step) => step.kind === 'DNS' && mayHaveMoved(step))) return true;
   const needed = steps.filter(
     ({ kind, aside }) => kind === 'Open' || kind === 'DNS' || (kind === 'Restore' && !aside),
   );

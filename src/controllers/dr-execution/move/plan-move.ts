@@ -27,15 +27,17 @@ export function planMove(
   const { state, closable } = gateOf(target) ?? {};
   const left = placement?.left?.region === target && closable === true ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
-  // What an earlier try has brought up there stays, with what was written to it since.
+  const isClosed = state === 'Closed' || state === 'Closing';
+  const isKeptOut = isClosed && placement?.active.region !== target;
+  // What an earlier try has brought up there stays, with what was written to it since; unless a later one has closed it.
   const earlier = unfinished?.plan.move;
   const goesOn =
     !isPlanned &&
+    !isKeptOut &&
     earlier?.returns === true &&
     (placement?.active.region === target ||
       (unfinished?.plan.pointDigest === point.digest && earlier.epoch > (placement?.epoch ?? 0)));
-  const isClosed = (state === 'Closed' || state === 'Closing') && placement?.active.region !== target;
-  const clears = !goesOn && (left !== undefined || isClosed || (isPlanned && unfinished !== undefined));
+  const clears = !goesOn && (left !== undefined || isKeptOut || (isPlanned && unfinished !== undefined));
   const { departure } = (goesOn ? earlier : left) ?? {};
   const { namespaces } = spec.resources;
   const move: MovePlan = {
@@ -56,7 +58,7 @@ export function planMove(
     ['Close', isPlanned],
     ['Capture', isPlanned],
     ['Clear', clears],
-    ['Open', isPlanned || clears],
+    ['Open', isPlanned || clears || isClosed],
   ];
   return { move, steps: rows.flatMap(([kind, isNeeded]) => (isNeeded ? [pendingStep(kind)] : [])) };
 }

@@ -17,6 +17,7 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { between, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
+import { unlessMoved } from './moved-name.ts';
 import type { StepActions } from './step.ts';
 
 /**
@@ -33,7 +34,11 @@ export const dns: StepActions = {
   act: ({ step, world, deps, cache, age }, signal) => {
     const { plan, acceptedSpec: spec, execution } = world;
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
-    return switchName(subjectOf(step), step, { scenario, spec, plan, deps, cache, age }, signal);
+    const hostname = subjectOf(step);
+    const tried = switchName(hostname, step, { scenario, spec, plan, deps, cache, age }, signal);
+    return plan.move?.planned === true && step.appliedAt === undefined
+      ? unlessMoved(tried, { scenario, hostname, region: plan.recoveryRegion }, deps.objective, signal)
+      : tried;
   },
   where: () => 'DNS',
 };

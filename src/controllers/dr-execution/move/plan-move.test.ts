@@ -1,0 +1,70 @@
+import { expect, test } from 'vitest';
+import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
+import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
+import type { Placement } from '../../../api/v1alpha1/placement.ts';
+import type { Unfinished } from '../../../domain/execution/earlier.ts';
+import { instant } from '../../../domain/time.ts';
+import { transformedPoint } from '../../../replication/points/transformed-point.ts';
+import { openPoint, scenarioSpec, worldOf } from '../testing/world.ts';
+import { planMove } from './plan-move.ts';
+
+const from = { region: 'eu-west', namespaces: ['shop'] };
+const to = { ...from, region: 'eu-north' };
+const placement: Placement = { epoch: 3, state: 'Whole', startedAt: '', active: from, left: to };
+const partly: Placement = { epoch: 6, state: 'Partial', startedAt: '', active: to };
+const unfinished: Unfinished = {
+  plan: { ...worldOf([]).plan, move: { epoch: 6, from, to, returns: true } },
+  steps: [],
+  startedAt: '',
+};
+
+interface Before {
+  readonly placement?: Placement;
+  readonly unfinished?: Unfinished;
+  /** Of the target's gate. */
+  readonly state?: GateStatus['state'];
+}
+
+test.each<[string, string, string, Before]>([
+  ['Failover', 'to where it never was', '', {}],
+  ['Switchover', 'to where it never was', 'close capture open', {}],
+  ['Switchover', 'after a failover that failed', 'close capture clear open', { unfinished }],
+  ['Failback', 'to a region that was left', 'close capture clear open', { placement, state: 'Closed' }],
+  ['Failover', 'to a region that was left', 'clear open', { placement, state: 'Closed' }],
+  ['Failover', 'that goes on from another', '', { placement, unfinished, state: 'Open' }],
+  [
+    'Failover',
+    'whose earlier try was closed since',
+    'clear open',
+    { placement, unfinished, state: 'Closed' },
+  ],
+  [
+    'Failover',
+    'to where it is to run, and is not open yet,',
+    'open',
+    { placement: partly, unfinished, state: 'Closed' },
+  ],
+])('a %s %s has the steps [%s]', (kind, _, ids, before) => {
+  const region = { verdict: 'Healthy', since: undefined, message: '' } as const;
+  const facts = {
+    spec: drExecutionSpec.parse({ scenario: 'shop', kind }),
+    automatic: false,
+    scenario: {
+      acceptedSpec: scenarioSpec,
+      activeRegion: from.region,
+      points: [],
+      unfinished: before.unfinished,
+    },
+    running: [],
+    source: region,
+    recovery: region,
+    now: instant(0),
+  };
+  const gates = [{ region: to.region, closable: true, state: before.state }];
+  const whereabouts = { epoch: 12, placement: before.placement, gates };
+  const world = { facts, whereabouts, executionUid: '', scenarioUid: '', names: [] };
+
+  const { steps } = planMove(world, scenarioSpec, transformedPoint(openPoint(), []));
+
+  expect(steps.map(({ id }) => id).join(' ')).toBe(ids);
+});
