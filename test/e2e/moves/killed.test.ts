@@ -1,0 +1,249 @@
+/**
+ * Each kind of execution, killed after each of its writes (mortal.ts), on one Deployment with one claim and one
+ * name. Between executions the real operator runs. A repeated effect would show as a second Pod, claim or
+ * Deployment, or as a gate that was changed once too often.
+ */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
+import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { askAuthority } from '../../../hack/harness/dns.ts';
+import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import type { Fields } from '../../../src/api/fields.ts';
+import type { KubeObject } from '../../../src/api/object.ts';
+import {
+  type DRExecutionStatus,
+  drExecutionKind,
+  drExecutionStatus,
+} from '../../../src/api/v1alpha1/dr-execution.ts';
+import { resourceOf } from '../../../src/controllers/resources.ts';
+import { CLAIMS, PODS, POLICIES } from '../../../src/gates/kinds.ts';
+import { gateName } from '../../../src/gates/policy.ts';
+import type { Cluster } from '../../../src/kube/cluster.ts';
+import { connect } from '../connect.ts';
+import { getLab } from '../lab.ts';
+import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
+import { aDatabase } from './database.ts';
+import { driveDying, type Surroundings } from './mortal.ts';
+import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
+
+const APP = 'mortal';
+const KEY = { namespace: 'mortal-dr', name: 'db' };
+const HOSTNAME = 'mortal.dr.test';
+const [AT_HOME, AWAY] = ['192.0.2.1', '198.51.100.1'];
+const DEPLOYMENTS = { ...PODS, group: 'apps', resource: 'deployments', kind: 'Deployment' };
+const PATIENTLY = { timeout: 60_000, interval: 200 };
+const MOVE_NAMES = { control: { moveNames: true } };
+const watching = new AbortController();
+const { signal } = watching;
+/** By uid, all that the application has ever had. */
+const born = new Map<string | undefined, string>();
+let lab: Lab;
+let csi: LabCsi;
+let antipode: Antipode;
+let scenario: Scenario;
+let world: Surroundings;
+let rows: number;
+
+const volumeIn = (cluster: LabCluster) =>
+  (cluster === lab.source ? csi.source : csi.recovery).volumePath(APP, 'db');
+
+async function writeIn(cluster: LabCluster): Promise<void> {
+  const path = await volumeIn(cluster);
+  const writer = await startWriter(path, { rowsPerSecond: 200 });
+  await writer.reached(5);
+  await writer.stop();
+  ({ rows } = await readRows(path));
+}
+
+async function noteBirths(cluster: Cluster): Promise<void> {
+  for (const type of [PODS, CLAIMS, DEPLOYMENTS]) {
+    const transform = (object: KubeObject) => {
+      const { namespace = '', name, uid } = object.metadata;
+      if (namespace.endsWith(APP) && name.startsWith('db')) born.set(uid, `${cluster.name} ${type.kind}`);
+      return object;
+    };
+    await cluster.informer(type, { transform }, signal).synced(signal);
+  }
+}
+
+const gateGenerations = () =>
+  Promise.all(
+    world.regions.map(
+      async (one) => (await one.get(POLICIES, { name: gateName(KEY) }, signal))?.metadata.generation ?? 0,
+    ),
+  );
+
+interface Course {
+  readonly cancelWhen?: (status: DRExecutionStatus) => boolean;
+  /** The last copy begins anew after each death and is the same in every move: one move shows it. */
+  readonly sparing?: 'capture';
+}
+
+async function executeDying(name: string, spec: Fields, { cancelWhen, sparing }: Course = {}) {
+  const key = { ...KEY, name };
+  const type = resourceOf(drExecutionKind);
+  const status = async () =>
+    drExecutionStatus.parse((await world.objective.get(type, key, signal))?.['status'] ?? {});
+  await antipode.operator().kill();
+  const [known, before] = [born.size, await gateGenerations()];
+  await scenario.start(name, spec);
+  const hasEnded = async () => {
+    const now = await status();
+    if (cancelWhen?.(now) === true)
+      await world.objective.mergePatch(type, key, { spec: { control: { cancelled: true } } }, signal);
+    return now.finishedAt !== undefined;
+  };
+  const deaths = await driveDying(world, key, hasEnded, sparing);
+  const [home, away] = (await gateGenerations()).map((after, index) => after - (before[index] ?? 0));
+  return {
+    message: (await status()).message,
+    deaths: deaths.join('\n'),
+    gateChanges: { home, away },
+    births: () => [...born.values()].slice(known).toSorted(),
+  };
+}
+
+async function expectOnlyIn(active: LabCluster): Promise<void> {
+  const isHome = active === lab.source;
+  await expect.poll(() => appsIn(active, APP), PATIENTLY).toEqual(['db']);
+  await antipode.killAndRestart();
+  await expect
+    .poll(() => scenario.kubectl('get', 'drx', '-o', 'jsonpath={.items[*].metadata.finalizers}'), PATIENTLY)
+    .toBe('');
+  await scenario.untilProtectedIn(active);
+  expect(await appsIn(isHome ? lab.recovery : lab.source, APP)).toEqual([]);
+  expect(await readRows(await volumeIn(active))).toMatchObject({ rows, corrupt: [] });
+  await expect
+    .poll(() => askAuthority(lab.dns.server, HOSTNAME), PATIENTLY)
+    .toEqual([isHome ? AT_HOME : AWAY]);
+}
+
+beforeAll(async () => {
+  lab = await getLab();
+  csi = await ensureCsi(lab, { backend: 'shared' });
+  await apply(lab.source, [aNamespace(APP), aClaim({ namespace: APP, name: 'db' }), aDatabase(APP)]);
+  antipode = await installOn(lab, BOTH_WAYS);
+  // A verdict that came of a busy machine would stand for as long as the operator is away.
+  const patient = JSON.stringify({ spec: { failure: { for: '10m' } } });
+  await lab.objective.kubectl([
+    'patch',
+    'rh',
+    lab.source.name,
+    lab.recovery.name,
+    '--type=merge',
+    '-p',
+    patient,
+  ]);
+  scenario = scenarioOn(lab, antipode, KEY);
+  const regions = [await connect(lab.source), await connect(lab.recovery)];
+  world = { objective: await connect(lab.objective), regions, storeDir: antipode.storeDir };
+  await lab.source.kubectl(['-n', APP, 'rollout', 'status', 'deployment/db', '--timeout=120s']);
+  await Promise.all([writeIn(lab.source), ...regions.map(noteBirths)]);
+  const dns = {
+    records: [{ hostname: HOSTNAME, source: { addresses: [AT_HOME] }, recovery: { addresses: [AWAY] } }],
+    authoritativeServers: [lab.dns.server],
+    moment: 'OnRequest',
+  };
+  await apply(lab.objective, [
+    aNamespace(KEY.namespace),
+    aScenario(lab, { ...KEY, namespaces: [APP], spec: { objectives: { rpo: '1h', rto: '10m' }, dns } }),
+  ]);
+  await scenario.untilProtectedIn(lab.source);
+}, ADD_ON_TIMEOUT_MS);
+
+afterAll(async () => {
+  watching.abort();
+  await antipode?.remove();
+  await removeFromRegions(lab, [APP]);
+  await lab.objective.kubectl(['delete', 'namespace', KEY.namespace, '--ignore-not-found', '--wait=false']);
+  await Promise.all([world.objective, ...world.regions].map((cluster) => cluster.close()));
+});
+
+const ALL_AWAY = ['eu-north Deployment', 'eu-north PersistentVolumeClaim', 'eu-north Pod'];
+
+test('a Test makes everything once, and removes it', async () => {
+  const { message, deaths, births } = await executeDying('audit', { kind: 'Test' });
+
+  expect(message).toMatch('can be recovered in eu-north');
+  expect(deaths).toMatch('remove Namespace in eu-north');
+  await expect.poll(births, PATIENTLY).toEqual(ALL_AWAY);
+  expect(await lab.recovery.kubectl(['get', 'namespaces', '-o', 'name'])).not.toMatch(APP);
+});
+
+test('a Restore puts back once what was deleted', async () => {
+  await lab.source.kubectl(['-n', APP, 'delete', 'deployment/db']);
+
+  const objects = [`Deployment/${APP}/db`];
+  const { message, deaths, births } = await executeDying('undo', { kind: 'Restore', objects });
+
+  expect(message).toMatch('put back in eu-west');
+  expect(deaths).toMatch('Deployment in eu-west');
+  await expect.poll(births, PATIENTLY).toEqual(['eu-west Deployment', 'eu-west Pod']);
+});
+
+test('a Switchover that is cancelled when all is ready goes back, with every row', async () => {
+  await writeIn(lab.source);
+
+  const { message, deaths, gateChanges, births } = await executeDying(
+    'second-thoughts',
+    { kind: 'Switchover' },
+    {
+      cancelWhen: (status) => status.message?.startsWith('all is done but the names') === true,
+      sparing: 'capture',
+    },
+  );
+
+  expect(message).toMatch('went back: eu-west is open again');
+  expect(deaths).toMatch('replace ValidatingAdmissionPolicy in eu-west at journal Running reopen');
+  await expectOnlyIn(lab.source);
+  expect(gateChanges).toEqual({ home: 2, away: 2 });
+  expect(births()).toEqual([...ALL_AWAY, 'eu-west Pod']);
+});
+
+test('a Switchover brings every row, and starts the application once', async () => {
+  await writeIn(lab.source);
+
+  const { message, deaths, gateChanges, births } = await executeDying('storm', {
+    kind: 'Switchover',
+    ...MOVE_NAMES,
+  });
+
+  expect(message).toMatch('moved to eu-north: lost nothing');
+  expect(deaths).toMatch('antipode/points/');
+  await expectOnlyIn(lab.recovery);
+  expect(gateChanges).toEqual({ home: 1, away: 2 });
+  expect(births()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
+});
+
+test('a Failback brings every row home, and keeps the volume that was there', async () => {
+  const former = { path: await volumeIn(lab.source), rows };
+  await writeIn(lab.recovery);
+
+  const { message, deaths, gateChanges, births } = await executeDying(
+    'home',
+    { kind: 'Failback', ...MOVE_NAMES },
+    { sparing: 'capture' },
+  );
+
+  expect(message).toMatch('moved to eu-west: lost nothing');
+  expect(deaths).toMatch('remove PersistentVolumeClaim in eu-west');
+  await expectOnlyIn(lab.source);
+  expect(gateChanges).toEqual({ home: 2, away: 1 });
+  expect(births()).toEqual(['eu-west PersistentVolumeClaim', 'eu-west Pod']);
+  expect((await readRows(former.path)).rows).toBe(former.rows);
+});
+
+test('a Failover into a closed region opens it, and starts the application once', async () => {
+  const { message, deaths, gateChanges, births } = await executeDying('lost', {
+    kind: 'Failover',
+    ...MOVE_NAMES,
+  });
+
+  expect(message).toMatch('recovered in eu-north');
+  expect(deaths).toMatch('replace ValidatingAdmissionPolicy in eu-north at journal Running open');
+  await expectOnlyIn(lab.recovery);
+  expect(gateChanges).toEqual({ home: 0, away: 2 });
+  expect(births()).toEqual(['eu-north PersistentVolumeClaim', 'eu-north Pod']);
+});

@@ -1,0 +1,160 @@
+/**
+ * The reconciler of executions as a process that dies: right after each write to a cluster or the store that
+ * none before it has made, and before it hears the answer. The next one has nothing of it but what it wrote.
+ */
+import { arrayAt, textAt } from '../../../src/api/fields.ts';
+import type { KubeObject } from '../../../src/api/object.ts';
+import { systemClock as clock } from '../../../src/clock.ts';
+import { drExecutionReconciler } from '../../../src/controllers/dr-execution/controller.ts';
+import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
+import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
+import { authority } from '../../../src/dns/authoritative.ts';
+import { externalDnsAnnouncer } from '../../../src/dns/external-dns.ts';
+import { hostResolver } from '../../../src/dns/resolve-host.ts';
+import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
+import { seconds } from '../../../src/domain/time.ts';
+import type { Cluster } from '../../../src/kube/cluster.ts';
+import { clusterUid } from '../../../src/kube/cluster-uid.ts';
+import { KubeError } from '../../../src/kube/errors.ts';
+import type { Key } from '../../../src/kube/reconciler.ts';
+import { nativeEngine } from '../../../src/replication/native.ts';
+import type { Store } from '../../../src/store/store.ts';
+import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { quiet } from '../connect.ts';
+
+export interface Surroundings {
+  readonly objective: Cluster;
+  readonly regions: readonly Cluster[];
+  readonly storeDir: string;
+}
+
+type Write = <T>(what: string, write: () => Promise<T>) => Promise<T>;
+
+const ignore = (): void => undefined;
+
+/**
+ * Names of points and snapshots differ from try to try, so writes are told apart by their kind of object
+ * and by the state of the journal: that is enough for an application with one object of each kind.
+ * @param isFarEnough asked between passes
+ * @param sparing id of a step in which none dies. Default: there is none
+ * @returns the writes after which a process has died
+ */
+export async function driveDying(
+  world: Surroundings,
+  key: Key,
+  isFarEnough: () => Promise<boolean>,
+  sparing?: string,
+): Promise<readonly string[]> {
+  const deadline = AbortSignal.timeout(seconds(300));
+  const objectiveUid = await clusterUid(world.objective, quiet, deadline);
+  const fatal = new Set<string>();
+  let journal = '';
+  let cause: unknown;
+  while (!deadline.aborted) {
+    const life = new AbortController();
+    const write: Write = async (what, carryOut) => {
+      life.signal.throwIfAborted();
+      const answer = await carryOut();
+      life.signal.throwIfAborted();
+      if (what.startsWith(JOURNAL)) journal = what;
+      const id = what === journal ? what : `${what} at ${journal}`;
+      if (answer === false || (sparing !== undefined && id.endsWith(`at ${JOURNAL} Running ${sparing}`)))
+        return answer;
+      if (!fatal.has(id)) life.abort(new Error(`killed after ${id}`));
+      fatal.add(id);
+      life.signal.throwIfAborted();
+      return answer;
+    };
+    const reconcile = drExecutionReconciler(depsOf(world, write, life.signal, objectiveUid));
+    try {
+      while (!deadline.aborted) {
+        if (await isFarEnough()) return [...fatal];
+        const next = await reconcile(key, life.signal);
+        if (next.kind !== 'done') await clock.sleep(next.delay, life.signal);
+      }
+    } catch (error) {
+      // As the operator's loop does, a pass that a busy API server has failed is made again.
+      if (error instanceof KubeError) cause = error;
+      else if (error !== life.signal.reason) throw error;
+    } finally {
+      life.abort();
+    }
+  }
+  throw new Error(`${key.name} gets no further:\n${[...fatal].join('\n')}`, { cause });
+}
+
+const JOURNAL = 'journal';
+
+function journalIn(execution: KubeObject): string {
+  const running = arrayAt(execution, 'status', 'steps')
+    .filter((step) => textAt(step, 'phase') === 'Running')
+    .map((step) => `${textAt(step, 'id')}${textAt(step, 'appliedAt') === undefined ? '' : ' (applied)'}`);
+  return [JOURNAL, textAt(execution, 'status', 'phase'), ...running].join(' ');
+}
+
+function mortalCluster(cluster: Cluster, write: Write): Cluster {
+  const of = (verb: string, { kind }: { readonly kind: string }) => `${verb} ${kind} in ${cluster.name}`;
+  return {
+    ...cluster,
+    apply: (object, options, signal) => {
+      const send = () => cluster.apply(object, options, signal);
+      if (options.dryRun === true) return send();
+      return write(object.kind === 'DRExecution' ? journalIn(object) : of('apply', object), send);
+    },
+    create: (object, signal, options) => {
+      const send = () => cluster.create(object, signal, options);
+      return options?.dryRun === true ? send() : write(of('create', object), send);
+    },
+    replace: (object, signal) => write(of('replace', object), () => cluster.replace(object, signal)),
+    mergePatch: (type, ...rest) => write(of('patch', type), () => cluster.mergePatch(type, ...rest)),
+    remove: (type, ...rest) => write(of('remove', type), () => cluster.remove(type, ...rest)),
+  };
+}
+
+function mortalStore(store: Store, write: Write): Store {
+  const of = (verb: string, key: string) => `${verb} ${key.replaceAll(/-\d[\w-]*/g, '')}`;
+  return {
+    ...store,
+    put: (key, ...rest) => write(of('put', key), () => store.put(key, ...rest)),
+    create: (key, ...rest) => write(of('create', key), () => store.create(key, ...rest)),
+    copy: (from, to, signal) => write(of('copy', to), () => store.copy(from, to, signal)),
+    remove: (key, signal) => write(of('remove', key), () => store.remove(key, signal)),
+  };
+}
+
+function depsOf(
+  world: Surroundings,
+  write: Write,
+  lifetime: AbortSignal,
+  objectiveUid: string | undefined,
+): ExecutionDeps {
+  const objective = mortalCluster(world.objective, write);
+  const regions = world.regions.map((cluster) => mortalCluster(cluster, write));
+  const store = mortalStore(directoryStore(world.storeDir), write);
+  const engine = nativeEngine({ store, clock, log: quiet, objective: objectiveUid });
+  const region: ExecutionDeps['clusters']['region'] = (name) => {
+    const cluster = regions.find((one) => one.name === name);
+    if (cluster === undefined) throw new Error(`the lab has no region ${name}`);
+    return { kind: 'available', cluster };
+  };
+  return {
+    objective,
+    objectiveUid,
+    accessPolicy: OPEN_TO_ALL,
+    clusters: { objective, region },
+    engine: () => engine,
+    storePlace: () => ({ filesystem: { path: world.storeDir } }),
+    announcer: externalDnsAnnouncer(objective),
+    authority: authority({ timeout: seconds(1) }),
+    resolveHost: hostResolver({ timeout: seconds(1) }),
+    hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock }),
+    evidence: { add: ignore },
+    clock,
+    log: quiet,
+    events: { record: ignore },
+    observer: { executionStep: ignore, execution: ignore },
+    assertLeading: () => lifetime.throwIfAborted(),
+    probeImage: 'antipode',
+    lifetime,
+  };
+}
