@@ -2,6 +2,7 @@
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
+import { seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../gates/pods.ts';
 import { breakOff, readBeside } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-by.ts';
@@ -10,6 +11,9 @@ import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
 import { type AtGate, gateStep } from './gates.ts';
 import type { StepContext } from './step.ts';
+
+/** Points are named by their second. */
+const NEXT_NAME = seconds(1);
 
 export const capture = gateStep({
   side: 'from',
@@ -53,7 +57,11 @@ async function copy(
   const regions = { source: cluster, recovery: target.kind === 'available' ? target.cluster : undefined };
   // Else the newest point might be confirmed, with its own instant.
   engine.forget(scenario);
-  const result = await engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal);
+  const attempt = () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal);
+  const first = await attempt();
+  // Its name may be that of a capture that was just broken off, which is no reason to go back.
+  const result =
+    first.kind === 'incomplete' ? await deps.clock.sleep(NEXT_NAME, signal).then(attempt) : first;
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const proof = await engine.verify(result.point, spec, regions, signal);
   if (proof.kind === 'mismatch') return { kind: 'failed', message: proof.differences.slice(0, 5).join('; ') };
