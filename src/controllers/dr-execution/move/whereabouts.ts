@@ -28,7 +28,9 @@ export function whereaboutsOf(
   const { acceptedSpec, gates = [], movedBy = [], conditions = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
-  const [closable, fenced, names] = ['Closable', 'Fenced', 'DNSReady'].map((type) => findCondition(conditions, type));
+  const [closable, fenced, names] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
+    findCondition(conditions, type),
+  );
   // Going back would close the region that they answer with.
   const elsewhere = names?.reason === 'NamesElsewhere' ? names.message : undefined;
   return {
