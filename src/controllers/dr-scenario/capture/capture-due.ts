@@ -8,7 +8,7 @@ import {
   type CaptureHistory,
   captureBefore,
   type NextCapture,
-  nextCapture,
+  type nextCapture,
 } from '../../../domain/protection/schedule.ts';
 import {
   elapsed,
