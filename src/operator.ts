@@ -2,6 +2,7 @@
 
 import { setMaxListeners } from 'node:events';
 import { LONGEST_READ } from './controllers/background-read.ts';
+import { createObserverLinks } from './controllers/region-health/observer-links.ts';
 import { type Clock, millis, minutes, seconds } from './domain/time.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
 import type { Cluster } from './kube/cluster.ts';
@@ -16,6 +17,7 @@ import { startRegionClusters } from './kube/region-clusters.ts';
 import type { RenewableCluster } from './kube/renewable-cluster.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
 import { createMetrics, type Metrics } from './metrics/metrics.ts';
+import { runObserver } from './observer.ts';
 import type { Options } from './options.ts';
 import { createReconcilers } from './reconcilers.ts';
 import { serve } from './server/http.ts';
@@ -74,9 +76,8 @@ export async function runOperator(
     const lead = async (leadership: Leadership) => {
       metrics.leading(true);
       missing.add('first look at the objective cluster');
-      await runControllers(options, { ...ambient, objective, metrics, connect, leadership }, () =>
-        missing.clear(),
-      );
+      const run = options.isObserver ? runObserver : runControllers;
+      await run(options, { ...ambient, objective, metrics, connect, leadership }, () => missing.clear());
     };
     await runAsLeader(election, lead, signal);
   } finally {
@@ -129,7 +130,9 @@ async function runControllers(options: Options, running: Running, onSynced: () =
   onSynced();
   const objectiveUid = await clusterUid(running.objective, log, signal);
   const { watched } = triggers;
-  const reconcilers = createReconcilers(options, { ...running, objectiveUid, watched }, clusters, queues);
+  const observerLinks = createObserverLinks({ ...running, namespace: options.namespace });
+  const deps = { ...running, objectiveUid, watched, observerLinks };
+  const reconcilers = createReconcilers(options, deps, clusters, queues);
   const run = (name: keyof typeof queues, workers: number, runDeadline = RUN_DEADLINE) =>
     runController(
       { name, queue: queues[name], workers, reconcile: reconcilers[name], log, clock, observer, runDeadline },
@@ -154,4 +157,5 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     run('news', 1),
     run('deliveries', 4),
   ]);
+  await observerLinks.close();
 }

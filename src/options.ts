@@ -19,6 +19,8 @@ export interface Options {
   /** Of the objective cluster; absent: the Pod's own ServiceAccount. */
   readonly kubeconfig: string | undefined;
   readonly logLevel: string;
+  /** Watches regions for the quorum of another installation, and does nothing else. */
+  readonly isObserver: boolean;
   readonly access: AccessPolicy;
   /** With node, for Pods in recovery regions: a test looks with it whether it is isolated. */
   readonly probeImage: string;
@@ -41,6 +43,7 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
                             IPv4 and IPv6); one of IPv6 in brackets: [::1]:8080
   --identity NAME           unique name of this replica (required)
   --kubeconfig FILE         kubeconfig of the objective cluster (default: the Pod's ServiceAccount)
+  --observer                only watch regions, for the quorum of an operator in another cluster
   --closed-regions          regions without spec.access let no scenario in, and scenarios name no store that is
                             not allowed (default: both are open to all)
   --allowed-stores LIST     directories and buckets (s3://bucket/folder, https://server/bucket/folder) that
@@ -86,6 +89,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
     lease,
     storeDir: read['store-dir'],
     logLevel: read['log-level'],
+    isObserver: read.observer,
     probeImage: read['probe-image'],
     access: { isClosed, stores: allowedOf(isClosed, read['allowed-stores']) },
     notify: { receivers: receivers.data, allowed: allowedOf(isClosed, read['allowed-receivers']) },
@@ -104,6 +108,7 @@ function readFlags(args: readonly string[]) {
         listen: { type: 'string', default: ':8080' },
         identity: { type: 'string' },
         kubeconfig: { type: 'string' },
+        observer: { type: 'boolean', default: false },
         'closed-regions': { type: 'boolean', default: false },
         'allowed-stores': { type: 'string' },
         'probe-image': { type: 'string', default: 'antipode' },

@@ -20,6 +20,7 @@ import { notificationReconcilers } from './controllers/notifications/notificatio
 import { objectiveRegionReader } from './controllers/objective-region.ts';
 import { recoveryPointReconciler } from './controllers/recovery-point/controller.ts';
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
+import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
 import { authority } from './dns/authoritative.ts';
 import { externalDnsAnnouncer } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
@@ -72,14 +73,16 @@ export interface ReconcilerDeps {
   readonly objectiveUid: string | undefined;
   readonly leadership: Leadership;
   readonly watched: Watched;
+  readonly observerLinks: ObserverLinks;
 }
 
 export function createReconcilers(
   options: Options,
-  { clock, random, log, threads, metrics, objective, objectiveUid, leadership, watched }: ReconcilerDeps,
+  deps: ReconcilerDeps,
   clusters: Clusters,
   queues: AllQueues,
 ): Readonly<Record<keyof AllQueues, Reconcile>> {
+  const { clock, random, log, threads, metrics, objective, objectiveUid, leadership, watched } = deps;
   const secrets = secretReader(objective, options.namespace);
   const stores = createStores(options.storeDir, { secrets, clock, random, threads });
   const limits = clusterLimits(clock);
@@ -138,6 +141,8 @@ export function createReconcilers(
       probes: proberFor(clock),
       observer: metrics,
       observerName: objective.name,
+      objectiveUid,
+      observerLinks: deps.observerLinks,
       lifetime: leadership.signal,
     }),
     scenarios: drScenarioReconciler({

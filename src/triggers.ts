@@ -83,6 +83,7 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
   const regionInformer = watch(objective, regionHealthKind, signal, [
     { of: generation, act: regionChanged },
     { of: verdict, act: everyScenario },
+    { of: withheld, act: everyScenario },
     isNews,
   ]);
   return {
@@ -102,6 +103,10 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
   };
 }
 
+/** All that wakes an observer. */
+export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>
+  watch(objective, regionHealthKind, signal, [{ of: generation, act: (key) => regions.add(keyText(key)) }]);
+
 function addAll(informer: Informer, queue: WorkQueue): void {
   for (const { metadata } of informer.list()) queue.add(keyText(metadata));
 }
@@ -116,6 +121,7 @@ const said = (object: KubeObject): string =>
     .map(({ id }) => id)
     .join(' ');
 const verdict = (object: KubeObject): string => textAt(object, 'status', 'verdict') ?? '';
+const withheld = (object: KubeObject): string => String(textAt(object, 'status', 'withheld') !== undefined);
 const phase = (object: KubeObject): string => textAt(object, 'status', 'phase') ?? '';
 
 /** What to do when the object appears, goes, or changes in one aspect. */

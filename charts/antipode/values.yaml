@@ -1,5 +1,6 @@
 # What this release installs:
 #   operator  in the objective cluster: the CRDs and the operator
+#   observer  in a further cluster: watches regions for the operator's quorum, and decides nothing
 #   source    in a region that is only copied from: a user that may read, nothing else
 #   recovery  in a region that may take over: a user that may also create what was copied
 part: operator
@@ -157,7 +158,12 @@ volumes:
   # connections are in.
   volsync: false
 
-# part=source, part=recovery
+# part=source, part=recovery: for regions with spec.quorum.
+observers:
+  # A second user, for observers: it may read nodes, and nothing of applications.
+  enabled: false
+
+# part=source, part=recovery, part=observer
 token:
   # A token that does not expire, in a Secret. Otherwise make one with `kubectl create token`.
   create: false

@@ -17,9 +17,10 @@ const run = promisify(execFile);
 
 export const OPERATOR_NAMESPACE = 'antipode-system';
 const CHART = join(import.meta.dirname, '..', '..', 'charts', 'antipode');
-type Part = 'operator' | 'source' | 'recovery';
+type Part = 'operator' | 'observer' | 'source' | 'recovery';
 const ACCOUNTS: Readonly<Record<Part, string>> = {
   operator: 'antipode',
+  observer: 'antipode',
   source: 'antipode-region',
   recovery: 'antipode-region',
 };
@@ -61,14 +62,14 @@ export async function installAntipode(
 }
 
 /**
- * Installs the chart's part of a region alone.
+ * Installs one part of the chart alone, in the cluster of any region.
  * @param values of the chart, `name=value`
  * @returns a kubeconfig of the account that the operator has there, through the region's link
  * @throws when helm or kubectl fails, with their output
  */
 export async function installRegion(
   cluster: LabCluster,
-  part: 'source' | 'recovery',
+  part: Part,
   values: readonly string[],
 ): Promise<string> {
   return installPart(await helmProgram(), cluster, part, values);
@@ -102,7 +103,7 @@ async function installPart(
   await cluster.kubectl(['apply', '--server-side', '--force-conflicts', '-f', '-'], {
     input: rendered.stdout,
   });
-  if (part === 'operator') {
+  if (part === 'operator' || part === 'observer') {
     const names = kinds.map(({ plural }) => `${plural}.antipode.dev`);
     await untilEstablished(cluster, names);
   }

@@ -14,6 +14,9 @@ export interface OperatorOptions {
   readonly identity: string;
   /** Loopback port of /healthz, /readyz and /metrics. */
   readonly port: number;
+  readonly isObserver?: boolean;
+  /** By how much its wall clock is wrong. */
+  readonly clockAheadMillis?: number;
 }
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -39,7 +42,10 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
     '--listen': `127.0.0.1:${options.port}`,
     '--identity': options.identity,
   };
-  return [process.execPath, HEAP, '--trace-warnings', PROGRAM, ...Object.entries(flags).flat()];
+  const { isObserver = false, clockAheadMillis = 0 } = options;
+  const wrongClock = `--import=data:text/javascript,const { now } = Date; Date.now = () => now() + ${clockAheadMillis}`;
+  const node = [process.execPath, HEAP, '--trace-warnings', ...(clockAheadMillis === 0 ? [] : [wrongClock])];
+  return [...node, PROGRAM, ...Object.entries(flags).flat(), ...(isObserver ? ['--observer'] : [])];
 }
 
 export interface Operator {

@@ -61,3 +61,13 @@ it.each(VIEWS)(
     await page.context().close();
   },
 );
+
+it('a region shows what each observer sees, and says when they are too few', async () => {
+  const { page } = await openPage(shown.browser, `${clusters['odd']?.url}`, { ...SIZES[0], theme: 'light' });
+
+  const text = await page.locator('.place:has(.observers)').textContent();
+
+  expect(text).toContain('1 of 3 observers count, 2 must agree. No failover starts by itself.');
+  expect(text).toMatch(/this cluster.*sees it Unreachable.*us-east.*is cut off.*cannot be read/);
+  await page.context().close();
+});

@@ -62,7 +62,22 @@ const denied = {
 } as const;
 
 export const odd = {
-  regionhealths: [region(FROM, { verdict: 'Unreachable', message: ODD }), region(TO)],
+  regionhealths: [
+    region(FROM, {
+      verdict: 'Unreachable',
+      message: ODD,
+      quorum: {
+        required: 2,
+        available: 1,
+        views: [
+          { name: 'this cluster', standing: 'Counts', verdict: 'Unreachable', message: ODD },
+          { name: 'us-east', standing: 'CutOff', message: 'it reaches no region at all' },
+          { name: 'o'.repeat(63), standing: 'Unreadable', message: ODD },
+        ],
+      },
+    }),
+    region(TO),
+  ],
   drscenarios: [
     scenario(LONG, {
       spec: { source: { region: FROM }, recovery: { region: TO } },

@@ -12,10 +12,15 @@
 {{- end -}}
 {{- end -}}
 
+{{/* Not empty for the parts that run Antipode; the others only let it in. */}}
+{{- define "antipode.runs" -}}
+{{- if has .Values.part (list "operator" "observer") }}true{{ end -}}
+{{- end -}}
+
 {{/* One account per cluster, whatever the part: a source that becomes a recovery region keeps its token. */}}
 {{- define "antipode.serviceAccount" -}}
 {{- $default := include "antipode.fullname" . -}}
-{{- if ne .Values.part "operator" }}{{ $default = printf "%s-region" $default }}{{ end -}}
+{{- if not (include "antipode.runs" .) }}{{ $default = printf "%s-region" $default }}{{ end -}}
 {{- default $default .Values.serviceAccount.name -}}
 {{- end -}}
 

@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "operator") .Values.crds.install }}
+{{- if and (include "antipode.runs" .) .Values.crds.install }}
 {{- range $path, $_ := .Files.Glob "files/crds/*.yaml" }}
 ---
 {{ $.Files.Get $path }}

@@ -1,4 +1,4 @@
-{{- if eq .Values.part "operator" }}
+{{- if include "antipode.runs" . }}
 apiVersion: apps/v1
 kind: Deployment
 metadata:
@@ -56,6 +56,9 @@ spec:
             - --listen=:8080
             - --identity=$(POD_NAME)
             - --log-level={{ .Values.logLevel }}
+            {{- if eq .Values.part "observer" }}
+            - --observer
+            {{- end }}
             - --probe-image={{ default (printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag)) (.Values.tests).probeImage }}
             {{- /* In parentheses: an upgrade with --reuse-values knows no group that the release did not have. */}}
             {{- if (.Values.access).closed }}

@@ -1,4 +1,4 @@
-{{- if ne .Values.part "operator" }}
+{{- if not (include "antipode.runs" .) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $restores := eq .Values.part "recovery" }}
 {{- $custom := $restores | ternary .Values.recovery.customGroups .Values.source.customGroups }}

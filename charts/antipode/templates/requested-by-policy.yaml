@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "operator") (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
+{{- if and (include "antipode.runs" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $name := printf "%s-requested-by" (include "antipode.fullname" .) }}
 # So that reports can be believed when they say who asked for a failover.
 apiVersion: admissionregistration.k8s.io/v1

@@ -1,4 +1,4 @@
-{{- if and (eq .Values.part "operator") .Values.serviceMonitor.enabled }}
+{{- if and (include "antipode.runs" .) .Values.serviceMonitor.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: ServiceMonitor
 metadata:

@@ -1,4 +1,4 @@
-{{- if eq .Values.part "operator" }}
+{{- if include "antipode.runs" . }}
 apiVersion: v1
 kind: Service
 metadata:

@@ -1,6 +1,8 @@
 /** Each region with its verdict, its zones and why, and what its loss would mean now. */
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
+import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
+import { STANDING_WORDS } from '../../../src/domain/health/explain-quorum.ts';
 import type { RegionObject } from '../../../src/domain/overview/facts.ts';
 import { type IfLost, ifLost } from '../../../src/domain/overview/if-lost.ts';
 import type { World } from '../../live/world.ts';
@@ -52,6 +54,7 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
           <ZoneLine key={zone.name} zone={zone} />
         ))}
       </ul>
+      {status.quorum !== undefined && <Observers region={name} quorum={status.quorum} />}
       {verdict !== 'Healthy' && message !== undefined && (
         <p class="would">
           <bdi>{withStop(message)}</bdi>
@@ -81,6 +84,31 @@ const ZoneLine = ({ zone }: { zone: Zone }) => (
     )}
   </li>
 );
+
+function Observers({ region, quorum }: { region: string; quorum: QuorumStatus }) {
+  const { available, required, views } = quorum;
+  return (
+    <div class="would">
+      <p>
+        {available} of {views.length} observers count, {required} must agree.
+        {available < required && <strong> No failover starts by itself.</strong>}
+      </p>
+      <ul class="zones observers" aria-label={`Observers of ${region}`}>
+        {views.map(({ name, standing, verdict = 'Unknown', message }) => (
+          <li key={name}>
+            <State mark={standing === 'Counts' ? MARKS[verdict] : 'none'}>{name}</State>
+            <span>{standing === 'Counts' ? `sees it ${verdict}` : STANDING_WORDS[standing]}</span>
+            {(standing !== 'Counts' || verdict === 'Degraded') && (
+              <span class="zone-why">
+                <bdi>{withStop(message)}</bdi>
+              </span>
+            )}
+          </li>
+        ))}
+      </ul>
+    </div>
+  );
+}
 
 function inWords({ scenarios, waiting, forGood, worst }: IfLost): string {
   if (scenarios === 0) return 'Nothing that is protected runs here.';

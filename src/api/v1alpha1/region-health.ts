@@ -3,6 +3,8 @@ import { z } from 'zod';
 import { access } from './access.ts';
 import { conditions, dnsLabel, duration, labelValue, objectName, sentence, timestamp } from './common.ts';
 import type { KindDefinition } from './kind-definition.ts';
+import { quorumSpec, quorumStatus, sharedView, verdict } from './region-health-quorum.ts';
+import { observation, zoneStatus } from './region-health-seen.ts';
 import { durationText, textMatching } from './text.ts';
 
 const httpProbe = z.object({
@@ -74,6 +76,12 @@ const failure = z.object({
       'Whether failing probes alone make the region Failed, also while its API server answers and its nodes are ready. Without it, that is an outage of the application.',
     ),
   maxLatency: durationText('1ms').optional().describe('Probes slower than this make their zone Degraded.'),
+  maxErrors: textMatching(/^[1-9]?[0-9]%$/, 'must be a percentage from 0% to 99%, e.g. 10%', {
+    min: 2,
+    max: 3,
+  })
+    .optional()
+    .describe('Probes that failed in a larger share of their last 20 tries make their zone Degraded.'),
 });
 
 export const regionHealthSpec = z.object({
@@ -101,42 +109,13 @@ export const regionHealthSpec = z.object({
   // ends, again and again, and nothing would ever be concluded.
   probeTimeout: durationText('1ms', '30s').default('2s').describe('How long a probe may take.'),
   failure: failure.default(failure.parse({})).describe('When the region counts as failed.'),
+  quorum: quorumSpec.optional().describe('Other clusters that must agree before the region is Failed.'),
   access: access.optional(),
 });
 export type RegionHealthSpec = z.infer<typeof regionHealthSpec>;
 
-export const verdict = z.enum(['Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown']);
 export type Verdict = z.infer<typeof verdict>;
-export const zoneState = z.enum(['Healthy', 'Degraded', 'Failed', 'Unknown']);
-export type ZoneState = z.infer<typeof zoneState>;
-
-const zoneStatus = z.object({
-  name: labelValue.describe('As in the node label topology.kubernetes.io/zone.'),
-  state: zoneState.describe('How it is judged.'),
-  since: timestamp.describe('Since when, on the clock of the observer that wrote it; for people.'),
-  nodesReady: z.int().optional().describe('Absent while the control plane cannot be asked.'),
-  nodesTotal: z.int().optional().describe('Absent while the control plane cannot be asked.'),
-  probesPassed: z.int().describe('Probes of this zone that succeed.'),
-  probesTotal: z.int().describe('Probes of this zone.'),
-  latencyMillis: z
-    .int()
-    .optional()
-    .describe('95th percentile over the recent successful probes, in milliseconds.'),
-  message: sentence.describe('Why it is judged so.'),
-});
-
-/** What one observer sees; several observers' make the verdict. */
-const observation = z.object({
-  observer: z.string().min(1).max(253).describe('Who looked.'),
-  sequence: z
-    .int()
-    .describe(
-      'Grows by one with every observation of this observer: readers age it by their own clock since it last moved.',
-    ),
-  verdict: verdict.describe('What this observer concludes.'),
-  controlPlaneReachable: z.boolean().describe('Whether the API server answered it.'),
-  message: sentence.describe('Why.'),
-});
+export type ZoneState = z.infer<typeof zoneStatus>['state'];
 
 export const regionHealthStatus = z.object({
   observedGeneration: z.int().optional().describe('The generation of the spec this status speaks of.'),
@@ -190,7 +169,9 @@ export const regionHealthStatus = z.object({
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['observer'] })
-    .describe('What each observer sees.'),
+    .describe('What this cluster sees by itself.'),
+  view: sharedView.optional().describe('What this cluster tells others: in an observer, and with a quorum.'),
+  quorum: quorumStatus.optional().describe('Whose views count, and what each sees.'),
   conditions: conditions.optional(),
 });
 export type RegionHealthStatus = z.infer<typeof regionHealthStatus>;

@@ -80,7 +80,7 @@ export async function checkVersion(
   namespace: string,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const labelSelector = 'app.kubernetes.io/component=operator';
+  const labelSelector = 'app.kubernetes.io/component in (operator,observer)';
   const { items } = await objective.list(DEPLOYMENTS, { namespace, labelSelector }, signal);
   const versions = items.flatMap(({ metadata: { labels = {} } }) =>
     labels['helm.sh/chart']?.startsWith('antipode-') === true

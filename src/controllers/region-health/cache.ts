@@ -4,9 +4,9 @@
  * outlive it (the verdict, the zones and their cluster, the sequence) is read back from the status.
  */
 import { findCondition } from '../../domain/conditions.ts';
+import type { Heard } from '../../domain/health/hearing.ts';
 import { type HealthState, resume } from '../../domain/health/hysteresis.ts';
 import type { ProbeHistory } from '../../domain/health/probe-history.ts';
-import type { ObserverAges } from '../../domain/health/quorum.ts';
 import { fromRfc3339, type Instant, type Millis, type Tick } from '../../domain/time.ts';
 import type { SeenCluster } from './control-plane.ts';
 import type { ValidSubject } from './gather.ts';
@@ -29,7 +29,10 @@ export interface RegionCache {
   readonly cluster: SeenCluster | undefined;
   /** Of the last observation. */
   readonly sequence: number;
-  readonly ages: ObserverAges;
+  /** What the vote of this cluster rests on. */
+  readonly vote: HealthState;
+  /** By name of the observer. */
+  readonly heard: ReadonlyMap<string, Heard>;
 }
 
 /** When and how a region was last looked at and written about. */
@@ -62,7 +65,8 @@ export function recall(subject: Subject, observer: string): RegionCache {
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
     cluster: status.clusterUid === undefined ? undefined : { client: undefined, uid: status.clusterUid },
     sequence: own?.sequence ?? 0,
-    ages: new Map(),
+    vote: resume(undefined),
+    heard: new Map(),
   };
 }
 

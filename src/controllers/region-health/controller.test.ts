@@ -62,6 +62,8 @@ function start(): Reconcile {
       },
     },
     observerName: 'objective',
+    objectiveUid: 'objective',
+    observerLinks: { read: async () => new Map(), close: async () => undefined },
     accessPolicy: OPEN_TO_ALL,
     objectiveRegion: async () => 'us-east-1',
     lifetime: new AbortController().signal,

@@ -16,10 +16,12 @@ import type { ConditionState } from '../../metrics/condition-metrics.ts';
 import type { Prober } from '../../probes/prober.ts';
 import { publishStatus } from '../resources.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
-import { type Decision, decide, PUBLISH_AT_LEAST_EVERY } from './decide.ts';
+import { type Conferred, confer } from './confer.ts';
+import { decide } from './decide.ts';
 import { eventsBetween } from './events.ts';
 import { look, readSubject, type Sights, type Subject, type ValidSubject } from './gather.ts';
 import { type NodeWatch, watchNodes } from './node-watch.ts';
+import type { ObserverLinks } from './observer-links.ts';
 import { invalidStatus, statusOf, tellsTheSame } from './status.ts';
 
 /** For metrics. `region` is the RegionHealth's name. */
@@ -44,6 +46,10 @@ export interface RegionHealthDeps {
   readonly observer: RegionObserver;
   /** This observer's name in `status.observations`. */
   readonly observerName: string;
+  /** Of this cluster; undefined when it could not be read. */
+  readonly objectiveUid: string | undefined;
+  /** Undefined in an observer: it shares its view of every region, and asks nobody whatever the spec says. */
+  readonly observerLinks: ObserverLinks | undefined;
   /** Aborts when this replica stops or no longer leads; ends the watches on nodes. */
   readonly lifetime: AbortSignal;
 }
@@ -59,6 +65,8 @@ interface Watched {
 
 /** When to look again for the cluster of a region that was only just created. */
 const NOT_KNOWN_YET = seconds(1);
+/** Status is refreshed at least this often. */
+const PUBLISH_AT_LEAST_EVERY = seconds(30);
 /** Between two rounds of one region there is always this pause. */
 const LEAST_PAUSE = millis(100);
 
@@ -73,6 +81,7 @@ export function regionHealthReconciler(deps: RegionHealthDeps): Reconcile {
     const subject = await readSubject(key, deps.objective, signal);
     if (subject.kind !== 'valid') {
       forget(key.name, watched);
+      await deps.observerLinks?.close(key.name);
       return unobserved(key, subject, deps, signal);
     }
     const access = deps.clusters.region(key.name);
@@ -135,8 +144,14 @@ async function observe(
   const { name } = subject.object.metadata;
   const cache = currentCache(watched.caches.get(name), subject, observerName);
   const watch = watchOf(name, access, watched.watches, deps.lifetime);
-  const sights = await look(subject, access, watch, deps, signal);
-  const decision = decide(subject, sights, cache, watched.sightings.values(), observerName);
+  const { spec, rules } = subject;
+  const askedAt = clock.tick();
+  const [sights, readings] = await Promise.all([
+    look(subject, access, watch, deps, signal),
+    deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlanePatience, signal),
+  ]);
+  const own = decide(subject, sights, cache, watched.sightings.values(), observerName);
+  const decision = confer(subject, own, { cluster: deps.objectiveUid, readings, askedAt, now: clock.tick() });
   watched.caches.set(name, decision.cache);
   if (decision.sighting === undefined) watched.sightings.delete(name);
   else watched.sightings.set(name, decision.sighting);
@@ -174,7 +189,7 @@ function watchOf(
 async function publish(
   subject: ValidSubject,
   sights: Sights,
-  decision: Decision,
+  decision: Conferred,
   publishedAt: Tick | undefined,
   deps: RegionHealthDeps,
   signal: AbortSignal,

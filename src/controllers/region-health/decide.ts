@@ -3,7 +3,7 @@
  * the observer that is lost, and lets time pass before anything is concluded.
  * Pure: everything remembered comes in as cache and goes out as cache.
  */
-import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import type { RegionHealthStatus, Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Pending, settle } from '../../domain/health/hysteresis.ts';
 import {
   type Elsewhere,
@@ -12,13 +12,15 @@ import {
   type RegionObservation,
 } from '../../domain/health/isolation.ts';
 import { isFaltering } from '../../domain/health/probe-history.ts';
-import { ageObservations, decideQuorum, type Observation } from '../../domain/health/quorum.ts';
 import { type RawVerdict, regionVerdict } from '../../domain/health/region.ts';
+import { castVote } from '../../domain/health/vote.ts';
 import { whyWithheld } from '../../domain/health/withheld.ts';
 import { formatDuration, type Instant, instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { RegionCache } from './cache.ts';
 import { collect } from './evidence.ts';
 import type { Sights, ValidSubject } from './gather.ts';
+
+type Observation = NonNullable<RegionHealthStatus['observations']>[number];
 
 export interface Decision {
   readonly cache: RegionCache;
@@ -27,6 +29,10 @@ export interface Decision {
   /** Why, for people. */
   readonly message: string;
   readonly isolated: boolean;
+  /** No other region is watched, so isolation would not be noticed. */
+  readonly alone: boolean;
+  /** The vote of this cluster: for how long the region has looked failed. */
+  readonly lostFor: Millis | undefined;
   /** Why no loss of the region would start a failover by itself; undefined when one would. */
   readonly withheld: string | undefined;
   /** The kubeconfig leads elsewhere than to the cluster that nodes of the region were seen in. */
@@ -40,12 +46,8 @@ export interface Decision {
 
 /** Doubts are settled sooner than the next interval. */
 const RECHECK = seconds(1);
-/** Status is refreshed at least this often, so other observers may wait three times as long for news. */
-export const PUBLISH_AT_LEAST_EVERY = seconds(30);
 /** Steps in which the quiet time of a recovering region is told. */
 const QUIET_STEP = seconds(30);
-/** There is one observer in this version of the API. */
-const REQUIRED_OBSERVERS = 1;
 
 /**
  * @param sightings the newest of every region that this process watches
@@ -65,7 +67,9 @@ export function decide(
   const sighting = sightingOf(subject, sights);
   const elsewhere = lookElsewhere(sightings, object.metadata.name, cache.health.suspectedSince, at);
   const isolated = sighting !== undefined && isolationSuspected(sighting, elsewhere);
-  const mayFail = sighting?.contact === true || elsewhere.kind === 'alone' || elsewhere.kind === 'contact';
+  const alone = elsewhere.kind === 'alone';
+  const hasContact = sighting?.contact === true || elsewhere.kind === 'contact';
+  const mayFail = hasContact || alone;
   const judgement = isolated ? NOTHING : raw;
   const { state, pending } = settle(cache.health, judgement, rules.timing, mayFail, at);
   const own: Observation = {
@@ -77,19 +81,18 @@ export function decide(
       ? isolationMessage(object.metadata.name, elsewhere, state.verdict)
       : tell(raw, state.verdict, pending, mayFail ? undefined : elsewhere, subject),
   };
-  const ages = ageObservations(cache.ages, [own], observer, at);
-  const staleAfter = millis(3 * Math.max(rules.interval, PUBLISH_AT_LEAST_EVERY));
-  const quorum = decideQuorum([own], ages, { required: REQUIRED_OBSERVERS, staleAfter }, at);
-  const message = quorum.message === '' ? own.message : `${own.message}; ${quorum.message}`;
+  const vote = castVote(cache.vote, judgement, rules.timing, hasContact, at);
   const doubtful = [...seen.probes.values()].some(({ history }) => isFaltering(history));
   const lastServed = servedAt(sights) ?? cache.lastServed;
   return {
-    cache: { ...cache, ...seen, lastServed, health: state, sequence: own.sequence, ages },
+    cache: { ...cache, ...seen, lastServed, health: state, sequence: own.sequence, vote: vote.state },
     raw,
-    verdict: quorum.verdict,
-    message,
+    verdict: own.verdict,
+    message: own.message,
     isolated,
-    withheld: quorum.verdict === 'Failed' ? undefined : whyWithheld(evidence, rules.region),
+    alone,
+    lostFor: vote.lostFor,
+    withheld: own.verdict === 'Failed' ? undefined : whyWithheld(evidence, rules.region),
     anotherCluster: evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another,
     observation: own,
     sighting,

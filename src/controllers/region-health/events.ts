@@ -2,6 +2,7 @@
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/conditions.ts';
+import { QUORATE } from './confer.ts';
 
 export interface RegionEvent {
   readonly type: 'Normal' | 'Warning';
@@ -10,7 +11,9 @@ export interface RegionEvent {
 }
 
 export function eventsBetween(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
-  const turned = ['Accepted', 'CredentialsCurrent'].flatMap((type) => refusalEvents(type, before, after));
+  const turned = ['Accepted', 'CredentialsCurrent', QUORATE].flatMap((type) =>
+    refusalEvents(type, before, after),
+  );
   return [...verdictEvents(before, after), ...zoneEvents(before, after), ...turned];
 }
 
@@ -31,7 +34,9 @@ function verdictEvents(before: RegionHealthStatus, after: RegionHealthStatus): r
   const told = findCondition(after.conditions ?? [], 'Healthy')?.reason;
   const reason = WHY_UNKNOWN.find((known) => known === told) ?? VERDICT_REASONS[verdict];
   const recovered = before.verdict === 'Failed' && (verdict === 'Healthy' || verdict === 'Degraded');
-  if (recovered) return [{ type: 'Normal', reason: 'RegionRecovered', message: `${verdict}: ${message}` }];
+  // A region does not get well by losing its observers.
+  if (recovered && after.view?.loss === undefined)
+    return [{ type: 'Normal', reason: 'RegionRecovered', message: `${verdict}: ${message}` }];
   return [{ type, reason, message }];
 }
 
@@ -77,4 +82,5 @@ const REFUSALS: readonly RegionHealthReason[] = [
   'KubeconfigInvalid',
   'CredentialsExpireSoon',
   'CredentialsExpired',
+  'TooFewObservers',
 ];

@@ -11,14 +11,12 @@ import { counted } from '../../domain/counted.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
 import { between, type Instant, instant, type Tick, toRfc3339 } from '../../domain/time.ts';
 import { accessConditions, type Update } from './access-conditions.ts';
+import { type Conferred, MAX_ZONES, QUORATE } from './confer.ts';
 import type { Decision } from './decide.ts';
 import type { Sights, ValidSubject } from './gather.ts';
 import { provenStatus } from './proofs.ts';
 
 type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
-
-/** Of the schema. */
-const MAX_ZONES = 64;
 
 /** What is so for all regions. */
 export interface Surroundings {
@@ -30,18 +28,19 @@ export interface Surroundings {
 export function statusOf(
   subject: ValidSubject,
   sights: Sights,
-  decision: Decision,
+  decision: Conferred,
   { accessPolicy, objectiveRegion }: Surroundings,
   now: Instant,
 ): RegionHealthStatus {
-  const { raw, verdict, cache } = decision;
-  const before = subject.status;
+  const { raw, verdict, cache, view, quorum } = decision;
+  const before = quorum === undefined ? withoutQuorum(subject.status) : subject.status;
   const healthy = raw.zones.filter((zone) => zone.state === 'Healthy').length;
   const updates = [
     ...accessConditions(sights, cache, now),
     restricted(subject.spec, accessPolicy),
     discovered(decision),
     health(verdict, decision),
+    ...(quorum === undefined ? [] : [quorum.condition]),
   ];
   return fitted(regionHealthStatus, {
     observedGeneration: subject.generation,
@@ -59,8 +58,14 @@ export function statusOf(
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
     zones: raw.zones.slice(0, MAX_ZONES).map((zone) => zoneStatus(zone, before, now)),
     observations: [decision.observation],
+    view,
+    quorum: quorum?.status,
     conditions: withConditions(before.conditions ?? [], updates, subject.generation, now),
   });
+}
+
+function withoutQuorum({ view: _view, quorum: _quorum, ...status }: RegionHealthStatus): RegionHealthStatus {
+  return { ...status, conditions: status.conditions?.filter(({ type }) => type !== QUORATE) };
 }
 
 function restricted({ access }: ValidSubject['spec'], { isClosed }: AccessPolicy): Update {
@@ -80,11 +85,12 @@ function restricted({ access }: ValidSubject['spec'], { isClosed }: AccessPolicy
 
 /** The status of a region that cannot be observed because its spec cannot be understood. */
 export function invalidStatus(
-  before: RegionHealthStatus,
+  last: RegionHealthStatus,
   generation: number,
   problem: string,
   now: Instant,
 ): RegionHealthStatus {
+  const before = withoutQuorum(last);
   const message = `the spec cannot be used: ${problem}`;
   const updates: Update[] = [
     { type: 'Accepted', status: 'False', reason: 'InvalidSpec', message: problem },
@@ -105,7 +111,8 @@ export function invalidStatus(
 
 /**
  * Whether two statuses tell the same, however their fields are ordered. What moves with every observation (the
- * sequence, the latency, the moment of the last pass) is no news by itself.
+ * sequence, the latency, the moment of the last pass) is no news by itself. The sequence of a view is: others
+ * tell by it that this cluster lives.
  */
 export function tellsTheSame(before: RegionHealthStatus, after: RegionHealthStatus): boolean {
   return JSON.stringify(newsOf(before)) === JSON.stringify(newsOf(after));
@@ -128,7 +135,7 @@ function sinceOf(before: RegionHealthStatus, verdict: Verdict, now: Instant): st
 /** A verdict of Failed comes a while after the failure began; the moment it began is kept as long as it stands. */
 function failing(
   before: RegionHealthStatus,
-  { verdict, cache }: Decision,
+  { verdict, cache, quorum }: Conferred,
   at: Tick,
   now: Instant,
 ): Pick<RegionHealthStatus, 'failingSince'> {
@@ -136,7 +143,7 @@ function failing(
   if (before.verdict === 'Failed' && before.failingSince !== undefined)
     return { failingSince: before.failingSince };
   const { suspectedSince } = cache.health;
-  const age = suspectedSince === undefined ? 0 : between(suspectedSince, at);
+  const age = quorum?.lostFor ?? between(suspectedSince ?? at, at);
   return { failingSince: toRfc3339(instant(now - age)) };
 }
 

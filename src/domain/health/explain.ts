@@ -1,7 +1,7 @@
 /** This file says in one sentence why a region has its verdict, and what to do where something is missing. */
 import { firstFew } from '../first-few.ts';
 import type { RegionEvidence, RegionRules, RegionView } from './evidence.ts';
-import { isSlow, slowMessage, type ZoneVerdict } from './zone.ts';
+import { pastLimits, type ZoneVerdict } from './zone.ts';
 
 /** Zones named in a message; the others are in the status. */
 const NAMED_ZONES = 4;
@@ -99,7 +99,8 @@ function regionProbes(evidence: RegionEvidence, rules: RegionRules, view: Region
   const { total, passing, failing, failures } = view.probes;
   if (evidence.probes.length === 0) return '';
   if (failing > 0) return `${failing} of ${total} probes of the region fail (${failures.join(', ')})`;
-  if (isSlow(view.probes, rules)) return `the region's ${slowMessage(rules)}`;
+  const poor = pastLimits(view.probes, rules);
+  if (poor !== undefined) return `the region's ${poor}`;
   if (passing > 0 && view.zonesFailed >= view.zonesNeeded)
     return `${passing} of ${total} probes of the region pass, so users are served`;
   return '';

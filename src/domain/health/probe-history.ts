@@ -54,12 +54,16 @@ export interface ProbeHistory {
   readonly last: ProbeOutcome;
   /** Of the last passes, newest last, at most {@link LATENCY_WINDOW}. */
   readonly latencies: readonly Millis[];
+  /** Whether each of the last tries failed that told something, at most {@link ERROR_WINDOW}. */
+  readonly errors: readonly boolean[];
 }
 
 /** Failures in a row after which a probe counts as failing. */
 export const CONFIRM_FAILURES = 3;
 /** Passes that the 95th percentile is taken over: the largest but one of 20. */
 export const LATENCY_WINDOW = 20;
+/** Tries that the share of errors is taken over. Those not made yet count as passed: one error is never 50 %. */
+const ERROR_WINDOW = 20;
 
 /** Failing probes that a message names. */
 const NAMED_FAILURES = 3;
@@ -78,12 +82,20 @@ export function remember(
   proof: ProbeProof = 'none',
 ): ProbeHistory {
   const latencies = before?.latencies ?? [];
+  const errors = errorsAfter(before, outcome);
   if (outcome.kind === 'passed') {
     const recent = [...latencies, outcome.latency].slice(-LATENCY_WINDOW);
-    return { name, proof: 'passed', failures: 0, last: outcome, latencies: recent };
+    return { name, proof: 'passed', failures: 0, last: outcome, latencies: recent, errors };
   }
   const failures = (before?.failures ?? 0) + (TELLS_NOTHING.has(outcome.reason) ? 0 : 1);
-  return { name, proof: before?.proof ?? proof, failures, last: outcome, latencies };
+  return { name, proof: before?.proof ?? proof, failures, last: outcome, latencies, errors };
+}
+
+function errorsAfter(before: ProbeHistory | undefined, outcome: ProbeOutcome): readonly boolean[] {
+  const errors = before?.errors ?? [];
+  const isError = outcome.kind === 'failed';
+  if (isError && (before?.proof !== 'passed' || TELLS_NOTHING.has(outcome.reason))) return errors;
+  return [...errors, isError].slice(-ERROR_WINDOW);
 }
 
 /**
@@ -108,6 +120,8 @@ export interface ProbeTally {
   readonly failing: number;
   /** 95th percentile of recent passes; undefined when none passed yet. */
   readonly latency: Millis | undefined;
+  /** Share of recent tries of the passing ones that failed, from 0 to 100. */
+  readonly errorPercent: number;
   /** The first few of the failing ones and why, for people: `shop: connection refused`. */
   readonly failures: readonly string[];
   /** Those of the failing ones that are answered, only not as expected. */
@@ -120,11 +134,13 @@ export function tally(probes: readonly ProbeHistory[], confirmAfter: number): Pr
   const passing = probes.filter((probe) => standing(probe, confirmAfter) === 'passing');
   const failing = probes.filter((probe) => standing(probe, confirmAfter) === 'failing');
   const unproven = probes.filter((probe) => standing(probe, confirmAfter) === 'unproven');
+  const errors = passing.flatMap((probe) => probe.errors).filter(Boolean).length;
   return {
     total: probes.length,
     passing: passing.length,
     failing: failing.length,
     latency: percentile95(passing.flatMap((probe) => probe.latencies)),
+    errorPercent: errors === 0 ? 0 : (100 * errors) / (ERROR_WINDOW * passing.length),
     failures: failing.slice(0, NAMED_FAILURES).map(({ name, last }) => `${name}: ${reasonOf(last)}`),
     strange: failing.filter(({ last }) => last.kind === 'failed' && STRANGE.has(last.reason)).length,
     unproven: unproven.map(

@@ -1,91 +1,90 @@
-import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { seconds, type Tick, tick } from '../time.ts';
-import { ageObservations, decideQuorum, type Observation, type ObserverAges } from './quorum.ts';
+import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
+import { seconds, tick } from '../time.ts';
+import { attendance, explainCount } from './explain-quorum.ts';
+import { type Heard, hear } from './hearing.ts';
+import { type Ballot, countVotes } from './quorum.ts';
+import { voicesOf } from './voices.ts';
 
-const staleAfter = seconds(15);
-const at = (second: number): Tick => tick(second * 1000);
-const seen = (observer: string, sequence: number, verdict: Verdict): Observation => ({
-  observer,
-  sequence,
-  verdict,
-  controlPlaneReachable: true,
-  message: '',
+type Said = Partial<SharedView>;
+const NOW = 100;
+const view = (cluster: string, said: Said): SharedView => ({
+  sequence: 1,
+  cluster,
+  region: 'west-1',
+  verdict: 'Healthy',
+  cutOff: false,
+  message: 'why',
+  ...said,
+});
+const lost = (lasted: number, zones = ['a', 'b']): Said => ({
+  verdict: 'Failed',
+  loss: { zones, seconds: lasted },
 });
 
-/** These are the ages after a first look at 0 s and a second one, with every sequence moved on, at 5 s. */
-function moved(observations: readonly Observation[]): ObserverAges {
-  const earlier = observations.map((one) => ({ ...one, sequence: one.sequence - 1 }));
-  return ageObservations(ageObservations(new Map(), earlier, 'own', at(0)), observations, 'own', at(5));
+/** What is known after two readings: one at the second `first`, of sequence 1, and one now. */
+function heard(cluster: string, said: Said, first = NOW - 5): Heard {
+  const before = hear(
+    undefined,
+    { kind: 'view', view: view(cluster, { ...said, sequence: 1 }) },
+    tick(first * 1000),
+  );
+  return hear(before, { kind: 'view', view: view(cluster, { sequence: 2, ...said }) }, tick(NOW * 1000));
 }
 
-describe('the verdict of several observers', () => {
-  test('of a single observer is its own', () => {
-    const one = [seen('own', 1, 'Failed')];
-    const ages = ageObservations(new Map(), one, 'own', at(0));
-    expect(decideQuorum(one, ages, { required: 1, staleAfter }, at(0))).toEqual({
-      verdict: 'Failed',
-      message: '',
-    });
-  });
+function ballot(own: Said, east: Heard, south: Heard, more: Partial<Ballot> = {}): Ballot {
+  const voices = voicesOf(
+    view('own', own),
+    new Map(Object.entries({ east, south })),
+    seconds(21),
+    tick(NOW * 1000),
+  );
+  return { voices, required: 2, wasFailed: false, fromHere: 'Unreachable', ...more };
+}
+const told = (cast: Ballot): string => explainCount(cast, countVotes(cast), 'why');
 
-  test('is Failed when enough of them freshly say so, and tells who said what', () => {
-    const all = [seen('own', 5, 'Failed'), seen('b', 9, 'Failed'), seen('c', 2, 'Healthy')];
-    expect(decideQuorum(all, moved(all), { required: 2, staleAfter }, at(10))).toEqual({
-      verdict: 'Failed',
-      message: 'own says Failed, b says Failed, c says Healthy; 2 of 3 must say Failed',
-    });
-  });
-
-  test('is not Failed by a minority, even if the configuration asks for no more', () => {
-    const all = [seen('own', 5, 'Failed'), seen('b', 9, 'Healthy'), seen('c', 2, 'Healthy')];
-    expect(decideQuorum(all, moved(all), { required: 1, staleAfter }, at(10)).verdict).toBe('Healthy');
-  });
-
-  test('counts nothing that has not moved for long', () => {
-    const all = [seen('own', 5, 'Failed'), seen('b', 9, 'Failed')];
-    expect(decideQuorum(all, moved(all), { required: 2, staleAfter }, at(21))).toEqual({
-      verdict: 'Unknown',
-      message: 'own is silent, b is silent; 2 of 2 must say Failed',
-    });
-  });
-
-  test('does not count the last words of a dead observer', () => {
-    const all = [seen('own', 5, 'Failed'), seen('dead', 9, 'Failed')];
-    const ages = ageObservations(new Map(), all, 'own', at(0));
-    expect(decideQuorum(all, ages, { required: 2, staleAfter }, at(1)).verdict).toBe('Unknown');
-  });
-
-  test('takes a sequence that went back, as after an observer was rebuilt, as movement', () => {
-    const first = ageObservations(new Map(), [seen('b', 9, 'Failed')], 'own', at(0));
-    expect(ageObservations(first, [seen('b', 1, 'Failed')], 'own', at(5)).get('b')?.movedAt).toBe(5000);
-  });
-
-  test('is Unknown without a fresh majority', () => {
-    const all = [seen('own', 5, 'Healthy'), seen('b', 9, 'Degraded'), seen('c', 2, 'Unreachable')];
-    expect(decideQuorum(all, moved(all), { required: 2, staleAfter }, at(10)).verdict).toBe('Unknown');
-  });
-
-  test('never is Failed with fewer fresh voices than required or than a majority', () => {
-    const verdicts = fc.constantFrom<Verdict>('Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown');
-    const observers = fc.array(fc.record({ verdict: verdicts, silent: fc.boolean() }), {
-      minLength: 1,
-      maxLength: 7,
-    });
-    fc.assert(
-      fc.property(observers, fc.integer({ min: 1, max: 7 }), (voices, required) => {
-        const all = voices.map(({ verdict }, index) => seen(`o${index}`, 1, verdict));
-        const ages = new Map(
-          voices.map(({ silent }, index) => [
-            `o${index}`,
-            { sequence: 1, movedAt: silent ? undefined : at(0) },
-          ]),
-        );
-        const count = voices.filter(({ verdict, silent }) => verdict === 'Failed' && !silent).length;
-        const { verdict } = decideQuorum(all, ages, { required, staleAfter }, at(1));
-        expect(verdict === 'Failed').toBe(count >= required && count * 2 > voices.length);
-      }),
+describe('the verdict of several clusters', () => {
+  test('is Failed without this one when enough others see the loss, and says who saw what', () => {
+    const cast = ballot({ verdict: 'Unreachable' }, heard('e', lost(34)), heard('s', lost(31, ['c'])));
+    expect(told(cast)).toBe(
+      'Failed, by 2 of 3: east (zones a, b failed for 34s), south (zone c failed for 31s); this cluster sees it Unreachable',
     );
+  });
+
+  test('says who is outvoted', () => {
+    expect(told(ballot(lost(40), heard('e', {}), heard('s', { cutOff: true })))).toBe(
+      'not Failed, as 2 must agree and only 1 of 3 did: this cluster (zones a, b failed for 40s); east sees it Healthy, south is cut off; from here: why',
+    );
+  });
+
+  test('is not dated back by one that claims to have seen the loss for a day', () => {
+    expect(countVotes(ballot(lost(40), heard('e', lost(86_400)), heard('s', lost(35)))).lostFor).toBe(40_000);
+  });
+
+  test('is kept Failed by views that have yet to recover, and never made so', () => {
+    const cast = ballot(lost(40), heard('e', { verdict: 'Failed' }), heard('s', {}));
+    expect(countVotes(cast).verdict).toBe('Unreachable');
+    expect(countVotes({ ...cast, wasFailed: true }).verdict).toBe('Failed');
+  });
+
+  test('is Degraded when enough find the region so from their places, though it is well from here', () => {
+    const slow = { verdict: 'Degraded' } as const;
+    const verdictWith = (south: Said) =>
+      countVotes(ballot({}, heard('e', slow), heard('s', south), { fromHere: 'Healthy' })).verdict;
+    expect([verdictWith(slow), verdictWith({})]).toEqual(['Degraded', 'Healthy']);
+  });
+
+  test.each<[string, Heard, string]>([
+    ['was not yet seen to move', heard('e', { ...lost(40), sequence: 1 }), 'is waited for'],
+    ['went back', heard('e', { ...lost(40), sequence: 0 }), 'is waited for'],
+    ['moved at some time during a long partition', heard('e', lost(40), 0), 'is stale'],
+    ['is of one that reaches nothing', heard('e', { ...lost(40), cutOff: true }), 'is cut off'],
+    ['is of this very cluster', heard('own', lost(40)), 'its kubeconfig leads to this cluster'],
+    ['is of no known cluster', heard('e', { ...lost(40), cluster: undefined }), 'kube-system'],
+    ['is of another region', heard('e', { ...lost(40), region: 'north-1' }), 'set spec.region to west-1'],
+  ])('takes no vote from a view that %s', (_what, east, why) => {
+    const cast = ballot(lost(40), east, heard('s', {}));
+    expect(countVotes(cast).verdict).toBe('Unreachable');
+    expect(attendance(cast)).toEqual({ kind: 'enough', available: 2, message: expect.stringContaining(why) });
   });
 });

@@ -1,80 +1,52 @@
 /**
- * The verdict that several observers reach together. Observations are aged by
- * the reader's own clock, from when their sequence last moved: timestamps of
- * two machines are never compared. What a dead observer said last does not count:
- * an observation counts only after its sequence was seen to move.
+ * This file gives the verdict that several clusters reach together. Of n voices r are required,
+ * and r > n/2. n is how many are declared, never how many answer: a partition makes no majority.
  *
- * With n observers and r required, Failed needs max(r, floor(n/2) + 1) fresh
- * observations of Failed, so that a minority can never fail a region.
+ *                 r fresh views see the loss at the same time
+ *   not failed ───────────────────────────────────────────────► Failed
+ *        ▲                                                         │
+ *        └─────────────────────────────────────────────────────────┘
+ *                 fewer than r fresh views still say Failed
+ *
+ * A view says Failed until it has seen the region well for `recoverAfter`. That keeps a verdict
+ * and makes none: two observers that had troubles of their own, one after the other, do not agree.
  */
-import type { RegionHealthStatus, Verdict } from '../../api/v1alpha1/region-health.ts';
-import { between, type Millis, type Tick } from '../time.ts';
+import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import { type Millis, seconds } from '../time.ts';
+import type { Voice } from './voices.ts';
 
-/** What one observer published. */
-export type Observation = NonNullable<RegionHealthStatus['observations']>[number];
-
-export interface ObserverAge {
-  readonly sequence: number;
-  /** Undefined until the sequence was seen to move. */
-  readonly movedAt: Tick | undefined;
-}
-
-export type ObserverAges = ReadonlyMap<string, ObserverAge>;
-
-/** @param own the observer whose observation is being made now, fresh by itself */
-export function ageObservations(
-  before: ObserverAges,
-  observations: readonly Observation[],
-  own: string,
-  now: Tick,
-): ObserverAges {
-  const aged = observations.map(({ observer, sequence }): [string, ObserverAge] => {
-    const known = before.get(observer);
-    if (observer === own || (known !== undefined && known.sequence !== sequence))
-      return [observer, { sequence, movedAt: now }];
-    return [observer, known ?? { sequence, movedAt: undefined }];
-  });
-  return new Map(aged);
-}
-
-export interface QuorumRules {
-  /** Configured number of observers that must agree on Failed. */
+export interface Ballot {
+  readonly voices: readonly Voice[];
   readonly required: number;
-  /** An observation whose sequence has not moved for this long is stale. */
-  readonly staleAfter: Millis;
+  /** Whether the last verdict was Failed, and given by a quorum. */
+  readonly wasFailed: boolean;
+  /** How the region looks from here, short of Failed: this cluster is the one that has to reach it. */
+  readonly fromHere: Verdict;
 }
 
-export interface QuorumVerdict {
+export interface Count {
   readonly verdict: Verdict;
-  /** Who saw what; empty when there is one observer and nothing to add. */
-  readonly message: string;
+  /** Those whose views make or keep it Failed, or would if they were enough. */
+  readonly ayes: readonly Voice[];
+  /** For how long enough of them have seen the loss; undefined while they do not. */
+  readonly lostFor: Millis | undefined;
 }
 
-export function decideQuorum(
-  observations: readonly Observation[],
-  ages: ObserverAges,
-  rules: QuorumRules,
-  now: Tick,
-): QuorumVerdict {
-  const majority = Math.floor(observations.length / 2) + 1;
-  const needed = Math.max(rules.required, majority);
-  const fresh = observations.filter(({ observer }) => isFresh(ages.get(observer), rules.staleAfter, now));
-  const votes = (verdict: Verdict): number => fresh.filter((seen) => seen.verdict === verdict).length;
-  const told = observations.length === 1 ? '' : tell(observations, fresh, needed);
-  if (votes('Failed') >= needed) return { verdict: 'Failed', message: told };
-  const agreed = UNFAILED.find((verdict) => votes(verdict) >= majority);
-  return { verdict: agreed ?? 'Unknown', message: told };
-}
-
-const UNFAILED: readonly Verdict[] = ['Healthy', 'Degraded', 'Unreachable', 'Unknown'];
-
-function isFresh(age: ObserverAge | undefined, staleAfter: Millis, now: Tick): boolean {
-  return age?.movedAt !== undefined && between(age.movedAt, now) <= staleAfter;
-}
-
-function tell(all: readonly Observation[], fresh: readonly Observation[], needed: number): string {
-  const seen = all.map((one) =>
-    fresh.includes(one) ? `${one.observer} says ${one.verdict}` : `${one.observer} is silent`,
+export function countVotes({ voices, required, wasFailed, fromHere }: Ballot): Count {
+  const ayes = voices.filter(
+    ({ view }) => view?.verdict === 'Failed' && (wasFailed || view.loss !== undefined),
   );
-  return `${seen.join(', ')}; ${needed} of ${all.length} must say Failed`;
+  // An operator that is started in the middle of a disaster must not end it, and begin a second one.
+  const awaited = wasFailed ? voices.filter(({ isAwaited }) => isAwaited).length : 0;
+  if (ayes.length + awaited >= required) return { verdict: 'Failed', ayes, lostFor: lostFor(ayes, required) };
+  const unwell = voices.filter(({ view }) => view?.verdict === 'Degraded' || view?.loss !== undefined);
+  const verdict = fromHere === 'Healthy' && unwell.length >= required ? 'Degraded' : fromHere;
+  return { verdict, ayes, lostFor: undefined };
+}
+
+/** Not the longest that anybody claims: a failure that is dated too early makes the loss of data look small. */
+function lostFor(ayes: readonly Voice[], required: number): Millis | undefined {
+  const claimed = ayes.flatMap(({ view }) => view?.loss?.seconds ?? []).toSorted((a, b) => b - a);
+  const agreed = claimed[required - 1];
+  return agreed === undefined ? undefined : seconds(agreed);
 }

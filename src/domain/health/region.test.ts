@@ -10,6 +10,7 @@ const probe = (name: string, failures: number, proof: ProbeProof = 'passed'): Pr
   name,
   proof,
   failures,
+  errors: [],
   latencies: proof === 'passed' ? [millis(10)] : [],
   last:
     failures === 0

@@ -21,7 +21,7 @@ import type { RegionEvidence, RegionRules, RegionView, ZoneThreshold } from './e
 import { explainRegion } from './explain.ts';
 import type { Suspicion } from './hysteresis.ts';
 import { allFail, CONFIRM_FAILURES, type ProbeTally, tally } from './probe-history.ts';
-import { hasLostNodes, isSlow, type ZoneVerdict, zoneVerdict } from './zone.ts';
+import { hasLostNodes, pastLimits, type ZoneVerdict, zoneVerdict } from './zone.ts';
 
 export interface RawVerdict extends RegionView {
   /** The message says why, as a sentence without a full stop. */
@@ -115,7 +115,7 @@ function unfailed(evidence: RegionEvidence, rules: RegionRules, seen: Seen): Ver
   if (evidence.controlPlane.another) return 'Unknown';
   if (zones.every((zone) => zone.state === 'Unknown')) return 'Unknown';
   const impaired = zones.some((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
-  if (impaired || probes.failing > 0 || isSlow(probes, rules)) return 'Degraded';
+  if (impaired || probes.failing > 0 || pastLimits(probes, rules) !== undefined) return 'Degraded';
   return isUnproven(seen) ? 'Unknown' : 'Healthy';
 }
 

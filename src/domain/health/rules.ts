@@ -7,6 +7,8 @@ import type { Timing } from './hysteresis.ts';
 export interface HealthRules {
   readonly region: RegionRules;
   readonly timing: Timing;
+  /** Views that must agree on Failed, more than half of all; undefined without a quorum. */
+  readonly required: number | undefined;
   /** Time from the start of one observation to the start of the next. */
   readonly interval: Millis;
   /** Longest wait for a probe. */
@@ -47,7 +49,7 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
   const probePatience = read('spec.probeTimeout', spec.probeTimeout, millis(1));
   const failFor = read('spec.failure.for', spec.failure.for, millis(0));
   const recoverAfter = read('spec.failure.recoverAfter', spec.failure.recoverAfter, millis(0));
-  const { maxLatency } = spec.failure;
+  const { maxLatency, maxErrors } = spec.failure;
   const latency =
     maxLatency === undefined ? undefined : read('spec.failure.maxLatency', maxLatency, millis(1));
   const zones = readThreshold(spec.failure.zones);
@@ -55,6 +57,7 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
     problems.push(
       `spec.failure.zones: "${spec.failure.zones}" is neither a number from 1 up nor a percentage from 1% to 100%`,
     );
+  const required = readRequired(spec, problems);
   if (zones === undefined || problems.length > 0) return { kind: 'invalid', message: problems.join('; ') };
   const forControlPlane = interval < EXACT_BELOW ? interval : USUAL_CONTROL_PLANE_PATIENCE;
   const controlPlanePatience = millis(Math.max(probePatience, forControlPlane));
@@ -67,14 +70,26 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
         zones,
         minReadyPercent,
         maxLatency: latency,
+        maxErrorPercent: maxErrors === undefined ? undefined : Number.parseInt(maxErrors, 10),
         probesSuffice: spec.failure.probesSuffice === true,
       },
       timing: { failFor, recoverAfter, maxGap },
+      required,
       interval,
       probePatience,
       controlPlanePatience,
     },
   };
+}
+
+function readRequired({ quorum }: RegionHealthSpec, problems: string[]): number | undefined {
+  if (quorum === undefined) return undefined;
+  const all = quorum.observers.length + 1;
+  const majority = Math.floor(all / 2) + 1;
+  const { required = majority } = quorum;
+  if (required < majority || required > all)
+    problems.push(`spec.quorum.required: must be from ${majority} to ${all}, as ${all} clusters watch`);
+  return required;
 }
 
 function readThreshold(zones: number | string): ZoneThreshold | undefined {

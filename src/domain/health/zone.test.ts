@@ -149,3 +149,24 @@ describe('the verdict on a zone is', () => {
     expect(stateWith(remember('a', probe, failed('refused')))).toBe('Failed');
   });
 });
+
+describe('with a limit of 10% on errors, a zone', () => {
+  const judged = (probe: ProbeHistory) =>
+    zoneVerdict({ name: 'a', nodes: nodes(3, 3), probes: [probe] }, { ...rules, maxErrorPercent: 10 });
+
+  test('is Degraded by a probe that fails often, though never three times in a row', () => {
+    expect(judged(history('a', '+x+x+x+'))).toMatchObject({
+      state: 'Degraded',
+      message: 'probes fail in more than 10% of their tries',
+    });
+  });
+
+  test.each([
+    ['at the limit', history('a', '+x+x+')],
+    ['once the errors are 20 tries ago', history('a', `+x+x+x${'+'.repeat(16)}`)],
+    ['after errors from before its probe ever passed', history('a', 'xxxxx+')],
+    ['after errors of our own resolver', history('a', '+x+x+x+', 10, 'resolver')],
+  ])('is Healthy %s', (_when, probe) => {
+    expect(judged(probe).state).toBe('Healthy');
+  });
+});

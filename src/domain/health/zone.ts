@@ -28,6 +28,8 @@ export interface ZoneRules {
   readonly minReadyPercent: number;
   /** Probes slower than this make the zone degraded; undefined means no limit. */
   readonly maxLatency: Millis | undefined;
+  /** Probes that fail more often than this, in percent, make the zone degraded. Default: no limit. */
+  readonly maxErrorPercent?: number | undefined;
 }
 
 export interface ZoneVerdict {
@@ -100,17 +102,27 @@ function probeFinding(probes: ProbeTally, rules: ZoneRules): Finding {
     return { state: 'Degraded', message: `${probes.failing} of ${probes.total} probes fail (${why})` };
   }
   if (probes.passing === 0) return { state: 'Unknown', message: '' };
-  if (isSlow(probes, rules)) return { state: 'Degraded', message: slowMessage(rules) };
+  const poor = pastLimits(probes, rules);
+  if (poor !== undefined) return { state: 'Degraded', message: poor };
   return { state: 'Healthy', message: `${probes.passing} of ${probes.total} probes pass` };
 }
 
-export function isSlow(probes: ProbeTally, rules: ZoneRules): boolean {
-  return rules.maxLatency !== undefined && probes.latency !== undefined && probes.latency > rules.maxLatency;
-}
-
-/** Says the limit and not the measured value, which moves with every observation. */
-export function slowMessage(rules: ZoneRules): string {
-  return rules.maxLatency === undefined ? '' : `probes take longer than ${formatDuration(rules.maxLatency)}`;
+/**
+ * Says which limits of latency and errors the probes are past, and not the measured values,
+ * which move with every observation; undefined when none.
+ */
+export function pastLimits(
+  probes: ProbeTally,
+  { maxLatency, maxErrorPercent = 100 }: ZoneRules,
+): string | undefined {
+  const isSlow = maxLatency !== undefined && probes.latency !== undefined && probes.latency > maxLatency;
+  const past = [
+    ...(isSlow ? [`take longer than ${formatDuration(maxLatency)}`] : []),
+    ...(probes.errorPercent > maxErrorPercent
+      ? [`fail in more than ${maxErrorPercent}% of their tries`]
+      : []),
+  ];
+  return past.length === 0 ? undefined : `probes ${past.join(' and ')}`;
 }
 
 function whyUnknown(zone: ZoneEvidence, { unproven }: ProbeTally): string {

@@ -306,7 +306,12 @@ export const dnsRefusals: readonly Refusal[] = [
   ),
 ];
 
+const quorumOfFour = (required: number) =>
+  region({ quorum: { required, observers: ['a', 'b', 'c'].map((name) => ({ name, secretName: name })) } });
+
 export const regionRefusals: readonly Refusal[] = [
+  refusal('a quorum of half', quorumOfFour(2), 'spec.quorum', 'required must be more than half'),
+  refusal('a quorum of more than all', quorumOfFour(5), 'spec.quorum', 'lower it, or add observers'),
   refusal('a region without a cluster', region({ clusterRef: undefined }), 'spec.clusterRef', 'Required'),
   refusal(
     'a probe that asks nothing',

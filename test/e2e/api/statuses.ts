@@ -165,6 +165,21 @@ export const regionStatus: Whole<RegionHealthStatus> = {
       message: 'No node is ready.',
     },
   ],
+  view: {
+    sequence: 7,
+    cluster: 'c1',
+    region: 'eu-west-1',
+    verdict: 'Failed',
+    loss: { zones: ['a'], seconds: 61 },
+    cutOff: false,
+    withheld: 'why',
+    message: 'why',
+  },
+  quorum: {
+    required: 2,
+    available: 1,
+    views: [{ name: 'this cluster', standing: 'Counts', verdict: 'Failed', message: 'why' }],
+  },
   observations: [
     {
       observer: 'antipode-0',

@@ -90,6 +90,8 @@ export async function startObserver(lab: Lab): Promise<Observer> {
       forgetRegion: (name) => seen.verdicts.delete(name),
     },
     observerName: 'objective',
+    objectiveUid: 'objective',
+    observerLinks: { read: async () => new Map(), close: async () => undefined },
     lifetime: stop.signal,
   });
   const counting: typeof reconcile = async (key, signal) => {

@@ -254,6 +254,67 @@ spec:
                       type: string
                       minLength: 2
                       maxLength: 16
+                    maxErrors:
+                      description: Probes that failed in a larger share of their last 20 tries make their zone Degraded.
+                      x-kubernetes-validations:
+                        - rule: self.matches(r'^[1-9]?[0-9]%$')
+                          message: must be a percentage from 0% to 99%, e.g. 10%
+                      type: string
+                      minLength: 2
+                      maxLength: 3
+                quorum:
+                  description: Other clusters that must agree before the region is Failed.
+                  x-kubernetes-validations:
+                    - rule: '!has(self.required) || self.required <= size(self.observers) + 1'
+                      message: 'required is more than the observers and this cluster are: lower it, or add observers'
+                    - rule: '!has(self.required) || 2 * self.required > size(self.observers) + 1'
+                      message: 'required must be more than half of the observers and this cluster: raise it, or leave it out'
+                  type: object
+                  properties:
+                    required:
+                      description: 'How many must see the region failed, of the observers and this cluster: more than half. Without it, the fewest that are.'
+                      type: integer
+                      minimum: 2
+                      maximum: 9
+                      format: int32
+                    observers:
+                      description: Other clusters that watch a RegionHealth of the same name.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: What it is called in verdicts.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          secretName:
+                            description: Secret in the operator's namespace with a kubeconfig that may read RegionHealths in the observer's cluster.
+                            x-kubernetes-validations:
+                              - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                          key:
+                            description: Key of the Secret.
+                            default: kubeconfig
+                            type: string
+                            minLength: 1
+                            maxLength: 253
+                        required:
+                          - name
+                          - secretName
+                      minItems: 1
+                      maxItems: 8
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                  required:
+                    - observers
                 access:
                   description: Which scenarios may protect and restore what in this region; what no rule allows is refused. Without it every scenario may do everything.
                   type: array
@@ -458,7 +519,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 observations:
-                  description: What each observer sees.
+                  description: What this cluster sees by itself.
                   type: array
                   items:
                     type: object
@@ -498,6 +559,128 @@ spec:
                   x-kubernetes-list-type: map
                   x-kubernetes-list-map-keys:
                     - observer
+                view:
+                  description: 'What this cluster tells others: in an observer, and with a quorum.'
+                  type: object
+                  properties:
+                    sequence:
+                      description: 'Grows with every observation: readers age the view by their own clocks.'
+                      type: integer
+                      format: int64
+                    cluster:
+                      description: 'Uid of the namespace kube-system of the cluster that looks: each has one vote.'
+                      type: string
+                      maxLength: 128
+                    region:
+                      description: The `spec.region` that it is of.
+                      type: string
+                      maxLength: 63
+                    verdict:
+                      description: What this cluster concludes by itself.
+                      type: string
+                      enum:
+                        - Healthy
+                        - Degraded
+                        - Failed
+                        - Unreachable
+                        - Unknown
+                    loss:
+                      description: 'Its vote: the region has looked failed for `failure.for`, and still does.'
+                      type: object
+                      properties:
+                        zones:
+                          description: Those that are failed.
+                          type: array
+                          items:
+                            type: string
+                            maxLength: 63
+                          maxItems: 64
+                          x-kubernetes-list-type: atomic
+                        seconds:
+                          description: For how long, without a break.
+                          type: integer
+                          minimum: 0
+                          maximum: 2147483647
+                          format: int32
+                      required:
+                        - zones
+                        - seconds
+                    cutOff:
+                      description: 'Whether it reaches no region at all: then its view does not count.'
+                      type: boolean
+                    withheld:
+                      description: Why it would not vote though the whole region were lost.
+                      type: string
+                      maxLength: 4096
+                    message:
+                      description: Why it concludes so.
+                      type: string
+                      maxLength: 4096
+                  required:
+                    - sequence
+                    - region
+                    - verdict
+                    - cutOff
+                    - message
+                quorum:
+                  description: Whose views count, and what each sees.
+                  type: object
+                  properties:
+                    required:
+                      description: Views that must agree on Failed.
+                      type: integer
+                      format: int64
+                    available:
+                      description: Views that are fresh and would notice the loss of the region.
+                      type: integer
+                      format: int64
+                    views:
+                      description: This cluster and each observer.
+                      type: array
+                      items:
+                        type: object
+                        properties:
+                          name:
+                            description: Of the observer, or `this cluster`.
+                            type: string
+                            minLength: 1
+                            maxLength: 63
+                          standing:
+                            description: Whether the view counts, or why not.
+                            type: string
+                            enum:
+                              - Counts
+                              - Blind
+                              - Waiting
+                              - Stale
+                              - Unreadable
+                              - CutOff
+                              - Duplicate
+                          verdict:
+                            description: What it sees; absent unless the view is fresh and its own.
+                            type: string
+                            enum:
+                              - Healthy
+                              - Degraded
+                              - Failed
+                              - Unreachable
+                              - Unknown
+                          message:
+                            description: Why it sees that, or what is wrong with the view and what to do.
+                            type: string
+                            maxLength: 4096
+                        required:
+                          - name
+                          - standing
+                          - message
+                      maxItems: 9
+                      x-kubernetes-list-type: map
+                      x-kubernetes-list-map-keys:
+                        - name
+                  required:
+                    - required
+                    - available
+                    - views
                 conditions:
                   description: Facts about this object, for machines.
                   type: array

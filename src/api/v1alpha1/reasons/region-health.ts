@@ -43,6 +43,12 @@ export const regionHealthReasons = {
     'The region itself is well, but no probe of it has passed since it was declared or changed, so nothing tells whether users are served.',
   ObserverIsolated:
     'No watched region shows any sign of life, so the observer itself is probably cut off; nothing is concluded.',
+  // Quorate
+  AllObserversCount: 'This cluster and every observer would notice the loss of the region.',
+  EnoughObserversCount: 'Some views do not count, but as many as the quorum needs do.',
+  WaitingForObservers: 'Observers were only just asked for the first time; a view counts once it has moved.',
+  TooFewObservers:
+    'Fewer views count than the quorum needs: no failover starts by itself, while a person can start one.',
   // Events only
   RegionRecovered: 'A failed region has looked well for the configured time.',
   ZoneHealthy: 'A zone became healthy.',

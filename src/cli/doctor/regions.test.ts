@@ -1,0 +1,36 @@
+import { expect, it } from 'vitest';
+import type { ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
+import { checkRegions } from './regions.ts';
+
+function findingsWith(...standings: readonly ViewStanding[]) {
+  const views = standings.map((standing, index) => ({ name: `o${index}`, standing, message: 'start it' }));
+  const available = standings.filter((standing) => standing === 'Counts').length;
+  const [status, reason] =
+    available < 2 ? (['False', 'TooFewObservers'] as const) : (['True', 'EnoughObserversCount'] as const);
+  const conditions = [{ type: 'Quorate', status, reason, message: 'who', lastTransitionTime: '' }];
+  return checkRegions([
+    { name: 'eu-west', status: { conditions, quorum: { required: 2, available, views } } },
+  ]);
+}
+
+it('doctor counts the observers of a region', () => {
+  expect(findingsWith('Counts', 'Counts', 'Counts')).toContainEqual({
+    state: 'Good',
+    about: 'observers of eu-west',
+    message: '3 of 3 count, 2 must agree',
+  });
+});
+
+it('doctor names an observer that is missing while there are still enough', () => {
+  expect(findingsWith('Counts', 'Stale', 'Counts').at(-1)).toMatchObject({
+    state: 'Look',
+    message: 'o1 is stale; 2 of 3 count, 2 must agree',
+    remedy: 'start it',
+  });
+});
+
+it('doctor finds it wrong, once, that there are too few observers', () => {
+  expect(findingsWith('Counts', 'Stale', 'CutOff')).toMatchObject([
+    { state: 'Wrong', remedy: expect.stringContaining('only a person starts a failover') },
+  ]);
+});

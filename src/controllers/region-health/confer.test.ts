@@ -1,0 +1,140 @@
+import { beforeEach, describe, expect, test } from 'vitest';
+import { findCondition } from '../../domain/conditions.ts';
+import type { Reading } from '../../domain/health/hearing.ts';
+import { seconds, toRfc3339 } from '../../domain/time.ts';
+import { type ManualClock, manualClock } from '../../testing/manual-clock.ts';
+import type { ObserverLinks } from './observer-links.ts';
+import { specOf, testSite } from './testing/site.ts';
+
+type Site = ReturnType<typeof testSite>;
+let clock: ManualClock;
+let here: Site;
+let east: Site;
+let south: Site;
+
+const quorum = { observers: ['east', 'south'].map((name) => ({ name, secretName: name })) };
+const links: ObserverLinks = {
+  read: async (region, observers) =>
+    new Map(
+      observers.map(({ name }): [string, Reading] => {
+        const { view } = (name === 'east' ? east : south).objective.status(region);
+        return [name, view === undefined ? { kind: 'none', problem: 'no view' } : { kind: 'view', view }];
+      }),
+    ),
+  close: async () => undefined,
+};
+const west = (site = here) => site.objective.status('west');
+const quorate = () => findCondition(west().conditions ?? [], 'Quorate');
+
+async function run(duration: number, running = [east, south, here]): Promise<void> {
+  for (let second = 0; second < duration; second += 5) {
+    for (const site of running) await site.look();
+    await clock.advance(seconds(5));
+  }
+}
+
+async function loseWest(...sites: readonly Site[]): Promise<void> {
+  for (const site of sites) site.lose('west');
+  await run(40);
+}
+
+beforeEach(async () => {
+  clock = manualClock();
+  here = testSite('here', clock, links);
+  east = testSite('east', clock, undefined);
+  south = testSite('south', clock, undefined);
+  for (const site of [here, east, south]) site.objective.put('west', specOf('west', { quorum }));
+  await run(10);
+});
+
+describe('a region with a quorum', () => {
+  test('that is lost is Failed from when enough saw it, until it has been well for the quiet time', async () => {
+    const lostAt = toRfc3339(clock.now());
+    await loseWest(east, south);
+    expect(west()).toMatchObject({ verdict: 'Failed', failingSince: lostAt, view: { verdict: 'Healthy' } });
+
+    for (const site of [east, south]) site.regain('west');
+    await run(115);
+    expect(west().verdict).toBe('Failed');
+    await run(10);
+    expect(here.events.at(-1)).toBe('RegionRecovered');
+  });
+
+  test('is not Failed by two that lose sight of it one after the other, nor by a short relapse', async () => {
+    await loseWest(east);
+    east.regain('west');
+    await loseWest(here);
+    east.lose('west');
+    await run(20);
+
+    expect(west(east).verdict).toBe('Failed');
+    expect(here.events).not.toContain('RegionFailed');
+  });
+
+  test('is not Failed by observers that lose everything at once', async () => {
+    for (const site of [east, south]) site.lose('north');
+    await loseWest(east, south);
+
+    expect(west().message).toContain('east is cut off, south is cut off');
+    expect(here.events).not.toContain('RegionFailed');
+  });
+
+  test('is not Failed by observers that watch nothing else, which is said beforehand', async () => {
+    for (const site of [east, south]) site.objective.remove('north');
+    await run(10);
+    expect(west().withheld).toContain('east would not notice a loss (it watches no other region');
+
+    await loseWest(east, south);
+    expect(west().verdict).toBe('Healthy');
+  });
+
+  test('says when too few observers are left, with one Event', async () => {
+    await run(30, [east, here]);
+    expect([quorate()?.reason, west().withheld]).toEqual(['EnoughObserversCount', undefined]);
+
+    await run(40, [here]);
+    expect(quorate()).toMatchObject({ status: 'False', message: west().withheld });
+    expect(here.events.filter((reason) => reason === 'TooFewObservers')).toHaveLength(1);
+  });
+
+  test('stays Failed, since the same moment, over a restart of the operator', async () => {
+    await loseWest(east, south);
+    const { verdictSince, failingSince } = west();
+
+    here.restart(links);
+    await run(40);
+
+    expect(west()).toMatchObject({ verdict: 'Failed', verdictSince, failingSince });
+  });
+
+  test('does not stay Failed by the last words of dead observers', async () => {
+    await loseWest(here, east, south);
+    await run(30, [here]);
+
+    expect(west().verdict).toBe('Unreachable');
+  });
+
+  test('is not Failed by what an observer thought alone before it became the operator', async () => {
+    await loseWest(east);
+    east.restart(links);
+    await run(5);
+
+    expect(west(east).verdict).toBe('Unreachable');
+  });
+
+  test('has no trace of it once it is taken out', async () => {
+    here.objective.put('west', specOf('west'));
+    await run(5);
+
+    expect([west().quorum, west().view, quorate()]).toEqual([undefined, undefined, undefined]);
+    expect(west().message).toBe('2 of 2 zones healthy');
+  });
+
+  test('that cannot be reached is refused with the field and what it may be', async () => {
+    here.objective.put('west', specOf('west', { quorum: { ...quorum, required: 4 } }));
+    await run(5);
+
+    expect(west().message).toContain('spec.quorum.required: must be from 2 to 3');
+    expect(quorate()).toBeUndefined();
+  });
+});

@@ -1,0 +1,47 @@
+/** Joins and runs what an observer has of the operator: it watches regions, and knows of no other kind. Wiring, nothing else. */
+import { setMaxListeners } from 'node:events';
+import { objectiveRegionReader } from './controllers/objective-region.ts';
+import { regionHealthReconciler } from './controllers/region-health/controller.ts';
+import { clusterUid } from './kube/cluster-uid.ts';
+import { runController } from './kube/controller-loop.ts';
+import { createEventRecorder } from './kube/event-recorder.ts';
+import { type RegionClustersDeps, startRegionClusters } from './kube/region-clusters.ts';
+import { createWorkQueue } from './kube/work-queue.ts';
+import type { Options } from './options.ts';
+import { proberFor } from './probes/prober.ts';
+import type { ReconcilerDeps } from './reconcilers.ts';
+import { triggerRegions } from './triggers.ts';
+
+type Running = Pick<ReconcilerDeps, 'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership'> &
+  Pick<RegionClustersDeps, 'connect'>;
+
+/** Runs for as long as this replica leads. */
+export async function runObserver(options: Options, running: Running, onSynced: () => void): Promise<void> {
+  const { clock, random, log, metrics, objective } = running;
+  const { namespace, identity } = options;
+  const { signal } = running.leadership;
+  setMaxListeners(0, signal);
+  const loop = { name: 'regions', clock, observer: metrics.reconciles };
+  const queue = createWorkQueue({ ...loop, random });
+  const clusters = startRegionClusters(
+    { ...running, namespace, onChange: (name) => queue.add(name) },
+    signal,
+  );
+  await Promise.all([triggerRegions(objective, queue, signal).synced(signal), clusters.synced(signal)]);
+  onSynced();
+  const onFailed = (): void => metrics.eventFailed();
+  const reconcile = regionHealthReconciler({
+    ...running,
+    clusters,
+    accessPolicy: options.access,
+    objectiveRegion: objectiveRegionReader(objective, clock),
+    objectiveUid: await clusterUid(objective, log, signal),
+    events: createEventRecorder({ cluster: objective, clock, log, identity, onFailed }, signal),
+    probes: proberFor(clock),
+    observer: metrics,
+    observerName: objective.name,
+    observerLinks: undefined,
+    lifetime: signal,
+  });
+  await runController({ ...loop, queue, workers: 16, reconcile, log }, signal);
+}

@@ -1,0 +1,56 @@
+/** The accounts that the chart makes for a quorum. That they suffice is seen in health/quorum.test.ts. */
+import { beforeAll, expect, it, onTestFinished } from 'vitest';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
+import { notes, RELEASE, remove, render } from './helm.ts';
+import { expectPermissions } from './permissions.ts';
+
+const NAME = 'quorum-test';
+let lab: Lab;
+
+beforeAll(async () => {
+  lab = await getLab();
+});
+
+/** Only what is cluster-wide: the namespace of the release may still be ending after another file. */
+async function grant(cluster: LabCluster, values: readonly string[]): Promise<void> {
+  const manifests = (await render([...values, `fullnameOverride=${NAME}`])).split(/^---$/m);
+  const input = manifests.filter((text) => /^kind: ClusterRole/m.test(text)).join('---');
+  await cluster.kubectl(['apply', '-f', '-'], { input });
+  onTestFinished(() => remove(cluster, input));
+}
+
+it('An observer runs the program as one, with replicas that need no store', async () => {
+  expect(await render(['part=observer', 'replicas=2'])).toContain('- --observer');
+  expect(await render([])).not.toContain('--observer');
+  expect(await notes(['part=observer'])).toContain(`create token ${RELEASE}-antipode-reader`);
+});
+
+it('An observer may not act, and its reader may read RegionHealths and nothing else', async () => {
+  await grant(lab.objective, ['part=observer']);
+
+  const status = 'patch regionhealths.antipode.dev/status';
+  const denied = [
+    'list secrets',
+    'get drscenarios.antipode.dev',
+    'create drexecutions.antipode.dev',
+    'create services',
+    'patch regionhealths.antipode.dev',
+  ];
+  await expectPermissions(lab.objective, NAME, { allowed: [status], denied });
+  await expectPermissions(lab.objective, `${NAME}-reader`, {
+    allowed: ['get regionhealths.antipode.dev'],
+    denied: [...denied, status, 'list nodes'],
+  });
+});
+
+it('A region lets observers read its nodes and nothing of applications, and only when asked', async () => {
+  await grant(lab.source, ['part=source', 'observers.enabled=true']);
+
+  await expectPermissions(lab.source, `${NAME}-nodes`, {
+    allowed: ['list nodes', 'watch nodes'],
+    denied: ['list secrets', 'list pods', 'patch nodes', 'get nodes/proxy'],
+  });
+  // As after an upgrade with --reuse-values from a release without this value.
+  expect(await render(['part=source', 'observers=null'])).not.toContain('-nodes');
+});
