@@ -16,6 +16,9 @@ export interface OperatorOptions {
   readonly port: number;
   /** More of its command line. */
   readonly flags?: readonly string[];
+  readonly isObserver?: boolean;
+  /** By how much its wall clock is wrong. */
+  readonly clockAheadMillis?: number;
 }
 
 const ROOT = join(import.meta.dirname, '..', '..');
@@ -41,12 +44,14 @@ export function operatorCommand(options: Omit<OperatorOptions, 'logFile'>): read
     '--listen': `127.0.0.1:${options.port}`,
     '--identity': options.identity,
   };
+  const { isObserver = false, clockAheadMillis = 0 } = options;
+  const wrongClock = `--import=data:text/javascript,const { now } = Date; Date.now = () => now() + ${clockAheadMillis}`;
+  const node = [process.execPath, HEAP, '--trace-warnings', ...(clockAheadMillis === 0 ? [] : [wrongClock])];
   return [
-    process.execPath,
-    HEAP,
-    '--trace-warnings',
+    ...node,
     PROGRAM,
     ...Object.entries(flags).flat(),
+    ...(isObserver ? ['--observer'] : []),
     ...(options.flags ?? []),
   ];
 }

@@ -1,4 +1,4 @@
-{{- if ne .Values.part "operator" }}
+{{- if not (include "antipode.runs" .) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $restores := or (eq .Values.part "recovery") (not (empty .Values.bothWays)) }}
 {{- $custom := $restores | ternary .Values.recovery.customGroups .Values.source.customGroups }}

@@ -39,7 +39,11 @@ export function gatesView(
     return { world: { ...world, parsed: { ...world.parsed, status } }, hasTurned: false, conditions };
   // Points were compared with a region that is not the source any more.
   const points = { ...world.points, offered: world.points.offered.map(unproven) };
-  const parsed = { ...world.parsed, status: { ...status, recoveryPoint: undefined, vanished: undefined } };
+  const standing = status.conditions?.filter(({ type }) => !OF_DIRECTION.includes(type));
+  const parsed = {
+    ...world.parsed,
+    status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: standing },
+  };
   return { world: { ...world, parsed, points }, hasTurned: true, conditions };
 }
 
@@ -50,6 +54,9 @@ export const hasGates = ({ gates = [] }: DRScenarioStatus): boolean =>
 /** As last seen. */
 export const isClosedIn = ({ gates = [] }: DRScenarioStatus, region: string): boolean =>
   gates.some((gate) => gate.region === region && (gate.state === 'Closed' || gate.state === 'Closing'));
+
+/** The first capture in the other direction says them anew. */
+const OF_DIRECTION = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
 
 const LOOKING: Fence = { reason: 'RegionClosing', message: 'the regions are being looked at after the move' };
 
