@@ -1,6 +1,8 @@
 /** Whether Antipode's account in a region may close it and come back to it: asked beforehand, and once for all scenarios. */
+
+import { at } from '../api/fields.ts';
 import { between, type Clock, seconds, type Tick } from '../domain/time.ts';
-import type { Cluster } from '../kube/cluster.ts';
+import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { BINDINGS, CLAIMS, PODS, POLICIES } from './kinds.ts';
 
 /** The first is what other accounts of the chart lack. */
@@ -33,7 +35,23 @@ export function gateRights(clock: Pick<Clock, 'tick'>): GateRights {
 
 async function missingIn(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
   for (const [verb, type] of NEEDED)
-    if (!(await cluster.may(verb, type, signal)))
+    if (!(await may(cluster, verb, type, signal)))
       return `the account in ${cluster.name} lacks the rights: install the chart there with bothWays=true`;
   return undefined;
+}
+
+async function may(
+  cluster: Cluster,
+  verb: string,
+  { group, resource }: ResourceType,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const spec = { resourceAttributes: { verb, group, resource } };
+  const review = {
+    apiVersion: 'authorization.k8s.io/v1',
+    kind: 'SelfSubjectAccessReview',
+    metadata: { name: '' },
+    spec,
+  };
+  return at(await cluster.create(review, signal), 'status', 'allowed') === true;
 }

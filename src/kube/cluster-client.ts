@@ -4,7 +4,6 @@
  */
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { may } from './access-review.ts';
 import type { ApiRequest } from './api-request.ts';
 import { askService } from './ask-service.ts';
 import type { ApplyOptions, RemoveOptions, ResourceType } from './cluster.ts';
@@ -22,7 +21,7 @@ import type { RenewableCluster } from './renewable-cluster.ts';
 import { about, malformed } from './status-error.ts';
 import { createTransport, type Transport, type TransportOptions } from './transport.ts';
 import { watchLog } from './watch-log.ts';
-import { collectionPath, objectPath, parseFields, query, toObject, withoutManagedFields } from './wire.ts';
+import { collectionPath, objectPath, query, toAnswer, withoutManagedFields } from './wire.ts';
 
 export interface ClusterOptions extends Omit<TransportOptions, 'cluster'> {
   /** For logs, metrics and messages. */
@@ -59,7 +58,6 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     replace: (object, signal) => replace(client, object, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),
     remove: (type, key, signal, how) => remove(client, type, key, how ?? {}, signal),
-    may: (verb, type, signal) => may(transport, verb, type, signal),
     refusals: () => transport.refusals(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
     askService: (request, signal) => askService(transport, request, signal),
@@ -236,7 +234,7 @@ function objectFrom(
   request: { readonly verb: string; readonly kind: string; readonly name: string } | ApiRequest,
   text: string,
 ): KubeObject {
-  const object = toObject(parseFields(text));
+  const object = toAnswer(text);
   if (object === undefined) throw malformed({ cluster, ...request }, 'the answer is not an object');
   return object;
 }

@@ -145,8 +145,6 @@ export interface Cluster {
   mergePatch(type: ResourceType, key: Key, patch: object, signal: AbortSignal): Promise<KubeObject>;
   /** @returns false when it did not exist, or not as `options` say. */
   remove(type: ResourceType, key: Key, signal: AbortSignal, options?: RemoveOptions): Promise<boolean>;
-  /** Whether our account may do that in all namespaces; nothing is tried. */
-  may(verb: string, type: ResourceType, signal: AbortSignal): Promise<boolean>;
   /** Answers so far that asked for less (429, 503), also those that a call has got over by trying again. */
   refusals(): number;
   /**

@@ -24,6 +24,13 @@ export function toObject(
   return { ...value, apiVersion, kind, metadata };
 }
 
+/** As toObject; but a review of who asks, or of what they may, is stored nowhere and comes back without a name. */
+export function toAnswer(text: string): KubeObject | undefined {
+  const fields = parseFields(text);
+  const isReview = textAt(fields, 'kind')?.startsWith('SelfSubject') === true;
+  return toObject(isReview ? { ...fields, metadata: { name: '' } } : fields);
+}
+
 function isMeta(value: unknown): value is ObjectMeta {
   return textAt(value, 'name') !== undefined;
 }

@@ -32,7 +32,8 @@ export interface Regions {
 }
 
 export type CaptureResult =
-  | { readonly kind: 'captured'; readonly point: PublishedPoint }
+  /** `isResumed`: an earlier call had begun it, so it is of the source as it was then. */
+  | { readonly kind: 'captured'; readonly point: PublishedPoint; readonly isResumed?: true }
   /** The newest point is still what the source has: it was so at `asOf`, which is its new age. Nothing was published. */
   | { readonly kind: 'unchanged'; readonly point: PublishedPoint; readonly asOf: Instant }
   /** Hooks or volumes did not do what was asked of them. Nothing was published. */

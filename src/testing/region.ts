@@ -28,7 +28,6 @@ export function partialCluster(name: string, calls: Partial<Cluster>): Cluster {
     replace: unexpected,
     mergePatch: unexpected,
     remove: unexpected,
-    may: unexpected,
     refusals: () => 0,
     exec: unexpected,
     askService: unexpected,

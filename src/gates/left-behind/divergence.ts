@@ -7,6 +7,7 @@ import { fromRfc3339, type Instant } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
 import { differingFields } from '../../replication/objects/compare.ts';
+import { withoutKeys } from '../../replication/objects/editing.ts';
 import { normalize } from '../../replication/objects/normalize.ts';
 import type { ScenarioName } from '../../replication/scenario.ts';
 import type { Store } from '../../store/store.ts';
@@ -49,9 +50,18 @@ function changeOf(object: KubeObject, point: OpenPoint): readonly Change[] {
   const key = objectKey(object);
   const before = point.object(key);
   if (before === undefined) return [{ key, change: 'Added', object }];
-  const fields = differingFields(normalize(before), object);
+  const fields = differingFields(withoutVeleroNote(normalize(before)), withoutVeleroNote(object));
   return fields.length === 0 ? [] : [{ key, change: 'Changed', fields, object }];
 }
+
+/** Velero writes it on claims in its archive alone. It counts in the digests of stored points, so `normalize` keeps it. */
+const withoutVeleroNote = ({ metadata, ...body }: KubeObject) => ({
+  ...body,
+  metadata: {
+    ...metadata,
+    annotations: withoutKeys(metadata.annotations, ['backup.velero.io/must-include-additional-items']),
+  },
+});
 
 export const describeChange = ({ key, change, fields }: Change): string =>
   `${change} ${key}${fields === undefined ? '' : `: ${firstFew(fields, 5)}`}`;

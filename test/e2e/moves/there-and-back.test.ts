@@ -1,6 +1,8 @@
 /** The demo's shop with its data: lost and failed over, brought home, then there and back on purpose. */
+import { execFile } from 'node:child_process';
 import { readFile } from 'node:fs/promises';
 import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
@@ -25,6 +27,8 @@ import {
 } from './support.ts';
 
 const [FRONT, DATA, FRONT_AWAY] = ['round', 'round-data', 'round-away'];
+const run = promisify(execFile);
+const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
 const KEY = { namespace: 'round-dr', name: 'shop' };
 const HOSTNAME = 'round.dr.test';
 const KINDS = 'deploy,sts,job,svc,cm,secret,sa,role,rolebinding,hpa,pdb,netpol,ingress,promotions';
@@ -53,17 +57,30 @@ async function write(path: string): Promise<number> {
   return (await readRows(path)).rows;
 }
 
-async function expectMoved(name: string, kind: string, from: LabCluster, to: LabCluster) {
+async function expectMoved(command: 'switchover' | 'failback', from: LabCluster, to: LabCluster) {
   const rows = await write(await volumeIn(from));
-  const status = await scenario.execute(name, { kind });
+  await run(process.execPath, [
+    CLI,
+    command,
+    KEY.name,
+    '-n',
+    KEY.namespace,
+    '--yes',
+    '--kubeconfig',
+    lab.objective.kubeconfig,
+  ]);
+  const { placement } = await scenario.untilProtectedIn(to);
+  const name = placement?.execution ?? '';
+  const status = await scenario.untilExecution(name);
+  expect(await scenario.kubectl('get', 'drx', name, '-o', 'jsonpath={.spec.requestedBy}')).toBe(
+    await scenario.kubectl('auth', 'whoami', '-o', 'jsonpath={.status.userInfo.username}'),
+  );
   expect(status.message).toMatch(`moved to ${to.name}: lost nothing,`);
   expect(await readRows(await volumeIn(to))).toMatchObject({ rows, corrupt: [] });
   expect((await askAuthority(lab.dns.server, HOSTNAME))?.[0]).toMatch(
     to === lab.source ? /^127\.1\./ : /^127\.2\./,
   );
   expect(await appsIn(from, FRONT, FRONT_AWAY, DATA)).toEqual(from === lab.source ? [] : ['neighbour']);
-  await scenario.untilProtectedIn(to);
-  return status;
 }
 
 beforeAll(async () => {
@@ -158,18 +175,18 @@ test('a Failback brings home every row, and keeps the volume with what was never
   await away('create', 'configmap', 'born-away');
   await away('delete', 'promotion', 'autumn');
 
-  await expectMoved('home', 'Failback', lab.recovery, lab.source);
+  await expectMoved('failback', lab.recovery, lab.source);
 
   expect(await volumeIn(lab.source)).not.toBe(lost.path);
   expect((await readRows(lost.path)).rows).toBe(lost.rows);
 });
 
 test('there and back once more, all is as at the start but for what users have changed', async () => {
-  await expectMoved('storm', 'Switchover', lab.source, lab.recovery);
+  await expectMoved('switchover', lab.source, lab.recovery);
   expect(await away('get', 'deployment/cart', '-o', 'jsonpath={.spec.replicas} {..image}')).toBe(
     '1 cart:next',
   );
-  await expectMoved('home-again', 'Failback', lab.recovery, lab.source);
+  await expectMoved('failback', lab.recovery, lab.source);
 
   expect(differingFields(atStart, await atHome()).toSorted()).toEqual([
     `ConfigMap/${FRONT}/born-away`,
@@ -180,6 +197,6 @@ test('there and back once more, all is as at the start but for what users have c
 });
 
 test('an execution that Git applies anew does not run again', async () => {
-  await scenario.kubectl('delete', 'drx', 'storm');
-  expect((await scenario.execute('storm', { kind: 'Switchover' })).message).toMatch('AlreadyRun');
+  await scenario.kubectl('delete', 'drx', 'lost');
+  expect((await scenario.execute('lost', { kind: 'Failover' })).message).toMatch('AlreadyRun');
 });

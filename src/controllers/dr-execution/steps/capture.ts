@@ -4,6 +4,7 @@ import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../gates/pods.ts';
+import { type CaptureResult } from '../../../replication/engine.ts';
 import { breakOff, readBeside } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-by.ts';
 import type { LastCopy } from '../deps.ts';
@@ -57,11 +58,10 @@ async function copy(
   const regions = { source: cluster, recovery: target.kind === 'available' ? target.cluster : undefined };
   // Else the newest point might be confirmed, with its own instant.
   engine.forget(scenario);
-  const attempt = () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal);
-  const first = await attempt();
-  // Its name may be that of a capture that was just broken off, which is no reason to go back.
-  const result =
-    first.kind === 'incomplete' ? await deps.clock.sleep(NEXT_NAME, signal).then(attempt) : first;
+  const result = await captureAnew(
+    () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal),
+    () => deps.clock.sleep(NEXT_NAME, signal),
+  );
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const proof = await engine.verify(result.point, spec, regions, signal);
   if (proof.kind === 'mismatch') return { kind: 'failed', message: proof.differences.slice(0, 5).join('; ') };
@@ -81,3 +81,23 @@ const ofClosedRegion = (spec: DRScenarioSpec): DRScenarioSpec => ({
   objectives: { ...spec.objectives, rpo: '0s' },
   replication: { ...spec.replication, hooks: [] },
 });
+
+/**
+ * The move has broken off the scenario's own capture. An engine may finish that one instead, which lacks the
+ * last writes; or its name is still taken. Neither is a reason to go back.
+ */
+export async function captureAnew(
+  attempt: () => Promise<CaptureResult>,
+  pause: () => Promise<void>,
+): Promise<CaptureResult> {
+  const first = unlessResumed(await attempt());
+  return first.kind === 'incomplete' ? unlessResumed(await pause().then(attempt)) : first;
+}
+
+const unlessResumed = (result: CaptureResult): CaptureResult =>
+  result.kind === 'captured' && result.isResumed === true
+    ? {
+        kind: 'incomplete',
+        messages: [`${result.point.manifest.name} may have been begun before the region was closed`],
+      }
+    : result;

@@ -78,6 +78,13 @@ test('is the same request at another time, and another one with other settings',
   expect(isSameRequest({ ...before, metadata: { name: 'x' } }, before)).toBe(false);
 });
 
+test('the same request of another region is another one', () => {
+  const west = request();
+  const north = { ...west, spec: { ...west.spec, source: west.spec.recovery } };
+
+  expect(isSameRequest(backupFor(west), backupFor(north))).toBe(false);
+});
+
 test('a copy is Completed, whatever the original was, and bears nothing of its cluster', () => {
   const backup = backupFor(request());
   const original = {

@@ -45,7 +45,8 @@ export interface SnapshotClass {
 export function backupFor(request: BackupRequest): KubeObject {
   const { name, scenario, settings, capturedAt, snapshotClass } = request;
   const spec = backupSpec(request);
-  const requested = snapshotClass === undefined ? spec : { spec, snapshotClass };
+  // Velero shows the backups of one region in the other too, which is the source once copying has turned round.
+  const requested = { spec, snapshotClass, region: request.spec.source.region };
   return {
     apiVersion: API_VERSION,
     kind: 'Backup',

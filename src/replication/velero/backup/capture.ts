@@ -63,7 +63,8 @@ export async function capture(
       const seen = [...live.strange, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...ofRecovery, ...seen, ...copied.warnings];
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy };
-      return await carryThrough(run, deps, signal);
+      const result = await carryThrough(run, deps, signal);
+      return result.kind === 'captured' && requested.isAdopted ? { ...result, isResumed: true } : result;
     }
     for (const name of asked) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };

@@ -1,0 +1,17 @@
+import { expect, test } from 'vitest';
+import type { CaptureResult } from '../../../replication/engine.ts';
+import { openPoint } from '../testing/world.ts';
+import { captureAnew } from './capture.ts';
+
+const fresh: CaptureResult = { kind: 'captured', point: openPoint() };
+const resumed: CaptureResult = { ...fresh, isResumed: true };
+const lastCopyOf = (...results: CaptureResult[]) =>
+  captureAnew(
+    async () => results.shift() ?? resumed,
+    async () => undefined,
+  );
+
+test('a backup that was begun while the application still wrote is never the last copy', async () => {
+  expect(await lastCopyOf(resumed, fresh)).toBe(fresh);
+  expect(await lastCopyOf(resumed, resumed)).toMatchObject({ kind: 'incomplete' });
+});
