@@ -19,6 +19,8 @@ export interface FailoverFacts {
   readonly spec: DRScenarioSpec;
   /** Undefined while it is not known. */
   readonly activeRegion: string | undefined;
+  /** Why the application may serve in the recovery region already, which a failover would close. */
+  readonly undecided?: string | undefined;
   /** When a move to the source began. Default: it has always been there. */
   readonly arrivedAt?: Instant | undefined;
   readonly source: RegionFacts;
@@ -55,6 +57,7 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
   const { spec, source } = facts;
   if (spec.failover.mode === 'Manual') return { kind: 'manual' };
   if (spec.suspend) return { kind: 'withheld', message: 'spec.suspend is true, so nothing starts by itself' };
+  if (facts.undecided !== undefined) return { kind: 'withheld', message: facts.undecided };
   if (
     facts.activeRegion !== spec.source.region ||
     source.verdict !== 'Failed' ||

@@ -42,7 +42,7 @@ export function whereaboutsOf(
       isReversed: reversed !== undefined,
       hasRun: movedBy.includes(name),
       notClosable: closable?.status === 'True' ? undefined : (closable?.message ?? 'they were not asked yet'),
-      notFenced: fenced?.status === 'False' ? fenced.message : elsewhere,
+      notFenced: fenced?.status === 'False' && fenced.reason !== 'NotFenced' ? fenced.message : elsewhere,
     },
   };
 }

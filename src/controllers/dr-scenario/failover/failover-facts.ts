@@ -1,5 +1,6 @@
 /** What an automatic failover is judged on, as a scenario's reconcile knows it. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { findCondition } from '../../../domain/conditions.ts';
 import { lastEndedMove } from '../../../domain/execution/wait-period.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
 import { claimsOf } from '../../../domain/protection/data-at-risk.ts';
@@ -14,8 +15,12 @@ export function failoverFacts(
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
-  const { placement } = world.parsed.status;
+  const { placement, conditions = [] } = world.parsed.status;
+  const fenced = findCondition(conditions, 'Fenced');
+  const mayServeThere =
+    placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
   return {
+    undecided: mayServeThere ? fenced.message : undefined,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: world.object.metadata.name,
     spec,

@@ -34,7 +34,10 @@ export function gatesView(
   const isCurrent = kept !== undefined && kept.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
   const fence = isCurrent ? kept.fence : isNew ? LOOKING : undefined;
-  const conditions = [...closable(gates ?? [], kept), ...(fence === undefined ? [] : [fenced(fence)])];
+  const conditions = [
+    ...closable(gates ?? [], kept),
+    ...(fence === undefined ? [] : [fenced(unlessByHand(fence, status))]),
+  ];
   if (specInForce(status)?.source.region === specInForce(before)?.source.region)
     return { world: { ...world, parsed: { ...world.parsed, status } }, hasTurned: false, conditions };
   // Points were compared with a region that is not the source any more.
@@ -59,6 +62,20 @@ export const isClosedIn = ({ gates = [] }: DRScenarioStatus, region: string): bo
 const OF_DIRECTION = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
 
 const LOOKING: Fence = { reason: 'RegionClosing', message: 'the regions are being looked at after the move' };
+
+/** Nobody is to wait for the closing of a region that Antipode may only read, or that the scenario has given up. */
+function unlessByHand(fence: Fence, { placement, gates = [], acceptedSpec }: DRScenarioStatus): Fence {
+  if (placement === undefined || (fence.reason !== 'RegionSilent' && fence.reason !== 'PersonDecides'))
+    return fence;
+  const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
+  const region = placement.left?.region ?? own.find((one) => one !== placement.active.region);
+  const isGivenUp = fence.reason === 'RegionSilent' && acceptedSpec !== undefined && !own.includes(region);
+  if (!isGivenUp && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
+  return {
+    reason: 'NotFenced',
+    message: `${region} is NOT closed: see by hand that the application runs in one region only`,
+  };
+}
 
 const fenced = (fence: Fence): ConditionUpdate => ({
   type: 'Fenced',
