@@ -40,7 +40,7 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
     clusters: lab,
     seconds: { verdict: VERDICT_SECONDS, failover: FAILOVER_SECONDS[engine] },
     loseSource: async () => {
-      await Promise.all([database.stop(), source.kill(), csi.source.kill()]);
+      await Promise.all([database.stop(), source.kill()]);
     },
     count: () => countRows(csi, database),
     recoveryAddress: () =>
@@ -58,6 +58,10 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
       `curl -s ${metricsUrl} | grep antipode_`,
       'npm run lab -- status',
       `npm run lab -- start ${source.name}    # brings the lost region back, which is then closed`,
+      // The lab's Veleros work in one direction only.
+      ...(engine === 'native'
+        ? ['node dist/cli/main.js failback shop -n dr    # once it is Protected again']
+        : []),
     ],
   };
 }

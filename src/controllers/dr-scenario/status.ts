@@ -15,7 +15,6 @@ import { newestFirst } from '../../domain/protection/point-order.ts';
 import { placing } from '../../domain/protection/point-store.ts';
 import { elsewhereOnly, unprovenOnly } from '../../domain/protection/verified-points.ts';
 import { elapsed, type Instant } from '../../domain/time.ts';
-import type { ExecutionView } from '../executions.ts';
 import type { CaptureState } from './capture/captures.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
@@ -29,6 +28,7 @@ import {
 } from './conditions.ts';
 import type { Decision } from './decide.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/feasible-view.ts';
+import { lastExecution } from './last-execution.ts';
 import { type Look, type Seen, seenBy } from './look/look.ts';
 import { dnsCondition, type NamesOutcome } from './names/dns-condition.ts';
 import type { Discovered } from './points/discovery.ts';
@@ -240,27 +240,4 @@ function warningsOf(warnings: readonly string[]): { warnings?: string[] } {
   return warnings.length === 0
     ? {}
     : { warnings: warnings.slice(0, 16).map((warning) => warning.slice(0, 1024)) };
-}
-
-/** One that still waits for its start comes after all others. */
-const beginningOf = ({ status: { startedAt, finishedAt } }: ExecutionView): string =>
-  startedAt ?? finishedAt ?? '~';
-
-/** The newest execution, and what the newest successful one achieved. */
-function lastExecution(world: ScenarioWorld, before: DRScenarioStatus) {
-  const ordered = world.executions.toSorted((a, b) => beginningOf(a).localeCompare(beginningOf(b)));
-  const last = ordered.at(-1);
-  // A failed run has a report too, but achieved nothing to measure.
-  const report = ordered.findLast(
-    ({ spec, status }) =>
-      spec.kind === 'Failover' && status.phase === 'Succeeded' && status.report !== undefined,
-  )?.status.report;
-  return {
-    lastExecution:
-      last === undefined
-        ? before.lastExecution
-        : { name: last.name, kind: last.spec.kind, phase: last.status.phase ?? 'Pending' },
-    rpo: report === undefined ? before.rpo : { achievedMillis: report.achievedRpoMillis },
-    rto: report === undefined ? before.rto : { ...before.rto, achievedMillis: report.achievedRtoMillis },
-  };
 }
