@@ -37,7 +37,7 @@ export async function liveObjects(
 
 /** At home users have made them, so they have no mark: without it no restore would touch them. @throws KubeError */
 export async function adopt(
-  { cluster, scenario }: GatePlace,
+  { cluster, scenario, assertLeading }: GatePlace,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -45,6 +45,7 @@ export async function adopt(
   const unmarked = (await liveObjects(cluster, keys, signal)).filter(
     ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
   );
+  assertLeading();
   await inParallel(unmarked, AT_ONCE, ({ type, object }) =>
     cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
   );

@@ -26,7 +26,7 @@ import {
   scenarioOn,
 } from './support.ts';
 
-const [FRONT, DATA, FRONT_AWAY] = ['round', 'round-data', 'round-away'];
+const [FRONT, DATA, FRONT_AWAY, OTHER] = ['round', 'round-data', 'round-away', 'round-other'];
 const run = promisify(execFile);
 const CLI = join(import.meta.dirname, '../../../dist/cli/main.js');
 const KEY = { namespace: 'round-dr', name: 'shop' };
@@ -86,6 +86,11 @@ async function expectMoved(command: 'switchover' | 'failback', from: LabCluster,
 beforeAll(async () => {
   lab = await getLab();
   await apply(lab.recovery, [aNamespace(FRONT_AWAY), aDeployment(FRONT_AWAY, 'neighbour')]);
+  // With a namesake elsewhere, the account of the database passes for one that a platform puts everywhere.
+  await apply(lab.source, [
+    aNamespace(OTHER),
+    { apiVersion: 'v1', kind: 'ServiceAccount', metadata: { namespace: OTHER, name: 'db' } },
+  ]);
   csi = await ensureCsi(lab, { backend: 'shared' });
   antipode = await installOn(lab, BOTH_WAYS);
   scenario = scenarioOn(lab, antipode, KEY);
@@ -126,7 +131,7 @@ beforeAll(async () => {
 
 afterAll(async () => {
   await antipode?.remove();
-  await removeFromRegions(lab, [FRONT, DATA, FRONT_AWAY]);
+  await removeFromRegions(lab, [FRONT, DATA, FRONT_AWAY, OTHER]);
 });
 
 test('a lost region that comes back is closed, what it wrote last is listed, and copying turns round', async () => {

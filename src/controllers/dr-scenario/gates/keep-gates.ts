@@ -98,7 +98,7 @@ function atRest(request: GateRequest, { active, left, state, settled }: Placemen
   if (left !== undefined && settled !== true)
     return {
       reason: 'RegionSilent',
-      message: `${left.region} is closed, and does not answer: what it had of its own is not listed yet`,
+      message: `${left.region} is closed; what it had of its own is listed when both regions answer`,
     };
   const message = `it can run in ${active.region} alone${left === undefined ? '' : `: ${left.region} is closed`}`;
   return { reason: 'OtherRegionClosed', message };

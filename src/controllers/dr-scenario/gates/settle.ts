@@ -15,12 +15,12 @@ import {
 } from '../../../gates/left-behind/divergence.ts';
 import { keptUntil, releaseVolumes } from '../../../gates/left-behind/kept-volumes.ts';
 import { adopt, isClaim, keysIn, liveObjects } from '../../../gates/left-behind/objects.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import { describeError } from '../../../kube/log.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { openDeparture } from '../../departure.ts';
 import { refusedCapture } from '../capture/capture-by.ts';
+import { keysToAdopt } from './adoption.ts';
 import { type KeeperDeps, lookAtGates, type Seen } from './look-at-gates.ts';
 import type { GateRequest } from './request.ts';
 
@@ -30,7 +30,7 @@ interface Settling {
   readonly deps: KeeperDeps;
 }
 
-/** Does what is not done yet, as far as the regions answer. @throws KubeError, StoreError, PointDamagedError */
+/** Does what is not done yet, once both regions answer. @throws KubeError, StoreError, PointDamagedError */
 export async function settle(
   request: GateRequest,
   placement: Placement,
@@ -47,28 +47,42 @@ export async function settle(
     placement.state === 'Whole' &&
     placement.reversed === undefined &&
     spec.failover.reprotect !== 'Manual';
-  if (left === undefined || there === undefined || (placement.settled === true && !turns))
+  if (
+    left === undefined ||
+    there === undefined ||
+    here === undefined ||
+    (placement.settled === true && !turns)
+  )
     return { placement };
   const settling = { request, placement, deps };
   const point = departure && (await openDeparture(departure, spec, deps.engine, signal));
+  const leftovers = placement.settled === true ? undefined : point;
   const divergence =
-    placement.settled === true || point === undefined
-      ? undefined
-      : await keepLeftovers(settling, point, there.place, left, signal);
-  const strangers =
-    turns && here !== undefined ? await strangersAt(settling, point, here.place, signal) : undefined;
+    leftovers && departure?.lossless !== true
+      ? await keepDivergence(settling, leftovers, there.place, left, signal)
+      : undefined;
+  if (leftovers !== undefined) {
+    const adoption = {
+      scenario: request.scenario,
+      placement,
+      engine: deps.engine(spec),
+      left: there.place.cluster,
+      active: here.place.cluster,
+    };
+    await adopt(there.place, await keysToAdopt(leftovers, adoption, signal), signal);
+  }
+  const strangers = turns ? await strangersAt(settling, point, here.place, signal) : undefined;
   const direction = strangers && { reversed: { home: left.region, away: active.region, strangers } };
   return { placement: { ...placement, settled: true, ...direction }, divergence };
 }
 
-/** @returns undefined after a planned move, whose last copy has all */
-async function keepLeftovers(
+async function keepDivergence(
   settling: Settling,
   point: OpenPoint,
   place: GatePlace,
   { region, namespaces }: Side,
   signal: AbortSignal,
-): Promise<DivergenceStatus | undefined> {
+): Promise<DivergenceStatus> {
   const {
     request: { scenario, spec },
     placement,
@@ -76,15 +90,7 @@ async function keepLeftovers(
   } = settling;
   const { cluster } = place;
   const claims = keysIn(point.manifest.objects, namespaces).filter(isClaim);
-  // What a platform has put there is found good as it is, and stays the platform's.
-  const obstacles = await deps.engine(spec).preflight(point, scenario, cluster, signal);
-  const theirs = obstacles.flatMap((one) => (one.kind === 'foreign' ? [one] : []));
-  const unseen = obstacles.find((one) => one.kind === 'blocked' && one.isUnseen === true);
-  if (unseen?.kind === 'blocked') throw new KubeError('Unavailable', unseen.message, { cluster: region });
-  deps.assertLeading();
-  await adopt(place, [...new Set([...claims, ...keysIn(theirs, namespaces)])], signal);
   const { capturedAt: since } = point.manifest;
-  if (placement.departure?.lossless === true) return undefined;
   const isHome = spec.resources.namespaces.every((name) => namespaces.includes(name));
   const now = await surveyOf(settling, isHome ? spec : reversedSpec(spec, []), place, signal);
   const changes = await changesSince(point, now, { cluster, namespaces }, signal);
