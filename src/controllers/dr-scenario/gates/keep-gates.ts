@@ -40,8 +40,7 @@ export async function keepGates(
       fence: personDecides(request, `${active} was closed by a move whose end is not known here`),
     });
   if (placement === undefined) return told({ placement, fence: undefined });
-  const isAwake =
-    before?.fence?.reason === 'OtherRegionClosed' && before.placement?.epoch === placement.epoch;
+  const isAwake = before?.placement?.epoch === placement.epoch && wasOpen(before, active);
   try {
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
@@ -81,6 +80,12 @@ export async function keepGates(
     return { ...told({ placement, fence }), hasFailed: true };
   }
 }
+
+/** Whether that look has found the region open, and left nothing there to be woken. */
+const wasOpen = ({ gates, fence }: KeptGates, active: string): boolean =>
+  gates.some(({ region, state }) => region === active && state === 'Open') &&
+  fence?.reason !== 'GateClosed' &&
+  fence?.reason !== 'RegionClosing';
 
 const closing = (message: string): Fence => ({ reason: 'RegionClosing', message });
 

@@ -9,6 +9,7 @@ import { keepGates } from './keep-gates.ts';
 import type { KeeperDeps } from './look-at-gates.ts';
 import type { GateRequest, KeptGates } from './request.ts';
 import { removeExpiredLeftovers } from './settle.ts';
+import { silenceOf } from './silence.ts';
 
 export interface GateKeeper extends BackgroundJobs<GateRequest, KeptGates> {
   /** Whether the last look was for this very request, with the kubeconfigs that there are now. */
@@ -40,6 +41,7 @@ function pauseAfter(kept: KeptGates | undefined): Millis {
 export function createGateKeeper(given: Omit<KeeperDeps, 'rights'> & Queues): GateKeeper {
   const { clock, clusters } = given;
   const deps = { ...given, rights: gateRights(clock) };
+  const isSilent = silenceOf(clusters, clock);
   const looks = new Map<string, LastLook>();
   const accessOf = ({ regions }: GateRequest) =>
     regions.map(({ region }) => clusters.region(region).kind).join();
@@ -52,7 +54,10 @@ export function createGateKeeper(given: Omit<KeeperDeps, 'rights'> & Queues): Ga
     callers: given.scenarios,
     work: async (request, before, signal) => {
       const [last, at, access] = [looks.get(keyText(request.scenario)), clock.tick(), accessOf(request)];
-      if (last !== undefined && between(last.at, at) < pauseAfter(before) && hasLooked(request))
+      const age = last !== undefined && hasLooked(request) ? between(last.at, at) : IDLE;
+      const awaited = before?.fence?.reason === 'RegionSilent' ? before.placement?.left?.region : undefined;
+      // A whole look asks the active region too, which has enough to do just then.
+      if (age < pauseAfter(before) || (age < IDLE && awaited !== undefined && (await isSilent(awaited))))
         return before;
       const kept = await keepGates(request, before, deps, signal);
       const sweeps =
