@@ -98,7 +98,10 @@ export interface LabCluster extends Cluster {
   stopControlPlane(): Promise<void>;
   /** Forgets every state of its objects but the present one, as a server does after minutes: older versions have expired. */
   forgetHistory(): Promise<void>;
-  /** Starts what was killed or stopped, on the same ports with the same data; resolves when ready. */
+  /**
+   * Starts what was killed or stopped, on the same ports with the same data; resolves when ready.
+   * Programs that have outlived it and run with its `--kubeconfig=` start anew, as its Pods would.
+   */
   start(): Promise<void>;
   zone(name: string): LabZone;
 }

@@ -48,6 +48,18 @@ test('a program that runs is not started twice', async () => {
   await expect(run()).rejects.toThrow(`a program called ${NAME} is running already`);
 });
 
+test('a client of a cluster starts anew when that comes back, and not while it stays up', async () => {
+  const { pid } = await lab.run(NAME, ['/bin/sh', '-c', SCRIPT, `--kubeconfig=${lab.source.kubeconfig}`]);
+  await lab.source.start();
+  expect(commandOf(pid)).toContain(SCRIPT);
+
+  await lab.source.kill();
+  await lab.source.start();
+
+  expect(commandOf(pid)).toBe('');
+  await expect(run()).rejects.toThrow('is running already');
+});
+
 test('a program that ends at once is an error that shows what it said', async () => {
   const start = lab.run(NAME, [`/no/such/${basename(NAME)}`]);
 

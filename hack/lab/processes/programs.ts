@@ -27,6 +27,8 @@ export interface Programs {
   start(name: string): Promise<StartedProgram>;
   stop(name: string): Promise<void>;
   kill(name: string): Promise<void>;
+  /** Kills and starts those that run with `--kubeconfig=` this file. */
+  restartClientsOf(kubeconfig: string): Promise<void>;
 }
 
 interface Program {
@@ -61,6 +63,12 @@ export function createPrograms(launcher: Launcher, directory: string): Programs 
     },
     stop: async (name) => find(name).component.stop(),
     kill: async (name) => find(name).component.kill(),
+    restartClientsOf: async (kubeconfig) => {
+      const clients = [...programs.values()].filter(
+        ({ spec, component }) => component.running && spec.arguments.includes(`--kubeconfig=${kubeconfig}`),
+      );
+      await Promise.all(clients.map(({ spec, component }) => component.kill().then(() => launch(spec))));
+    },
   };
 }
 

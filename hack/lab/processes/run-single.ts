@@ -81,7 +81,13 @@ export function controlOf(
   return {
     kill: async (name) => find(name).kill(),
     stopControlPlane: async (name) => find(name).stopControlPlane(),
-    start: async (name) => find(name).start(),
+    start: async (name) => {
+      const cluster = find(name);
+      const wasUp = cluster.status().controlPlane === 'up';
+      await cluster.start();
+      // Watches of client-go back off while their server is away, and would see nothing for up to two minutes more.
+      if (!wasUp) await programs.restartClientsOf(cluster.facts.kubeconfig);
+    },
     failZone: async (name, zone) => find(name).failZone(zone),
     healZone: async (name, zone) => find(name).healZone(zone),
     run: (program) => programs.run(program),
