@@ -52,6 +52,8 @@ export interface VeleroPrograms {
 export interface VeleroServerOptions extends VeleroStorage {
   /** As in Velero's `--features`, e.g. `EnableCSI`, which needs the CRDs of snapshots. Default: none. */
   readonly features?: readonly string[] | undefined;
+  /** Each side makes backups and restores them. Default: it does its half. */
+  readonly bothWays?: boolean | undefined;
 }
 
 export interface LabVeleroServer {
@@ -99,8 +101,8 @@ export async function ensureVeleroServer(
   const name = `velero-${role}`;
   const home = join(lab.directory, name);
   const factsFile = join(home, 'facts.json');
-  const { bucket, prefix = '', features = [] } = plan.options;
-  const wish = JSON.stringify({ endpoint: plan.s3.endpoint, bucket, prefix, features });
+  const { bucket, prefix = '', features = [], bothWays } = plan.options;
+  const wish = JSON.stringify({ endpoint: plan.s3.endpoint, bucket, prefix, features, bothWays });
   const known = recall(factsFile, factsSchema);
   const metricsPort = known?.metricsPort ?? (await freePort());
   if (known?.wish !== wish) {
@@ -164,7 +166,8 @@ function serverCommand(
   cluster: LabCluster,
   place: { readonly role: VeleroRole; readonly home: string; readonly metricsPort: number },
 ): readonly string[] {
-  const { features = [] } = options;
+  const { features = [], bothWays = false } = options;
+  const disabled = bothWays ? ['gc'] : DISABLED_CONTROLLERS[place.role];
   return [
     programs.velero,
     // Must come first: plugins are started with what follows the second argument.
@@ -174,7 +177,7 @@ function serverCommand(
     `--plugin-dir=${join(place.home, 'plugins')}`,
     `--metrics-address=${LOOPBACK}:${place.metricsPort}`,
     '--profiler-address=',
-    `--disable-controllers=${DISABLED_CONTROLLERS[place.role].join(',')}`,
+    `--disable-controllers=${disabled.join(',')}`,
     // The defaults make whoever looks on wait for tens of seconds.
     '--resource-timeout=30s',
     '--item-operation-sync-frequency=1s',

@@ -1,0 +1,77 @@
+/** There and back with the engine Velero, whose servers in both regions make backups and restore them. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
+import { aClaim, applyTo, untilBound } from '../../../hack/harness/csi-claims.ts';
+import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
+import { ensureVelero } from '../../../hack/harness/velero.ts';
+import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import type { Lab } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
+import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
+import { FOLDER, storeSpec } from '../velero/support.ts';
+import { aDatabase } from './database.ts';
+import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
+
+const NAMESPACE = 'velero-round';
+const KEY = { namespace: 'velero-round-dr', name: 'db' };
+const CLAIM = { namespace: NAMESPACE, name: 'db' };
+const bucket = 'velero-both-ways';
+let lab: Lab;
+let csi: LabCsi;
+let antipode: Antipode;
+let scenario: Scenario;
+
+beforeAll(async () => {
+  lab = await getLab();
+  csi = await ensureCsi(lab, { backend: 'shared' });
+  await applyTo(lab.source, [aNamespace(NAMESPACE), aClaim(CLAIM), aDatabase(NAMESPACE)]);
+  await untilBound(lab.source, CLAIM);
+  const storage = { bucket, prefix: `${FOLDER}/velero` };
+  const { s3 } = await ensureVelero(lab, { ...storage, features: ['EnableCSI'], bothWays: true });
+  antipode = await installOn(lab, { regionValues: [...BOTH_WAYS.regionValues, 'velero.enabled=true'] });
+  scenario = scenarioOn(lab, antipode, KEY);
+  const spec = {
+    objectives: { rpo: '1h', rto: '10m' },
+    replication: { engine: 'velero', store: { s3: { ...storeSpec(s3.endpoint), bucket } } },
+  };
+  await apply(lab.objective, [
+    aNamespace(KEY.namespace),
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { name: 's3', namespace: OPERATOR_NAMESPACE },
+      stringData: { accessKeyId: s3.accessKeyId, secretAccessKey: s3.secretAccessKey },
+    },
+    aScenario(lab, { ...KEY, namespaces: [NAMESPACE], spec }),
+  ]);
+}, ADD_ON_TIMEOUT_MS);
+
+afterAll(async () => {
+  await antipode?.remove();
+  await removeFromRegions(lab, [NAMESPACE]);
+});
+
+test.each([
+  ['Switchover', 'source', 'recovery'],
+  ['Failback', 'recovery', 'source'],
+] as const)('a %s brings along the rows and objects that no backup had before it', async (kind, from, to) => {
+  const name = kind.toLowerCase();
+  await scenario.untilProtectedIn(lab[from]);
+  const path = await csi[from].volumePath(NAMESPACE, CLAIM.name);
+  const writer = await startWriter(path, { rowsPerSecond: 200 });
+  await writer.reached(5);
+  await writer.stop();
+  const { rows } = await readRows(path);
+  await lab[from].kubectl(['-n', NAMESPACE, 'create', 'configmap', name]);
+
+  const { message } = await scenario.execute(name, { kind });
+
+  expect(message).toMatch(`moved to ${lab[to].name}: lost nothing,`);
+  expect(await readRows(await csi[to].volumePath(NAMESPACE, CLAIM.name))).toMatchObject({
+    rows,
+    corrupt: [],
+  });
+  expect(await lab[to].kubectl(['-n', NAMESPACE, 'get', 'configmap', '-o', 'name'])).toContain(name);
+  expect([await appsIn(lab[from], NAMESPACE), await appsIn(lab[to], NAMESPACE)]).toEqual([[], ['db']]);
+});
