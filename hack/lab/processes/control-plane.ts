@@ -46,6 +46,8 @@ export function createControlPlane(
       name: `${plan.name}/${name}`,
       executable,
       arguments: flags,
+      // Half as many collections for half as much heap again: a lab is short of cores, not of memory.
+      environment: { GOGC: '200' },
       logPath: log(plan, name),
       directory: plan.directory,
     });

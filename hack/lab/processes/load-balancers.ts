@@ -9,7 +9,6 @@ import type { CloudLoop } from './cloud.ts';
 
 const serviceSchema = z.object({
   metadata: z.object({ name: z.string(), namespace: z.string() }),
-  spec: z.object({ type: z.string().optional() }),
   status: z
     .object({
       loadBalancer: z
@@ -24,11 +23,9 @@ const HOSTS_PER_RANGE = 65_000;
 /** @param range the first two bytes of the region's addresses, e.g. `127.1` */
 export function loadBalancers(api: ApiClient, range: string): CloudLoop {
   return {
-    path: '/api/v1/services',
+    path: '/api/v1/services?fieldSelector=spec.type%3DLoadBalancer',
     settle: async (items) => {
-      const services = items
-        .map((item) => serviceSchema.parse(item))
-        .filter((service) => service.spec.type === 'LoadBalancer');
+      const services = items.map((item) => serviceSchema.parse(item));
       const taken = new Set(services.flatMap(addresses));
       for (const service of services.filter((candidate) => addresses(candidate).length === 0)) {
         const ip = firstFree(range, taken);
