@@ -180,7 +180,8 @@ async function createIn(replay: Replay, desired: DesiredObject, signal: AbortSig
     if (signal.aborted || !(error instanceof KubeError) || namespace === undefined) throw error;
     if (error.code === 'AlreadyExists' || error.code === 'Invalid') throw error;
     // The server's words for a namespace that is missing or going name neither it nor what holds it.
-    const obstacle = await replay.target.namespaceObstacle(desired.key, namespace, false, signal);
+    const found = await replay.target.namespace(namespace, signal);
+    const obstacle = replay.target.namespaceObstacle(desired.key, namespace, found);
     if (obstacle === undefined) throw error;
     return obstacle;
   }

@@ -1,7 +1,7 @@
 /**
  * This file looks for everything that would stop a recovery half-way, before it starts. It
  * only reads. Objects are found by listing kind by kind, since asking for each would take a
- * request per object.
+ * request per object, and not at all in a namespace that is still to be made.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
@@ -28,6 +28,14 @@ interface Group {
   readonly namespace: string | undefined;
 }
 
+interface Inspection {
+  readonly target: Target;
+  readonly point: OpenPoint;
+  readonly scenario: ScenarioIdentity;
+  /** By name, as the target has them: each is asked for once. */
+  readonly namespaces: Map<string, Promise<KubeObject | undefined>>;
+}
+
 /**
  * See Engine.preflight; the result is in the order of the point's objects. It never throws for
  * what the target answers.
@@ -38,9 +46,10 @@ export async function preflight(
   target: Target,
   signal: AbortSignal,
 ): Promise<readonly Obstacle[]> {
+  const inspection: Inspection = { target, point, scenario, namespaces: new Map() };
   const found = await inParallel(groupsOf(point), PARALLEL, async (group) => {
     try {
-      return await inspect(group, target, point, scenario, signal);
+      return await inspect(group, inspection, signal);
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError)) throw error;
       const obstacle = obstacleOf(group.first.key, error);
@@ -71,17 +80,21 @@ function groupsOf(point: OpenPoint): readonly Group[] {
 /** @throws KubeError */
 async function inspect(
   { first, entries, namespace }: Group,
-  target: Target,
-  point: OpenPoint,
-  scenario: ScenarioIdentity,
+  { target, point, scenario, namespaces }: Inspection,
   signal: AbortSignal,
 ): Promise<readonly Obstacle[]> {
   // What the definition will bring, nobody can have used before.
   const served = await target.serves(first.key, first.object, signal);
   if (served.kind === 'obstacle') return target.defines(first.object) ? [] : [served.obstacle];
   if (namespace !== undefined) {
-    const mayBeMissing = point.object(`Namespace/${namespace}`) !== undefined;
-    const obstacle = await target.namespaceObstacle(first.key, namespace, mayBeMissing, signal);
+    const asked = namespaces.get(namespace) ?? target.namespace(namespace, signal);
+    namespaces.set(namespace, asked);
+    const found = await asked;
+    if (found === undefined && point.object(`Namespace/${namespace}`) !== undefined) {
+      target.presence.noneLike(first.key);
+      return [];
+    }
+    const obstacle = target.namespaceObstacle(first.key, namespace, found);
     if (obstacle !== undefined) return [obstacle];
   }
   const existing = await existingOf({ first, entries, namespace }, served.type, target, signal);

@@ -50,6 +50,11 @@ export class Presence {
     return items;
   }
 
+  /** The namespace of this refKey is not there, and so nothing of its kind in it. */
+  noneLike(key: string): void {
+    this.#names.set(groupOfKey(key), Promise.resolve(new Set()));
+  }
+
   /**
    * The object as it was listed, once, when it is held in standby: it has to be written in any case,
    * so nothing is lost when it has changed since, and nobody has to ask for it.

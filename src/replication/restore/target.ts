@@ -89,21 +89,15 @@ export class Target {
     return this.#defined.has(kindOf(object));
   }
 
-  /**
-   * Why nothing can be put into a namespace, undefined when something can. Asked anew each time.
-   * @param mayBeMissing the namespace itself is going to be restored
-   * @throws KubeError
-   */
-  async namespaceObstacle(
-    key: string,
-    namespace: string,
-    mayBeMissing: boolean,
-    signal: AbortSignal,
-  ): Promise<Obstacle | undefined> {
+  /** Asked anew each time. @throws KubeError */
+  async namespace(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
     const type = await this.cluster.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
-    const found = type && (await this.cluster.get(type, { name: namespace }, signal));
-    if (found === undefined)
-      return mayBeMissing ? undefined : namespaceMissing(key, namespace, this.cluster.name);
+    return type && this.cluster.get(type, { name }, signal);
+  }
+
+  /** Why nothing can be put into a namespace as it was found, undefined when something can. */
+  namespaceObstacle(key: string, namespace: string, found: KubeObject | undefined): Obstacle | undefined {
+    if (found === undefined) return namespaceMissing(key, namespace, this.cluster.name);
     return isTerminating(found)
       ? beingDeleted(key, `namespace ${namespace}`, found, this.cluster.name)
       : undefined;

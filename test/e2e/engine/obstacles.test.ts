@@ -3,7 +3,7 @@
 import { mkdtemp, readdir, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeAll, expect, test, vi } from 'vitest';
 import { untilEstablished } from '../../../hack/harness/definitions.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
@@ -58,6 +58,22 @@ const configMap = (namespace: string, name: string, data: object, metadata: obje
 
 const read = (cluster: LabCluster, namespace: string, name: string): Promise<string> =>
   cluster.kubectl(['-n', namespace, 'get', name, '-o', 'json']);
+
+test('nothing is looked for in a namespace that is still to be made, and what others put there meanwhile stays theirs', async () => {
+  const namespace = named('late');
+  await addNamespace(lab.source, namespace, configMap(namespace, 'settings', { whose: 'source' }));
+  const point = await pointOf(engine, scenario, specFor([namespace]), source, signal);
+  const counting = { ...target, list: vi.fn<Cluster['list']>((...args) => target.list(...args)) };
+
+  expect(await engine.preflight(point, scenario, counting, signal)).toEqual([]);
+  expect(counting.list).not.toHaveBeenCalled();
+
+  await addNamespace(lab.recovery, namespace, configMap(namespace, 'settings', { whose: 'theirs' }));
+  const key = `ConfigMap/${namespace}/settings`;
+  expect(
+    await engine.restore(point, [key], scenario, counting, { conflicts: 'Report' }, signal),
+  ).toMatchObject([{ kind: 'foreign', key }]);
+});
 
 test('an object of somebody else is found before anything is touched, and stays as it is', async () => {
   const namespace = named('foreign');

@@ -110,16 +110,10 @@ export class Rehearser {
   #namespace(namespace: string, signal: AbortSignal): Promise<Answer | undefined> {
     return once(this.#namespaces, namespace, async () => {
       const isRestored = this.#point.object(`Namespace/${namespace}`) !== undefined;
-      const obstacle = await this.#target.namespaceObstacle(
-        `Namespace/${namespace}`,
-        namespace,
-        false,
-        signal,
-      );
-      if (obstacle === undefined) return undefined;
-      const type = await this.#cluster.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
-      const exists = type && (await this.#cluster.get(type, { name: namespace }, signal));
-      return exists === undefined && isRestored ? notRehearsed(NO_NAMESPACE) : { kind: 'obstacle', obstacle };
+      const found = await this.#target.namespace(namespace, signal);
+      if (found === undefined && isRestored) return notRehearsed(NO_NAMESPACE);
+      const obstacle = this.#target.namespaceObstacle(`Namespace/${namespace}`, namespace, found);
+      return obstacle && { kind: 'obstacle', obstacle };
     });
   }
 
