@@ -21,7 +21,7 @@ export interface ApiRequest {
   readonly headers?: Readonly<Record<string, string>>;
   readonly repeat: Repeatable;
   /** Tries while nothing answers. @default 3 */
-  readonly attempts?: number;
+  readonly attempts?: number | undefined;
   /** Default: that of calls. */
   readonly deadline?: Millis;
 }

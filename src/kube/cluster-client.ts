@@ -65,8 +65,9 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     raw: (path, signal, how) => raw(transport, path, signal, how),
     informer: (type, informerOptions, signal) => {
       const timing = options.informerTiming ?? DEFAULT_INFORMER_TIMING;
+      // It tries again by itself, and each try at a lost region costs a TLS handshake.
       const list = (listSignal: AbortSignal, change: (object: KubeObject) => KubeObject) =>
-        listAll(transport, type, informerOptions, pageSize, listSignal, change);
+        listAll(transport, type, { ...informerOptions, attempts: 1 }, pageSize, listSignal, change);
       const until = { signal, closed: closed.signal };
       return startInformer({ ...options, log, transport, timing, list }, type, informerOptions, until);
     },

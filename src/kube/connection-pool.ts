@@ -5,6 +5,7 @@
  * request. When what it authenticates with changes, the pools are made anew.
  */
 import type { RequestOptions } from 'node:https';
+import { createSecureContext } from 'node:tls';
 import { Agent, errors } from 'undici';
 import { isFields } from '../api/fields.ts';
 import type { Connection } from './kubeconfig.ts';
@@ -121,9 +122,8 @@ async function credentialsOf({ kubeConfig }: Connection): Promise<RequestOptions
 function createAgent(use: Use, { ca, cert, key, servername }: TlsMaterial, maxConnections: number): Agent {
   return new Agent({
     connect: {
-      ...(ca === undefined ? {} : { ca }),
-      ...(cert === undefined ? {} : { cert }),
-      ...(key === undefined ? {} : { key }),
+      // One for all connections: each try to reach a lost region would parse the certificates again.
+      secureContext: createSecureContext({ ca, cert, key }),
       ...(servername === undefined ? {} : { servername }),
       // Said outright, so that NODE_TLS_REJECT_UNAUTHORIZED cannot switch it off.
       rejectUnauthorized: true,

@@ -6,7 +6,7 @@
  * do not. A run that takes too long is cut off and tried again later.
  */
 import { type Clock, between as elapsedBetween, type Millis, millis, minutes } from '../domain/time.ts';
-import { onAbort, withDeadline } from './deadline.ts';
+import { FINISHED, onAbort, withDeadline } from './deadline.ts';
 import { describeError, type Log } from './log.ts';
 import type { ReconcileObserver } from './observers.ts';
 import { keyFromText, type Reconcile } from './reconciler.ts';
@@ -66,7 +66,7 @@ async function work(
     const ended = new AbortController();
     const run = reconcileOne(controller, key, waited, signal).finally(() => {
       underWay.delete(run);
-      ended.abort();
+      ended.abort(FINISHED);
     });
     underWay.add(run);
     const lasting = clock.sleep(slowAfter, ended.signal).then(

@@ -35,7 +35,7 @@ export function follow(parent: AbortSignal, controller: AbortController): () => 
 }
 
 /** One for all calls: a reason made anew, with its stack, would cost as much as the rest of a call. */
-const FINISHED = new Error('finished');
+export const FINISHED = new Error('finished');
 
 /**
  * Runs `work` with a signal that aborts after `limit` (with a

@@ -1,6 +1,7 @@
 /** Lists read page by page, so that no answer is larger than servers and memory take well. */
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
+import { type ApiRequest } from './api-request.ts';
 import type { ListOptions, ObjectList, ResourceType } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import { malformed } from './status-error.ts';
@@ -12,6 +13,8 @@ export const PAGE_SIZE = 500;
 /** A list whose continuation expires is begun again this often before it fails. */
 const LIST_RESTARTS = 3;
 
+type Listing = ListOptions & Pick<ApiRequest, 'attempts'>;
+
 const asItCame = (object: KubeObject): KubeObject => object;
 
 /**
@@ -22,7 +25,7 @@ const asItCame = (object: KubeObject): KubeObject => object;
 export async function listAll(
   transport: Transport,
   type: ResourceType,
-  options: ListOptions,
+  options: Listing,
   pageSize: number,
   signal: AbortSignal,
   change: (object: KubeObject) => KubeObject = asItCame,
@@ -42,7 +45,7 @@ export async function listAll(
 async function listOnce(
   transport: Transport,
   type: ResourceType,
-  { namespace, labelSelector, fieldSelector, keep }: ListOptions,
+  { namespace, labelSelector, fieldSelector, keep, attempts }: Listing,
   pageSize: number,
   signal: AbortSignal,
   change: (object: KubeObject) => KubeObject,
@@ -54,7 +57,10 @@ async function listOnce(
   for (;;) {
     const search = query({ labelSelector, fieldSelector, limit: pageSize, continue: next });
     const path = `${collectionPath(type, namespace)}${search}`;
-    const page = await transport.call({ ...context, method: 'GET', path, repeat: 'repeatable' }, signal);
+    const page = await transport.call(
+      { ...context, method: 'GET', path, repeat: 'repeatable', attempts },
+      signal,
+    );
     const document = page.kind === 'ok' ? parseFields(page.text) : undefined;
     const resourceVersion = textAt(document, 'metadata', 'resourceVersion');
     if (document === undefined || resourceVersion === undefined)
