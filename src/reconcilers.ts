@@ -10,6 +10,7 @@ import { runCapture } from './controllers/dr-scenario/capture/run-capture.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createReviews } from './controllers/dr-scenario/feasibility/feasible-reviews.ts';
 import { createGateKeeper } from './controllers/dr-scenario/gates/keeper.ts';
+import { createLookout } from './controllers/dr-scenario/gates/lookout.ts';
 import { createLooks } from './controllers/dr-scenario/look/look.ts';
 import { createNameLooks } from './controllers/dr-scenario/names/name-looks.ts';
 import { createDiscovery } from './controllers/dr-scenario/points/discovery.ts';
@@ -50,7 +51,7 @@ import { ANTIPODE_VERSION } from './version.ts';
 /** Time one query to one authoritative DNS server may take. */
 const DNS_QUERY_TIMEOUT = seconds(2);
 
-/** Reviews, captures, appearances, standbys, garbage, finds, gates and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
+/** Reviews, captures, appearances, standbys, garbage, finds, gates, lookouts and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
 type OfScenarios =
   | 'reviews'
   | 'captures'
@@ -59,6 +60,7 @@ type OfScenarios =
   | 'garbage'
   | 'finds'
   | 'gates'
+  | 'lookouts'
   | 'names'
   | 'looks';
 export type AllQueues = Queues &
@@ -115,7 +117,13 @@ export function createReconcilers(
   const standbys = createStandbys({ ...common, ...queues });
   const garbage = createGarbage({ ...common, ...queues });
   const finds = createDiscovery({ ...common, ...queues });
-  const gates = createGateKeeper({ ...common, ...queues, store: (spec) => stores.at(stores.place(spec)) });
+  const lookout = createLookout({ ...common, ...queues });
+  const gates = createGateKeeper({
+    ...common,
+    ...queues,
+    lookout,
+    store: (spec) => stores.at(stores.place(spec)),
+  });
   const dns = {
     authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
@@ -173,6 +181,7 @@ export function createReconcilers(
     garbage: garbage.reconcile,
     finds: finds.reconcile,
     gates: gates.reconcile,
+    lookouts: lookout.reconcile,
     names: nameLooks.reconcile,
     looks: looks.reconcile,
     executions: drExecutionReconciler({
@@ -181,6 +190,7 @@ export function createReconcilers(
       observer: metrics,
       hooks,
       turns,
+      watched,
       objectiveUid,
       probeImage: options.probeImage,
       evidence: queues.evidence,

@@ -14,7 +14,10 @@ import { recoveryPointKind } from './api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from './api/v1alpha1/region-health.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { resourceOf } from './controllers/resources.ts';
+import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
+import { isEndPhase } from './domain/execution/ended.ts';
 import { saidBy } from './domain/notify/said.ts';
+import { priorityOf } from './domain/turns/sight.ts';
 import type { Cluster, Informer } from './kube/cluster.ts';
 import { type Key, keyText } from './kube/reconciler.ts';
 import type { WorkQueue } from './kube/work-queue.ts';
@@ -42,10 +45,14 @@ export interface Triggers {
  * Starts informers on all kinds; they stop when `signal` aborts. RecoveryPoint may not be served, or not be
  * allowed to be read, so nothing waits for it.
  */
-export function startTriggers(objective: Cluster, queues: Queues, signal: AbortSignal): Triggers {
+export function startTriggers(
+  objective: Cluster,
+  queues: Readonly<Record<keyof Queues, Pick<WorkQueue, 'add'>>>,
+  signal: AbortSignal,
+): Triggers {
   const { regions, scenarios, points, executions, drills, news } = queues;
   const isNews: Reaction = { of: said, act: () => news.add('all') };
-  const everyScenario = (): void => addAll(scenarioInformer, scenarios);
+  const everyScenario = (): void => addAll(byPriority(scenarioInformer.list()), scenarios);
   const scenarioChanged = (key: Key): void => {
     scenarios.add(keyText(key));
     // An execution may have been waiting for its scenario.
@@ -56,11 +63,11 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
     }
   };
   const executionChanged = (key: Key, object: KubeObject | undefined): void => {
-    executions.add(keyText(key));
     const isTest = object === undefined || textAt(object, 'spec', 'kind') === 'Test';
-    if (isTest) addAll(regionInformer, drills);
+    if (isTest) addAll(regionInformer.list(), drills);
     const scenario = textAt(object, 'spec', 'scenario');
-    if (scenario !== undefined) scenarios.add(keyText({ ...key, name: scenario }));
+    if (scenario !== undefined && !isJustMadeByScenario(object))
+      scenarios.add(keyText({ ...key, name: scenario }));
   };
   const regionChanged = (key: Key): void => {
     regions.add(keyText(key));
@@ -74,6 +81,7 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
     { ...isNews, of: generation },
   ]);
   const executionInformer = watch(objective, drExecutionKind, signal, [
+    { of: askedOrEnded, act: (key) => executions.add(keyText(key)) },
     { of: generation, act: executionChanged },
     { of: phase, act: executionChanged },
     isNews,
@@ -97,7 +105,7 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
     },
     regionChanged(name) {
       regionChanged({ name });
-      addAll(executionInformer, executions);
+      addAll(executionInformer.list(), executions);
     },
     watched: {
       regions: () => regionInformer.list(),
@@ -111,9 +119,12 @@ export function startTriggers(objective: Cluster, queues: Queues, signal: AbortS
 export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>
   watch(objective, regionHealthKind, signal, [{ of: generation, act: (key) => regions.add(keyText(key)) }]);
 
-function addAll(informer: Informer, queue: WorkQueue): void {
-  for (const { metadata } of informer.list()) queue.add(keyText(metadata));
+function addAll(objects: readonly KubeObject[], queue: Pick<WorkQueue, 'add'>): void {
+  for (const { metadata } of objects) queue.add(keyText(metadata));
 }
+
+const byPriority = (scenarios: readonly KubeObject[]): readonly KubeObject[] =>
+  scenarios.toSorted((a, b) => priorityOf(b) - priorityOf(a));
 
 const generation = (object: KubeObject): string => String(object.metadata.generation);
 /** What people say of a point; all else of it is written here. */
@@ -128,6 +139,10 @@ const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS
 const verdict = (object: KubeObject): string => textAt(object, 'status', 'verdict') ?? '';
 const withheld = (object: KubeObject): string => String(textAt(object, 'status', 'withheld') !== undefined);
 const phase = (object: KubeObject): string => textAt(object, 'status', 'phase') ?? '';
+const askedOrEnded = (execution: KubeObject): string =>
+  `${generation(execution)} ${isEndPhase(phase(execution))}`;
+const isJustMadeByScenario = (execution: KubeObject | undefined): boolean =>
+  execution?.metadata.labels?.[AUTOMATIC_LABEL] === 'true' && phase(execution) === '';
 
 /** What to do when the object appears, goes, or changes in one aspect. */
 interface Reaction {

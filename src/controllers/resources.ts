@@ -1,4 +1,5 @@
 /** Resource types that controllers share, and publishing the status of Antipode's own kinds. */
+import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
@@ -37,17 +38,21 @@ export function resourceOf(definition: KindDefinition): ResourceType {
 
 /**
  * Publishes a whole status by server-side apply: fields left out are removed.
+ * One that is there already is not sent, for it costs the API server as much as another.
+ * @param object as it was read
  * @throws KubeError
  */
-export function publishStatus(
+export async function publishStatus(
   cluster: Cluster,
   object: KubeObject,
   status: object,
   signal: AbortSignal,
-): Promise<KubeObject> {
+): Promise<void> {
+  // As it would be sent: without what is undefined.
+  if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), object['status'])) return;
   const { name, namespace } = object.metadata;
   const metadata = namespace === undefined ? { name } : { name, namespace };
-  return cluster.apply(
+  await cluster.apply(
     { apiVersion: API_VERSION, kind: object.kind, metadata, status },
     { fieldManager: FIELD_MANAGER, force: true, subresource: 'status' },
     signal,

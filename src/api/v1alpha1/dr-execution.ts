@@ -156,7 +156,8 @@ export const drExecutionStatus = z.object({
     .array(step)
     .max(2048)
     .optional()
-    .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['id'] })
+    // It has one writer. To note an owner for each field of each step is a third of what a write costs the API server.
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('The journal: what was and is being done, written before it is done.'),
   retries: z.int().optional().describe('The `control.retry` that was followed last.'),
   progress: z.string().max(32).optional().describe('Steps done of all, `7/23`.'),

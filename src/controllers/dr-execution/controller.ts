@@ -25,6 +25,7 @@ import { exclusively } from './exclusively.ts';
 import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
 import { handOver } from './hand-over.ts';
 import { release } from './move/finalizers.ts';
+import { readOnChange } from './scenario-of.ts';
 import { publish } from './status.ts';
 import { testNotes } from './test-end.ts';
 import { testTurns } from './test-turns.ts';
@@ -53,7 +54,8 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
   const admission = exclusively();
   const turns = testTurns();
   return async (key, signal) => {
-    const world = await gather(key, deps.objective, signal);
+    const readScenario = readOnChange(cacheOf(key), deps.watched?.scenarios() ?? []);
+    const world = await gather(key, deps.objective, signal, readScenario);
     switch (world.kind) {
       case 'gone':
         forget(key);

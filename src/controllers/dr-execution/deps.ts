@@ -21,7 +21,9 @@ import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { type LongRead, unread } from '../background-read.ts';
 import type { FailoverTurns } from '../failover-turns/turns.ts';
+import { type Watched } from '../notifications/audience.ts';
 import type { HookRuns } from './hook-runs.ts';
+import { type FoundScenario } from './scenario-of.ts';
 
 export interface ExecutionObserver {
   /** `scenario` is `namespace/name`. */
@@ -47,6 +49,8 @@ export interface ExecutionDeps {
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Of automatic failovers. Default: there are no limits. */
   readonly turns?: Omit<FailoverTurns, 'reconcile'>;
+  /** Default: the scenario is read in every pass. */
+  readonly watched?: Pick<Watched, 'scenarios'>;
   /** Uid of the objective cluster; undefined when it could not be read. */
   readonly objectiveUid: string | undefined;
   /** With node; a test looks with it whether it is isolated. */
@@ -68,6 +72,7 @@ export interface ExecutionDeps {
  * costs a second look and a longer patience, never correctness.
  */
 export interface Cache {
+  scenario: FoundScenario | undefined;
   point: TransformedPoint | undefined;
   /** Of a restore: keys of what was asked for by name; see RestoreOptions. */
   overwrites: ReadonlySet<string> | undefined;
@@ -105,6 +110,7 @@ export type LastCopy =
   | { readonly kind: 'failed'; readonly message: string };
 
 export const emptyCache = (): Cache => ({
+  scenario: undefined,
   point: undefined,
   overwrites: undefined,
   read: unread(),

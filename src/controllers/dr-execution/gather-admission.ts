@@ -17,8 +17,9 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ExecutionView } from '../executions.ts';
 import { knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
-import { type Execution, othersOf, regionFacts, scenarioOf } from './gather.ts';
+import { type Execution, othersOf, regionFacts } from './gather.ts';
 import { type Whereabouts, whereaboutsOf } from './move/whereabouts.ts';
+import { scenarioOf } from './scenario-of.ts';
 
 /** A new selection is in force once the source has shown that it can be replayed; leaving more out needs no source, which may be lost. */
 function withNewestExclusions(

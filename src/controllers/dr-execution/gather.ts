@@ -1,4 +1,4 @@
-/** Reads what one pass over an execution needs from the objective cluster, once and uncached: the journal must be its newest. */
+/** Reads what one pass over an execution needs from the objective cluster. The journal is never cached: it must be its newest. */
 
 import type { KubeObject } from '../../api/object.ts';
 import {
@@ -9,12 +9,7 @@ import {
   drExecutionStatus,
   type StepStatus,
 } from '../../api/v1alpha1/dr-execution.ts';
-import {
-  type DRScenarioSpec,
-  drScenarioKind,
-  drScenarioSpec,
-  drScenarioStatus,
-} from '../../api/v1alpha1/dr-scenario.ts';
+import { type DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
@@ -29,6 +24,7 @@ import { type ExecutionView, executionsOf } from '../executions.ts';
 import { hasFinalizer, isGone } from '../gates-finalizer.ts';
 import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
+import { type FoundScenario, scenarioOf } from './scenario-of.ts';
 
 export interface Execution {
   readonly object: KubeObject;
@@ -78,7 +74,12 @@ export type World =
   | RunningWorld;
 
 /** @throws KubeError when the objective cluster cannot be read */
-export async function gather(key: Key, objective: Cluster, signal: AbortSignal): Promise<World> {
+export async function gather(
+  key: Key,
+  objective: Cluster,
+  signal: AbortSignal,
+  readScenario = scenarioOf,
+): Promise<World> {
   const object = await objective.get(resourceOf(drExecutionKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
@@ -102,7 +103,7 @@ export async function gather(key: Key, objective: Cluster, signal: AbortSignal):
     return { kind: 'new', execution };
   }
   const { plan, steps } = status;
-  const found = await scenarioOf(execution, objective, signal);
+  const found = await readScenario(execution, objective, signal);
   const isDeleted = found?.isDeleted === true;
   const counts = !isDeleted || plan.move?.planned === true;
   const scenario = await scenarioInForce(execution, plan, counts ? found : undefined, objective, signal);
@@ -120,7 +121,7 @@ function cancelledIf(isDeleted: boolean, execution: Execution): Execution {
 async function scenarioInForce(
   execution: Execution,
   plan: ExecutionPlan,
-  found: Awaited<ReturnType<typeof scenarioOf>>,
+  found: FoundScenario | undefined,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<RunningWorld['scenario']> {
@@ -153,22 +154,6 @@ async function failoverBeside(
   const since = execution.status.startedAt ?? '';
   const others = await othersOf(execution, objective, signal);
   return others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= since)?.name;
-}
-
-/** Undefined when there is none. @throws KubeError */
-export async function scenarioOf({ namespace, spec }: Execution, objective: Cluster, signal: AbortSignal) {
-  const object = await objective.get(resourceOf(drScenarioKind), { namespace, name: spec.scenario }, signal);
-  if (object === undefined || isGone(object)) return undefined;
-  const parsed = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
-  // A spec that cannot be parsed changes nothing: what counts is the last accepted one, in the status.
-  const status = drScenarioStatus.safeParse(object['status'] ?? {});
-  return {
-    object,
-    isDeleted: object.metadata.deletionTimestamp !== undefined,
-    uid: object.metadata.uid ?? '',
-    newest: parsed.kind === 'valid' ? parsed.spec : undefined,
-    status: parsed.kind === 'valid' ? parsed.status : status.success ? status.data : {},
-  };
 }
 
 /** The other executions of its scenario. @throws KubeError */

@@ -17,8 +17,9 @@ import { done, type Reconcile } from '../../kube/reconciler.ts';
 import { reportKey as keyInStore } from '../../replication/points/layout.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { resourceOf } from '../resources.ts';
-import { type Execution, scenarioOf } from './gather.ts';
+import { type Execution } from './gather.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
+import { scenarioOf } from './scenario-of.ts';
 import { publishEvidence } from './status.ts';
 
 export interface EvidenceDeps extends ReportKeyDeps {

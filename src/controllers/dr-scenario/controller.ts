@@ -10,9 +10,9 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { afterAttempt, type PastCaptures } from '../../domain/protection/past-captures.ts';
-import { millis, seconds } from '../../domain/time.ts';
+import { millis } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
+import { after, done, type Key, keyText, type Reconcile } from '../../kube/reconciler.ts';
 import { sparingLog } from '../../kube/watch-log.ts';
 import type { Engines } from '../../replication/engines.ts';
 import { setFinalizer } from '../gates-finalizer.ts';
@@ -21,7 +21,6 @@ import type { Appearances } from './capture/appearances.ts';
 import type { Subject } from './capture/capture.ts';
 import type { Captures } from './capture/captures.ts';
 import { recordGraph } from './capture/graph-record.ts';
-import type { CaptureOutcome } from './capture/outcome.ts';
 import type { CaptureEnd } from './capture/run-capture.ts';
 import { type Decision, decide } from './decide.ts';
 import type { ActDeps } from './deps.ts';
@@ -36,6 +35,7 @@ import { gatesView, hasGates } from './gates/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
 import { answerTo, type Looks, lookRequestOf, seenBy } from './look/look.ts';
 import { type NameLooks, namesRequestOf } from './names/name-looks.ts';
+import { nextLook } from './next-look.ts';
 import { type Discovery, discoveryRequestOf } from './points/discovery.ts';
 import type { Garbage } from './points/garbage.ts';
 import { type TellDeps, tellPoints } from './points/tell-points.ts';
@@ -61,9 +61,6 @@ export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps, ReportDep
   /** Throws when this replica no longer leads; called before every effect. */
   readonly assertLeading: () => void;
 }
-
-/** Without a capture due or a change seen, a scenario is looked at this often. */
-const IDLE = seconds(10);
 
 export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
   const caches = new Map<string, PastCaptures>();
@@ -128,9 +125,8 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     const isPublished = await publish(world, status, deps, signal);
     caches.set(keyText(key), captured);
     if (ended !== undefined) deps.captures.acknowledge(key, ended);
-    if (!isPublished) return next(decision, capture);
-    report(key, world, decision, capture, status, { ...deps, log });
-    return next(decision, capture);
+    if (isPublished) report(key, world, decision, capture, status, { ...deps, log });
+    return after(nextLook(decision, capture !== undefined, caches.size));
   };
 }
 
@@ -201,10 +197,4 @@ function subjectOf(world: ScenarioWorld, decision: Decision, spec: DRScenarioSpe
     generation: acceptedGeneration,
     candidate: candidate === undefined ? undefined : { spec: candidate, generation },
   };
-}
-
-function next(decision: Decision, outcome: CaptureOutcome | undefined): Next {
-  if (decision.inForce === undefined) return after(IDLE);
-  if (outcome !== undefined) return after(millis(200));
-  return after(decision.capture.kind === 'wait' ? millis(Math.min(decision.capture.delay, IDLE)) : IDLE);
 }

@@ -47,7 +47,7 @@ function saying({ notes, ...step }: StepStatus, limit: number): StepStatus {
 
 const bytesOf = (value: object): number => Buffer.byteLength(JSON.stringify(value));
 
-/** Of `metadata.managedFields`: server-side apply notes who owns each field of each step. */
+/** Of `metadata.managedFields`: under the definition of an older release, it notes who owns each field of each step. */
 const ownershipOf = (steps: readonly StepStatus[]): number =>
   steps.reduce(
     (sum, step) =>

@@ -135,7 +135,7 @@ const progressOf = (execution: KubeObject): number =>
 
 const keyOf = ({ metadata }: KubeObject, name = metadata.name): string => `${metadata.namespace}/${name}`;
 const phaseOf = (execution: KubeObject): string => textAt(execution, 'status', 'phase') ?? 'Pending';
-const priorityOf = (scenario: KubeObject): number =>
+export const priorityOf = (scenario: KubeObject): number =>
   numberAt(scenario, 'status', 'acceptedSpec', 'priority') ?? 0;
 
 function conditionOf(object: KubeObject, type: string) {

@@ -4,7 +4,8 @@ import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { placementBy } from '../../../domain/placement/placement.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { setFinalizer } from '../../gates-finalizer.ts';
-import { type Execution, scenarioOf } from '../gather.ts';
+import { type Execution } from '../gather.ts';
+import { scenarioOf } from '../scenario-of.ts';
 
 /** @throws KubeError */
 export async function hold(execution: Execution, objective: Cluster, signal: AbortSignal): Promise<void> {

@@ -5,6 +5,7 @@
  */
 import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import { announcedNames } from '../../../dns/external-dns.ts';
 import { decideClosing, isClosed, type KeepFacts, mayOpen } from '../../../domain/placement/keep.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
 import { closeGate, openGate } from '../../../gates/gate.ts';
@@ -47,8 +48,7 @@ export async function keepGates(
       placement,
       sights,
       failed,
-      named: request.named,
-      runsOnlyInLeft: await runsOnlyInLeft(placement, sights, signal),
+      ...(await signsOfUse(request, placement, sights, deps, signal)),
     };
     const unclosed = placement.left && (await closeLeft(request, facts, placement.left, signal));
     const isEmpty = unclosed === undefined && sights.has(placement.left?.region ?? '');
@@ -158,17 +158,25 @@ async function openActive(
   return wasClosed || (kind === 'waiting' && seen.gate !== undefined) ? stillClosed : undefined;
 }
 
-/** Asked only before a region is closed. @throws KubeError */
-async function runsOnlyInLeft(
+/** Asked right before a region is closed, and only then: somebody may have gone back to it a moment ago. @throws KubeError */
+async function signsOfUse(
+  { scenario, spec: { dns } }: GateRequest,
   { active, left }: Placement,
   sights: ReadonlyMap<string, Seen>,
+  { objective }: KeeperDeps,
   signal: AbortSignal,
-): Promise<boolean> {
+): Promise<Pick<KeepFacts, 'named' | 'runsOnlyInLeft'>> {
   const [here, there] = [sights.get(active.region), left && sights.get(left.region)];
-  if (!left || !here || !there || there.denied !== undefined || isClosed(there, left.region)) return false;
+  if (!left || !there || there.denied !== undefined || isClosed(there, left.region))
+    return { named: [], runsOnlyInLeft: false };
+  const hostnames = dns.records.map(({ hostname }) => hostname);
+  const names = hostnames.length === 0 ? [] : await announcedNames(objective, scenario, signal);
   const hasPods = async ({ place }: Seen, side: Side) =>
     (await livePods(place.cluster, side, signal)).length > 0;
-  return !(await hasPods(here, active)) && hasPods(there, left);
+  return {
+    named: names.filter(({ hostname }) => hostnames.includes(hostname)).flatMap(({ region }) => region ?? []),
+    runsOnlyInLeft: here !== undefined && !(await hasPods(here, active)) && (await hasPods(there, left)),
+  };
 }
 
 function gateStatus(region: string, sight: Seen, placement: Placement | undefined): GateStatus {

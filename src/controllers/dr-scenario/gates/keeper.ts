@@ -7,16 +7,20 @@ import type { WorkQueue } from '../../../kube/work-queue.ts';
 import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
 import { keepGates } from './keep-gates.ts';
 import type { KeeperDeps } from './look-at-gates.ts';
+import type { Lookout } from './lookout.ts';
 import type { GateRequest, KeptGates } from './request.ts';
 import { removeExpiredLeftovers } from './settle.ts';
-import { silenceOf } from './silence.ts';
 
 export interface GateKeeper extends BackgroundJobs<GateRequest, KeptGates> {
   /** Whether the last look was for this very request, with the kubeconfigs that there are now. */
   hasLooked(request: GateRequest): boolean;
 }
 
-type Queues = Readonly<Record<'gates' | 'scenarios', Pick<WorkQueue, 'add'>>>;
+interface Given extends Omit<KeeperDeps, 'rights'> {
+  readonly gates: Pick<WorkQueue, 'add'>;
+  readonly scenarios: Pick<WorkQueue, 'add'>;
+  readonly lookout: Omit<Lookout, 'reconcile'>;
+}
 
 interface LastLook {
   readonly request: GateRequest;
@@ -25,23 +29,25 @@ interface LastLook {
   readonly sweptAt: Tick | undefined;
 }
 
-/** A region that comes back serves for this long before it is noticed. */
+/** While a region is being closed or opened. */
 const EAGER = seconds(1);
 /** Of what is done once it is closed, which reads the whole application. */
 const RETRY = seconds(5);
 const IDLE = seconds(20);
 const SWEEP = minutes(60);
-const UNDER_WAY: readonly (string | undefined)[] = ['RegionSilent', 'RegionClosing', 'GateClosed'];
+const UNDER_WAY: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
+
+const awaitedAfter = (kept: KeptGates | undefined): string | undefined =>
+  kept?.fence?.reason === 'RegionSilent' ? kept.placement?.left?.region : undefined;
 
 function pauseAfter(kept: KeptGates | undefined): Millis {
   if (!UNDER_WAY.includes(kept?.fence?.reason)) return IDLE;
   return kept?.hasFailed === true && kept.placement?.closedAt !== undefined ? RETRY : EAGER;
 }
 
-export function createGateKeeper(given: Omit<KeeperDeps, 'rights'> & Queues): GateKeeper {
-  const { clock, clusters } = given;
+export function createGateKeeper(given: Given): GateKeeper {
+  const { clock, clusters, lookout } = given;
   const deps = { ...given, rights: gateRights(clock) };
-  const isSilent = silenceOf(clusters, clock);
   const looks = new Map<string, LastLook>();
   const accessOf = ({ regions }: GateRequest) =>
     regions.map(({ region }) => clusters.region(region).kind).join();
@@ -53,25 +59,26 @@ export function createGateKeeper(given: Omit<KeeperDeps, 'rights'> & Queues): Ga
     queue: given.gates,
     callers: given.scenarios,
     work: async (request, before, signal) => {
-      const [last, at, access] = [looks.get(keyText(request.scenario)), clock.tick(), accessOf(request)];
+      const name = keyText(request.scenario);
+      const [last, at, access] = [looks.get(name), clock.tick(), accessOf(request)];
       const age = last !== undefined && hasLooked(request) ? between(last.at, at) : IDLE;
-      const awaited = before?.fence?.reason === 'RegionSilent' ? before.placement?.left?.region : undefined;
-      // A whole look asks the active region too, which has enough to do just then.
-      if (age < pauseAfter(before) || (age < IDLE && awaited !== undefined && (await isSilent(awaited))))
-        return before;
+      const isBack = awaitedAfter(before) !== undefined && !lookout.isWaiting(name);
+      if (age < pauseAfter(before) && !isBack) return before;
       const kept = await keepGates(request, before, deps, signal);
       const sweeps =
         kept.placement?.settled === true &&
         (last?.sweptAt === undefined || between(last.sweptAt, at) > SWEEP);
       if (sweeps) await removeExpiredLeftovers(request, deps, signal);
       signal.throwIfAborted();
-      looks.set(keyText(request.scenario), { request, access, at, sweptAt: sweeps ? at : last?.sweptAt });
+      looks.set(name, { request, access, at, sweptAt: sweeps ? at : last?.sweptAt });
+      lookout.waitFor(name, awaitedAfter(kept));
       return isDeepStrictEqual(kept, before) ? before : kept;
     },
     next: (kept) => after(millis(pauseAfter(kept) / 2)),
   });
   const cancel = (key: Key): void => {
     looks.delete(keyText(key));
+    lookout.waitFor(keyText(key), undefined);
     jobs.cancel(key);
   };
   const start: GateKeeper['start'] = (key, request) => {

@@ -6,7 +6,7 @@ import { newestOf, placementSaid } from '../../../domain/placement/placement.ts'
 import { type Clock, seconds } from '../../../domain/time.ts';
 import { type GatePlace, readGate } from '../../../gates/gate.ts';
 import type { GateRights } from '../../../gates/rights.ts';
-import type { Clusters } from '../../../kube/cluster.ts';
+import type { Cluster, Clusters } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
@@ -15,6 +15,7 @@ import type { Store } from '../../../store/store.ts';
 import type { GateRegion, GateRequest } from './request.ts';
 
 export interface KeeperDeps {
+  readonly objective: Cluster;
   readonly clusters: Pick<Clusters, 'region'>;
   readonly engine: (spec: DRScenarioSpec) => Engine;
   readonly store: (spec: DRScenarioSpec) => Store;

@@ -29,8 +29,6 @@ export interface GateRequest {
   readonly aim: Placement | undefined;
   /** Where a person says that it runs. */
   readonly said: string | undefined;
-  /** Regions that its names answer with. */
-  readonly named: readonly string[];
 }
 
 export interface Fence {
@@ -57,7 +55,6 @@ export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
     object: { metadata },
     parsed,
     executions,
-    names,
   } = world;
   const spec = parsed.status.acceptedSpec ?? (parsed.kind === 'valid' ? parsed.spec : undefined);
   if (spec === undefined || isMoving(world)) return undefined;
@@ -83,7 +80,6 @@ export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
     placement,
     aim: newestOf(executions.filter(({ status }) => status.plan?.scenarioUid === metadata.uid).map(aimOf)),
     said: metadata.annotations?.[RUNS_IN_ANNOTATION],
-    named: spec.dns.records.flatMap(({ hostname }) => names.get(hostname)?.region ?? []),
   };
 }
 

@@ -1,0 +1,30 @@
+import { expect, test, vi } from 'vitest';
+import { type Cluster } from '../../kube/cluster.ts';
+import { partialCluster } from '../../testing/region.ts';
+import { readOnChange } from './scenario-of.ts';
+import { scenarioSpec, worldOf } from './testing/world.ts';
+
+const signal = new AbortController().signal;
+const version = (resourceVersion: string, uid = 'uid-1') => ({
+  apiVersion: 'antipode.dev/v1alpha1',
+  kind: 'DRScenario',
+  metadata: { namespace: 'dr', name: 'shop', uid, resourceVersion },
+  spec: scenarioSpec,
+});
+
+test.each([
+  ['has what was read', 1, [version('7')]],
+  ['is behind', 2, [version('6')]],
+  ['is ahead', 2, [version('8')]],
+  ['has a namesake', 2, [version('7', 'uid-2')]],
+  ['has seen it go', 2, []],
+])('when the watch %s, two passes ask for the scenario %i times', async (_what, times, watched) => {
+  const get = vi.fn<Cluster['get']>(async () => version('7'));
+  const read = readOnChange({ scenario: undefined }, watched);
+  const pass = () => read(worldOf([]).execution, partialCluster('objective', { get }), signal);
+
+  await pass();
+
+  expect((await pass())?.object).toEqual(version('7'));
+  expect(get).toHaveBeenCalledTimes(times);
+});

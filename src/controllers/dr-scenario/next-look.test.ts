@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { seconds } from '../../domain/time.ts';
+import { nextLook } from './next-look.ts';
+import { shopSpec } from './testing/world.ts';
+
+test.each([
+  ['FailedOver', 3, 10],
+  ['FailedOver', 100, 50],
+  ['ExecutionRunning', 1000, 60],
+  // A rule that keeps its failover from starting may pass with time alone.
+  ['SourceFailed', 1000, 10],
+] as const)('one that is held as %s among %i is looked at after %i s', (reason, scenarios, expected) => {
+  const capture = { kind: 'held', reason, message: '' } as const;
+  expect(nextLook({ inForce: shopSpec, capture }, false, scenarios)).toBe(seconds(expected));
+});
+
+test('a capture is not late because there are many scenarios', () => {
+  const capture = { kind: 'wait', delay: seconds(3), because: '' } as const;
+  expect(nextLook({ inForce: shopSpec, capture }, false, 1000)).toBe(seconds(3));
+});
