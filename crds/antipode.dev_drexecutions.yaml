@@ -1452,9 +1452,7 @@ spec:
                       - kind
                       - phase
                   maxItems: 2048
-                  x-kubernetes-list-type: map
-                  x-kubernetes-list-map-keys:
-                    - id
+                  x-kubernetes-list-type: atomic
                 retries:
                   description: The `control.retry` that was followed last.
                   type: integer

@@ -17,25 +17,34 @@ const isUp = (workload: KubeObject): boolean =>
     ? (numberAt(workload, 'status', 'succeeded') ?? 0) > 0
     : (numberAt(workload, 'status', 'readyReplicas') ?? 0) >= (numberAt(workload, 'spec', 'replicas') ?? 1);
 
+/** Seconds from the start of kubectl. */
+export interface Applied {
+  /** It has ended: the rest is the time of the cluster's own controllers. */
+  readonly sent: number;
+  /** Every workload of the first shops is ready or done. */
+  readonly first: number;
+  readonly all: number;
+}
+
+/** Without what shops share. */
+const ownObjects = ({ objects, namespaces }: Shop) =>
+  objects.filter((one) =>
+    namespaces.includes(textAt(one, 'metadata', one['kind'] === 'Namespace' ? 'name' : 'namespace') ?? ''),
+  );
+
 /**
  * Follows them by watches: lists of so many would slow down what is measured.
  * @param cluster has a shop already, and so what shops share
- * @returns seconds until every workload was ready or done
+ * @param leading those of the shops that stand first
  * @throws DeadlineError after `seconds`
  */
 export async function applyPlainly(
   cluster: LabCluster,
   shops: readonly Shop[],
+  leading: readonly Shop[],
   seconds: number,
-): Promise<number> {
-  const namespaces = new Set(shops.flatMap((shop) => shop.namespaces));
-  const items = shops
-    .flatMap(({ objects }) => objects)
-    .filter((one) =>
-      namespaces.has(textAt(one, 'metadata', one['kind'] === 'Namespace' ? 'name' : 'namespace') ?? ''),
-    );
-  const wanted = items.filter((one) => WORKLOADS.some(({ kind }) => kind === one['kind'])).length;
-  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
+): Promise<Applied> {
+  const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items: shops.flatMap(ownObjects) });
   const client = await connect(cluster);
   const stop = new AbortController();
   try {
@@ -44,14 +53,25 @@ export async function applyPlainly(
       .filter((type) => type !== undefined)
       .map((type) => client.informer(type, {}, stop.signal));
     const began = performance.now();
-    await cluster.kubectl(['apply', '--server-side', '-f', '-'], { input });
-    await waitFor({ what: `${wanted} workloads to be up in ${cluster.name}`, seconds }, async () => {
-      const own = watches
-        .flatMap((watch) => watch.list())
-        .filter(({ metadata }) => namespaces.has(metadata.namespace ?? ''));
-      return own.filter(isUp).length === wanted ? true : undefined;
-    });
-    return (performance.now() - began) / 1000;
+    const elapsed = () => (performance.now() - began) / 1000;
+    const untilUp = (some: readonly Shop[]) => {
+      const namespaces = new Set(some.flatMap((shop) => shop.namespaces));
+      const wanted = some
+        .flatMap(ownObjects)
+        .filter((one) => WORKLOADS.some(({ kind }) => kind === one['kind'])).length;
+      return waitFor({ what: `${wanted} workloads to be up in ${cluster.name}`, seconds }, async () => {
+        const own = watches
+          .flatMap((watch) => watch.list())
+          .filter(({ metadata }) => namespaces.has(metadata.namespace ?? ''));
+        return own.filter(isUp).length === wanted ? elapsed() : undefined;
+      });
+    };
+    const [sent, first, all] = await Promise.all([
+      cluster.kubectl(['apply', '--server-side', '-f', '-'], { input }).then(elapsed),
+      untilUp(leading),
+      untilUp(shops),
+    ]);
+    return { sent, first, all };
   } finally {
     stop.abort();
     await client.close();

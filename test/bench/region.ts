@@ -26,7 +26,7 @@ import {
   isProtected,
 } from '../e2e/support/antipode.ts';
 import { type Figure, print } from './figures.ts';
-import { applyPlainly } from './region-shops.ts';
+import { type Applied, applyPlainly } from './region-shops.ts';
 import { sampleOf } from './scrape.ts';
 
 const USAGE = 'node --import tsx test/bench/region.ts [SHOPS [flags of the operator]]';
@@ -132,7 +132,7 @@ async function loseRegion(
   lab: Lab,
   antipode: Antipode,
   shops: readonly Shop[],
-  { plain, alone }: { readonly plain: number; readonly alone: number },
+  { plain, alone }: { readonly plain: Applied; readonly alone: number },
 ): Promise<readonly Figure[]> {
   const before = await sampleOf(antipode.operator());
   await lab.source.kill();
@@ -141,11 +141,14 @@ async function loseRegion(
   const after = await sampleOf(antipode.operator());
   const [all, first] = [Math.max(...times), Math.max(...times.slice(-FIRST))];
   return [
-    { what: `plain kubectl apply of ${count} shops, until all are up`, value: plain, unit: 's' },
+    { what: `plain kubectl apply of ${count} shops, until all are up`, value: plain.all, unit: 's' },
+    { what: '  until it has sent all', value: plain.sent, unit: 's' },
+    { what: `  until its first ${FIRST} are up`, value: plain.first, unit: 's' },
     { what: `from the verdict until ${count} shops are back`, value: all, unit: 's' },
-    { what: '  beside kubectl apply', value: all / plain, unit: 'x', limit: 0.7 },
+    { what: '  beside kubectl apply', value: all / plain.all, unit: 'x', limit: 0.7 },
     { what: 'one shop alone', value: alone, unit: 's' },
     { what: `from the verdict until the first ${FIRST} are back`, value: first, unit: 's' },
+    { what: '  beside kubectl apply', value: first / plain.first, unit: 'x' },
     { what: '  beside one alone', value: first / alone, unit: 'x', limit: 1 },
     {
       what: 'operator processor time for each shop',
@@ -161,8 +164,8 @@ async function measure(lab: Lab): Promise<readonly Figure[]> {
   const [warmUp, single] = await Promise.all([loadShop('warm-up'), loadShop('alone')]);
   const shops = await Promise.all(Array.from({ length: count }, (_, index) => loadShop(`shop-${index}`)));
   await Promise.all([warmUp, single].map((shop) => deployShop(lab.source, shop)));
-  const plain = await applyPlainly(lab.source, shops, PATIENCE);
-  console.log(`kubectl has brought up ${count} shops in ${plain.toFixed(1)} s`);
+  const plain = await applyPlainly(lab.source, shops, shops.slice(0, FIRST), PATIENCE);
+  console.log(`kubectl has brought up ${count} shops in ${plain.all.toFixed(1)} s`);
   const antipode = await installOn(lab, {}, flags);
   try {
     await protect(lab, [warmUp, single], 'Manual');
