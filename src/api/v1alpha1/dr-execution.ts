@@ -156,7 +156,7 @@ export const drExecutionStatus = z.object({
     .array(step)
     .max(2048)
     .optional()
-    // It has one writer. To note an owner for each field of each step is a third of what a write costs the API server.
+    // It has one writer. As a map, each write would have the API server note an owner for each field of each step.
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('The journal: what was and is being done, written before it is done.'),
   retries: z.int().optional().describe('The `control.retry` that was followed last.'),
