@@ -1,4 +1,6 @@
 /** The smallest application with data: the Deployment `db`, which mounts the claim `db`. */
+
+import { readRows, startWriter } from '../../../hack/harness/writer.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 
 export function aDatabase(namespace: string): Fields {
@@ -8,4 +10,12 @@ export function aDatabase(namespace: string): Fields {
   const template = { metadata: { labels }, spec: { containers, volumes } };
   const spec = { selector: { matchLabels: labels }, template };
   return { apiVersion: 'apps/v1', kind: 'Deployment', metadata: { namespace, name: 'db' }, spec };
+}
+
+/** Adds a few rows to a volume. @returns how many it has then */
+export async function addRows(path: string): Promise<number> {
+  const writer = await startWriter(path, { rowsPerSecond: 200 });
+  await writer.reached(5);
+  await writer.stop();
+  return (await readRows(path)).rows;
 }

@@ -8,7 +8,7 @@ import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
 import { aClaim } from '../../../hack/harness/csi-claims.ts';
 import { askAuthority } from '../../../hack/harness/dns.ts';
-import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import { readRows } from '../../../hack/harness/writer.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -24,7 +24,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
-import { aDatabase } from './database.ts';
+import { aDatabase, addRows } from './database.ts';
 import { driveDying, type Surroundings } from './mortal.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
 
@@ -50,11 +50,7 @@ const volumeIn = (cluster: LabCluster) =>
   (cluster === lab.source ? csi.source : csi.recovery).volumePath(APP, 'db');
 
 async function writeIn(cluster: LabCluster): Promise<void> {
-  const path = await volumeIn(cluster);
-  const writer = await startWriter(path, { rowsPerSecond: 200 });
-  await writer.reached(5);
-  await writer.stop();
-  ({ rows } = await readRows(path));
+  rows = await addRows(await volumeIn(cluster));
 }
 
 async function noteBirths(cluster: Cluster): Promise<void> {

@@ -9,13 +9,14 @@ import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
 import { STORAGE_CLASS } from '../../../hack/harness/csi-objects.ts';
 import { askAuthority } from '../../../hack/harness/dns.ts';
 import { deployShop, loadShop } from '../../../hack/harness/shop.ts';
-import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import { readRows } from '../../../hack/harness/writer.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { objectKey } from '../../../src/api/object.ts';
 import { differingFields } from '../../../src/replication/objects/compare.ts';
 import { normalize } from '../../../src/replication/objects/normalize.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, conditionIn, installOn } from '../support/antipode.ts';
+import { addRows } from './database.ts';
 import {
   aDeployment,
   appsIn,
@@ -49,16 +50,8 @@ const volumeIn = (cluster: LabCluster) =>
   (cluster === lab.source ? csi.source : csi.recovery).volumePath(DATA, 'data-db-0');
 const away = (...args: string[]) => lab.recovery.kubectl(['-n', FRONT_AWAY, ...args]);
 
-/** @returns how many rows there are then */
-async function write(path: string): Promise<number> {
-  const writer = await startWriter(path, { rowsPerSecond: 200 });
-  await writer.reached(5);
-  await writer.stop();
-  return (await readRows(path)).rows;
-}
-
 async function expectMoved(command: 'switchover' | 'failback', from: LabCluster, to: LabCluster) {
-  const rows = await write(await volumeIn(from));
+  const rows = await addRows(await volumeIn(from));
   await run(process.execPath, [
     CLI,
     command,
@@ -100,7 +93,7 @@ beforeAll(async () => {
     `"storageClassName":"${STORAGE_CLASS}","accessModes"`,
   );
   await deployShop(lab.source, { ...shop, manifest });
-  await write(await volumeIn(lab.source));
+  await addRows(await volumeIn(lab.source));
   [atStart, apps] = await Promise.all([atHome(), appsIn(lab.source, FRONT, DATA)]);
   const transforms = [
     { name: 'place', namespaces: [{ from: FRONT, to: FRONT_AWAY }] },
@@ -136,7 +129,7 @@ afterAll(async () => {
 
 test('a lost region that comes back is closed, what it wrote last is listed, and copying turns round', async () => {
   const path = await volumeIn(lab.source);
-  lost = { path, rows: await write(path) };
+  lost = { path, rows: await addRows(path) };
   await lab.source.kubectl([
     '-n',
     FRONT,

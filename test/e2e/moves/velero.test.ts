@@ -3,14 +3,13 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi, type LabCsi } from '../../../hack/harness/csi.ts';
 import { aClaim, applyTo, untilBound } from '../../../hack/harness/csi-claims.ts';
-import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { ensureVelero } from '../../../hack/harness/velero.ts';
-import { readRows, startWriter } from '../../../hack/harness/writer.ts';
+import { readRows } from '../../../hack/harness/writer.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
-import { FOLDER, storeSpec } from '../velero/support.ts';
-import { aDatabase } from './database.ts';
+import { FOLDER, storeSecret, storeSpec } from '../velero/support.ts';
+import { aDatabase, addRows } from './database.ts';
 import { appsIn, BOTH_WAYS, removeFromRegions, type Scenario, scenarioOn } from './support.ts';
 
 const NAMESPACE = 'velero-round';
@@ -37,12 +36,7 @@ beforeAll(async () => {
   };
   await apply(lab.objective, [
     aNamespace(KEY.namespace),
-    {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: { name: 's3', namespace: OPERATOR_NAMESPACE },
-      stringData: { accessKeyId: s3.accessKeyId, secretAccessKey: s3.secretAccessKey },
-    },
+    storeSecret(s3),
     aScenario(lab, { ...KEY, namespaces: [NAMESPACE], spec }),
   ]);
 }, ADD_ON_TIMEOUT_MS);
@@ -58,11 +52,7 @@ test.each([
 ] as const)('a %s brings along the rows and objects that no backup had before it', async (kind, from, to) => {
   const name = kind.toLowerCase();
   await scenario.untilProtectedIn(lab[from]);
-  const path = await csi[from].volumePath(NAMESPACE, CLAIM.name);
-  const writer = await startWriter(path, { rowsPerSecond: 200 });
-  await writer.reached(5);
-  await writer.stop();
-  const { rows } = await readRows(path);
+  const rows = await addRows(await csi[from].volumePath(NAMESPACE, CLAIM.name));
   await lab[from].kubectl(['-n', NAMESPACE, 'create', 'configmap', name]);
 
   const { message } = await scenario.execute(name, { kind });

@@ -2,7 +2,6 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { type ExecutionSight, untilExecuted } from '../../../hack/harness/executions.ts';
-import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
@@ -22,6 +21,7 @@ import {
 import {
   application,
   removeApplication,
+  storeSecret,
   storeSpec,
   veleroNames,
   veleroWorld,
@@ -55,12 +55,7 @@ beforeAll(async () => {
   const replication = { store: { s3: storeSpec(s3.endpoint) } };
   await apply(lab.objective, [
     aNamespace(KEY.namespace),
-    {
-      apiVersion: 'v1',
-      kind: 'Secret',
-      metadata: { name: 's3', namespace: OPERATOR_NAMESPACE },
-      stringData: { accessKeyId: s3.accessKeyId, secretAccessKey: s3.secretAccessKey },
-    },
+    storeSecret(s3),
     aScenario(lab, {
       namespace: KEY.namespace,
       name: KEY.scenario,

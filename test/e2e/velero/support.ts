@@ -1,4 +1,6 @@
 /** What the tests of the Velero engine share: real Velero in both regions, the engine on its bucket, and an application. */
+
+import { OPERATOR_NAMESPACE } from '../../../hack/harness/install.ts';
 import { ensureVelero, type LabVelero } from '../../../hack/harness/velero.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
@@ -78,6 +80,14 @@ export const storeSpec = (endpoint: string) => ({
   endpoint,
   forcePathStyle: true,
   credentialsSecret: CREDENTIALS,
+});
+
+/** The Secret that {@link storeSpec} names. */
+export const storeSecret = ({ accessKeyId, secretAccessKey }: LabVelero['s3']) => ({
+  apiVersion: 'v1',
+  kind: 'Secret',
+  metadata: { name: CREDENTIALS, namespace: OPERATOR_NAMESPACE },
+  stringData: { accessKeyId, secretAccessKey },
 });
 
 export function specFor(

@@ -61,9 +61,9 @@ export function createGateKeeper(given: Given): GateKeeper {
     work: async (request, before, signal) => {
       const name = keyText(request.scenario);
       const [last, at, access] = [looks.get(name), clock.tick(), accessOf(request)];
-      const age = last !== undefined && hasLooked(request) ? between(last.at, at) : IDLE;
+      const isRecent = last !== undefined && between(last.at, at) < pauseAfter(before);
       const isBack = awaitedAfter(before) !== undefined && !lookout.isWaiting(name);
-      if (age < pauseAfter(before) && !isBack) return before;
+      if (isRecent && !isBack && hasLooked(request)) return before;
       const kept = await keepGates(request, before, deps, signal);
       const sweeps =
         kept.placement?.settled === true &&
