@@ -7,11 +7,23 @@ import type { KubeObject } from '../api/object.ts';
 
 export const RELEASED = join(import.meta.dirname, '../../test/fixtures/released');
 
-/** Antipode's own objects of a file, as `kubectl get -o yaml` showed them. */
-export async function releasedObjects(version: string, file: string): Promise<readonly KubeObject[]> {
-  const list = load(await readFile(join(RELEASED, version, file), 'utf8'));
-  return arrayAt(list, 'items').filter(isOurs);
-}
+/** The files with objects of the objective cluster, as [version, file]. */
+export const RELEASED_OBJECT_FILES = [
+  ['6e551e5', 'protected-drs.yaml'],
+  ['6e551e5', 'failed-over-drs.yaml'],
+  ['d3d676b', 'failed-over.yaml'],
+  ['d3d676b', 'away-and-protected.yaml'],
+] as const;
 
-const isOurs = (item: unknown): item is KubeObject =>
-  isFields(item) && textAt(item, 'apiVersion')?.startsWith('antipode.dev/') === true;
+/** The objects of one API group in a file written by `kubectl get -o yaml`. */
+export async function releasedObjects(
+  version: string,
+  file: string,
+  group = 'antipode.dev',
+): Promise<readonly KubeObject[]> {
+  const list = load(await readFile(join(RELEASED, version, file), 'utf8'));
+  return arrayAt(list, 'items').filter(
+    (item): item is KubeObject =>
+      isFields(item) && textAt(item, 'apiVersion')?.startsWith(`${group}/`) === true,
+  );
+}

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
-import { releasedObjects } from '../../testing/released.ts';
+import { RELEASED_OBJECT_FILES, releasedObjects } from '../../testing/released.ts';
 import { kinds } from './kinds.ts';
 
-describe.each([['protected-drs.yaml'], ['failed-over-drs.yaml']])('%s of 6e551e5', async (file) => {
-  const objects = await releasedObjects('6e551e5', file);
+describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {
+  const objects = await releasedObjects(version, file);
 
   test.each(objects.map((object) => [object.kind, object.metadata.name, object] as const))(
     'has a %s %s whose spec and status mean the same to this version',

@@ -1,5 +1,5 @@
 /** What earlier versions stored is opened by every later one. */
-import { readdir } from 'node:fs/promises';
+import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
 import { isFields } from '../../api/fields.ts';
@@ -8,8 +8,8 @@ import { RELEASED } from '../../testing/released.ts';
 import { MANIFESTS } from './layout.ts';
 import { openPoint } from './points.ts';
 
-describe('points that 6e551e5 has stored', async () => {
-  const folder = join(RELEASED, '6e551e5/store');
+describe.each(['6e551e5', 'd3d676b'])('points that %s has stored', async (version) => {
+  const folder = join(RELEASED, version, 'store');
   const names = (await readdir(join(folder, MANIFESTS))).map((file) => file.replace(/\.json$/, ''));
 
   test.each(names)('%s opens whole', async (name) => {
@@ -17,5 +17,7 @@ describe('points that 6e551e5 has stored', async () => {
     const objects = point.manifest.objects.map(({ key }) => point.object(key));
     expect(objects.length).toBeGreaterThan(20);
     expect(objects.every(isFields)).toBe(true);
+    const stored = JSON.parse(await readFile(join(folder, MANIFESTS, `${name}.json`), 'utf8'));
+    expect(point.manifest).toMatchObject(stored);
   });
 });

@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { releasedObjects } from '../../../src/testing/released.ts';
+import { RELEASED_OBJECT_FILES, releasedObjects } from '../../../src/testing/released.ts';
 import { getLab } from '../lab.ts';
 import { applyCrds } from './kubectl.ts';
 
@@ -21,14 +21,14 @@ afterAll(async () => {
   await objective.kubectl(['delete', 'namespace', NAMESPACE, '--ignore-not-found']);
 });
 
-describe.each([['protected-drs.yaml'], ['failed-over-drs.yaml']])('%s of 6e551e5', async (file) => {
-  const objects = await releasedObjects('6e551e5', file);
+describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {
+  const objects = await releasedObjects(version, file);
 
   it.each(objects.map((object) => [object.kind, object.metadata.name, object] as const))(
     'has a %s %s that the API server takes with its status unchanged',
     async (_kind, _name, object) => {
       const { apiVersion, kind, spec, status } = object;
-      const name = `${file.split('-', 1)[0]}-${object.metadata.name}`;
+      const name = `${version}-${file.split('-', 1)[0]}-${object.metadata.name}`;
       const place = object.metadata.namespace === undefined ? {} : { namespace: NAMESPACE };
       const metadata = { name, labels: { released: '' }, ...place };
       const apply = async (parts: object, ...args: readonly string[]): Promise<KubeObject> => {

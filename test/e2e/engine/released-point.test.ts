@@ -1,16 +1,14 @@
 /** A point that an earlier version has stored is restored as it is: nobody can make another one of a lost region. */
 import { join } from 'node:path';
-import { afterAll, beforeAll, expect, test } from 'vitest';
+import { afterAll, beforeEach, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { directoryStore } from '../../../src/store/testing/directory-store.ts';
 import { RELEASED } from '../../../src/testing/released.ts';
 import { getLab } from '../lab.ts';
-import { clock, connect, restoreAll, silent } from './support.ts';
+import { clock, connect, restoreUnits, silent } from './support.ts';
 
 const signal = new AbortController().signal;
-const scenario = { namespace: 'dr', name: 'shop', uid: '8674fc24-76d3-4309-8226-2d2a44f7ab38' };
-const POINT = 'dr-shop-20261218223906';
 const MADE = ['namespace/shop', 'namespace/shop-data', 'crd/promotions.shop.example.com'];
 const SHARED = ['priorityclass/shop-critical'];
 let lab: Lab;
@@ -18,21 +16,36 @@ let lab: Lab;
 /** Other tests have a shop of their own. */
 const remove = () => lab.recovery.kubectl(['delete', '--ignore-not-found', ...MADE, ...SHARED]);
 
-beforeAll(async () => {
+beforeEach(async () => {
   lab = await getLab();
   await remove();
 });
 afterAll(remove);
 
-test('a point of 6e551e5 is restored whole', async () => {
+test.each([
+  ['6e551e5', 'dr-shop-20261218223906'],
+  ['d3d676b', 'dr-shop-20261225085150'],
+])('a point of %s is restored', async (version, name) => {
   const target = await connect(lab.recovery);
-  const store = directoryStore(join(RELEASED, '6e551e5/store'));
+  const store = directoryStore(join(RELEASED, version, 'store'));
   const engine = nativeEngine({ store, clock, log: silent });
-  const point = await engine.open(POINT, signal);
+  const point = await engine.open(name, signal);
 
-  const outcomes = await restoreAll(engine, point, scenario, target, signal);
+  // The fixture does not include CSI snapshots, so PVCs that need one cannot be restored here.
+  const { scenario, units, volumes = [] } = point.manifest;
+  const withSnapshot = volumes.filter(({ snapshot }) => snapshot !== undefined).map(({ claim }) => claim);
+  const restorable = units.map((unit) => ({
+    ...unit,
+    objects: unit.objects.filter((key) => !withSnapshot.includes(key)),
+  }));
 
-  expect(outcomes).toHaveLength(point.manifest.objects.length);
+  const outcomes = await restoreUnits(
+    restorable,
+    { engine, point, scenario, target, conflicts: 'Report' },
+    signal,
+  );
+
+  expect(outcomes).toHaveLength(point.manifest.objects.length - withSnapshot.length);
   expect(await engine.handOver?.(point, target, signal)).toEqual([]);
   const promotions = ['-n', 'shop', 'get', 'promotions.shop.example.com', '-o', 'name'];
   expect(await lab.recovery.kubectl(promotions)).toContain('autumn');

@@ -1,0 +1,52 @@
+/** Fencing policies written by a released version are still recognised, enforced and replaced. */
+import { expect, onTestFinished, test } from 'vitest';
+import { closeGate, openGate, readGate } from '../../../src/gates/gate.ts';
+import { gateName } from '../../../src/gates/policy.ts';
+import { releasedObjects } from '../../../src/testing/released.ts';
+import { connect } from '../engine/support.ts';
+import { getLab } from '../lab.ts';
+import { aNamespace, apply } from '../support/antipode.ts';
+
+const scenario = { namespace: 'dr', name: 'shop' };
+const { signal } = new AbortController();
+const TIMEOUT = { timeout: 60_000 };
+
+test('a region fenced by d3d676b stays fenced until a later epoch opens it', async () => {
+  // The policy names the namespace `shop`, which other tests use in the regions.
+  const { objective: region } = await getLab();
+  const name = gateName(scenario);
+  const cluster = await connect(region);
+  onTestFinished(async () => {
+    await region.kubectl(['delete', 'validatingadmissionpolicy,validatingadmissionpolicybinding', name]);
+    await region.kubectl(['delete', 'namespace', 'shop']);
+    await cluster.close();
+  });
+  const released = await releasedObjects('d3d676b', 'gates-eu-west.yaml', 'admissionregistration.k8s.io');
+  await apply(region, [
+    aNamespace('shop'),
+    ...released
+      .filter(({ metadata }) => metadata.name === name)
+      .map(({ apiVersion, kind, spec, metadata: { labels, annotations } }) => ({
+        apiVersion,
+        kind,
+        spec,
+        metadata: { name, labels, annotations },
+      })),
+  ]);
+  const place = { cluster, scenario, assertLeading: () => undefined };
+  const createJob = () => region.kubectl(['-n', 'shop', 'create', 'job', 'writer', '--image=writer']);
+
+  const placement = await readGate(place, signal);
+  if (placement?.left === undefined) throw new Error('the released policy was not recognised');
+  const { active, left, epoch } = placement;
+  expect([active.region, left.region, epoch]).toEqual(['eu-north', 'eu-west', 3]);
+  await expect.poll(() => closeGate(place, placement, left, signal), TIMEOUT).toMatchObject({ kind: 'done' });
+  await expect(createJob()).rejects.toThrow(name);
+
+  const back = { ...placement, active: left, left: active };
+  expect(await openGate(place, { ...back, epoch: epoch - 1 }, signal)).toMatchObject({ kind: 'failed' });
+  await expect
+    .poll(() => openGate(place, { ...back, epoch: epoch + 1 }, signal), TIMEOUT)
+    .toMatchObject({ kind: 'done' });
+  expect(await createJob()).toContain('created');
+});
