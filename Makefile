@@ -1,9 +1,9 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-kind bench bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
-	@awk -F ':.*## ' '/^[a-z-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
+	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
 # Installed once per lock file: the stamp is inside what it describes.
 node_modules/.installed: package.json package-lock.json
@@ -22,8 +22,17 @@ lab: node_modules/.installed ## The lab with Antipode installed, to try manifest
 
 lab-down: demo-down ## Stop the lab and remove all it left
 
-test: node_modules/.installed ## Everything: types, lint, format, generated files, unit and e2e tests
-	@npx tsx hack/test/run.ts
+test: node_modules/.installed ## Static checks, unit and console tests, and the core end-to-end tests (under 15 minutes)
+	@npx tsx hack/test/run.ts core
+
+test-e2e: node_modules/.installed ## All end-to-end tests of some areas (AREA=volumes,moves)
+	@npx tsx hack/test/run.ts areas "$(AREA)"
+
+test-changed: node_modules/.installed ## make test, and the areas affected by your changes (BASE=origin/main)
+	@npx tsx hack/test/run.ts changed "$(or $(BASE),origin/main)"
+
+test-all: node_modules/.installed ## make test and every area, with a random seed (SEED=1 fixes it)
+	@npx tsx hack/test/run.ts all
 
 test-unit: node_modules/.installed ## The fast part, without any cluster
 	@npx vitest run --project unit
@@ -33,6 +42,9 @@ test-kind: node_modules/.installed ## What needs real Pods, on kind: the quick s
 
 bench: node_modules/.installed ## Measure the promises of the README and print them
 	@node --expose-gc --import tsx test/bench/failover.ts
+
+bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
+	@node --import tsx test/bench/timing.ts $(ARGS)
 
 bench-drill: node_modules/.installed ## Measure tests of a recovery point beside a failover of it (ARGS="500" for 500 objects)
 	@node --import tsx test/bench/drill.ts $(ARGS)

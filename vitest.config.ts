@@ -1,25 +1,20 @@
 import { defineConfig } from 'vitest/config';
+import { fileReporter } from './hack/test/reporter.ts';
 
 /** Workers of e2e tests, each with a lab of its own; a lab that runs already is one. */
-const LABS = process.env['ANTIPODE_E2E_LAB'] === 'attach' ? 1 : 2;
+const LABS = process.env['ANTIPODE_E2E_LAB'] === 'attach' ? 1 : Number(process.env['ANTIPODE_E2E_LABS'] ?? 2);
 /** The default leaves one to the test runner itself, which has little to do. */
 const ALL_CORES = '100%';
-/** They measure to parts of a second what another lab on the same cores would delay. */
-const TIMED = ['test/e2e/volumes/random-instant.test.ts'];
 
 /** A message that is cut off says nothing of a failure that nobody can repeat. */
 const chaiConfig = { truncateThreshold: 0 };
 
-const e2e = {
-  chaiConfig,
-  globalSetup: ['test/e2e/setup.ts'],
-  // More than the deadlines of all that one waits for: those say what did not come.
-  testTimeout: 480_000,
-  hookTimeout: 480_000,
-};
+/** Set by `hack/test/commands.ts`. */
+const REPORT = process.env['ANTIPODE_TEST_REPORT'];
 
 export default defineConfig({
   test: {
+    reporters: REPORT === undefined ? ['default'] : ['default', fileReporter(REPORT)],
     coverage: { provider: 'v8', include: ['src/**'], reporter: ['text-summary', 'json-summary'] },
     projects: [
       {
@@ -27,6 +22,9 @@ export default defineConfig({
           chaiConfig,
           name: 'unit',
           setupFiles: ['test/seed.ts'],
+          // Loading the modules again for each file takes longer than the tests. A test must undo global changes.
+          isolate: false,
+          unstubEnvs: true,
           include: ['src/**/*.test.ts', 'hack/**/*.test.ts', 'console/**/*.test.ts'],
           maxWorkers: ALL_CORES,
           testTimeout: 60_000,
@@ -34,10 +32,13 @@ export default defineConfig({
       },
       {
         test: {
-          ...e2e,
+          chaiConfig,
+          globalSetup: ['test/e2e/setup.ts'],
+          // More than the deadlines of all that one waits for: those say what did not come.
+          testTimeout: 480_000,
+          hookTimeout: 480_000,
           name: 'e2e',
-          include: ['test/e2e/**/*.test.ts', 'test/faults/**/*.test.ts'],
-          exclude: TIMED,
+          include: ['test/e2e/**/*.test.ts'],
           maxWorkers: LABS,
           sequence: { groupOrder: 1 },
         },
@@ -63,7 +64,6 @@ export default defineConfig({
       },
       // Needs containers, see hack/kind/README.md.
       { test: { chaiConfig, name: 'kind', include: ['test/kind/**/*.test.ts'], maxWorkers: 1 } },
-      { test: { ...e2e, name: 'e2e-timed', include: TIMED, maxWorkers: 1, sequence: { groupOrder: 2 } } },
     ],
   },
 });

@@ -1,12 +1,13 @@
-/** `npx tsx hack/lab/build-binaries.ts`: builds every program of the lab and its add-ons that is not there yet, with progress. */
+/** `npx tsx hack/lab/build-binaries.ts [NAME...]`: builds the named lab programs, or all of them, unless they are cached. */
 import { BINARY_NAMES } from './binaries.ts';
 import { cacheDirectory } from './build/build-module.ts';
 import { provideBinaries } from './build/ensure.ts';
 import { LabError } from './errors.ts';
 
+const wanted = process.argv.slice(2);
 const started = performance.now();
 console.log(`Programs of the lab, cached in ${cacheDirectory(process.env)}.`);
-console.log('The first build takes about 30 minutes on two cores; later ones a second.');
+console.log('The first build takes up to 30 minutes on two cores; later ones a second.');
 try {
   await provideBinaries(
     {
@@ -15,7 +16,7 @@ try {
       verbose: true,
       monotonic: () => performance.now(),
     },
-    BINARY_NAMES,
+    BINARY_NAMES.filter((name) => wanted.length === 0 || wanted.includes(name)),
   ).all();
   console.log(`Complete after ${((performance.now() - started) / 1000).toFixed(0)} s.`);
 } catch (error) {

@@ -1,153 +1,141 @@
 /**
- * `make test`: every check in order of cost, each with its time, and at the end
- * one line that counts every test that ran. A failing check does not hide the
- * later cheap ones; the expensive e2e tests run only when all before passed.
+ * The runner behind `make test`, `test-e2e`, `test-changed` and `test-all`. Stages run in order of cost. A
+ * failure does not hide the other cheap stages, but it cancels the expensive ones.
  */
-import { spawn } from 'node:child_process';
-import { mkdtemp, readFile, rm } from 'node:fs/promises';
-import { tmpdir } from 'node:os';
-import { join, relative } from 'node:path';
-import { z } from 'zod';
+import { spawnSync } from 'node:child_process';
+import { randomInt } from 'node:crypto';
 import { findChromium, NO_CHROMIUM } from '../harness/chromium.ts';
+import { BINARY_NAMES, type BinaryName } from '../lab/binaries.ts';
+import { type Outcome, runTool, runVitest } from './commands.ts';
+import { type FileResult, summarize } from './report.ts';
+import { AREAS, type Area, affectedAreas, CORE_FILES, CORE_PROGRAMS, folderOf, parseAreas } from './tiers.ts';
 
-interface Check {
+interface Stage {
   readonly name: string;
-  readonly command: readonly string[];
-  /** A vitest project: its tests are counted. */
-  readonly counted?: boolean;
-  /** Skipped, and said so, when an earlier check failed. */
+  readonly run: () => Promise<Outcome>;
   readonly expensive?: boolean;
 }
 
-const CHECKS: readonly Check[] = [
-  { name: 'types', command: ['tsc', '--noEmit'] },
-  { name: 'types of the console', command: ['tsc', '--noEmit', '--project', 'console'] },
-  { name: 'lint', command: ['oxlint', '--type-aware', '--deny-warnings'] },
-  { name: 'format', command: ['biome', 'check', '.'] },
-  { name: 'unused code', command: ['knip'] },
-  { name: 'generated CRDs', command: ['tsx', 'hack/generate-crds.ts', '--check'] },
-  { name: 'generated docs', command: ['tsx', 'hack/generate-docs.ts', '--check'] },
-  { name: 'unit tests', command: ['vitest', 'run', '--project', 'unit'], counted: true },
-  { name: 'console', command: ['vitest', 'run', '--project', 'console'], counted: true, expensive: true },
-  { name: 'lab binaries', command: ['tsx', 'hack/lab/build-binaries.ts'], expensive: true },
-  {
-    name: 'alerts and dashboard',
-    command: ['vitest', 'run', '--project', 'monitoring'],
-    counted: true,
-    expensive: true,
-  },
-  { name: 'e2e tests', command: ['vitest', 'run', '--project', 'e2e'], counted: true, expensive: true },
-  // With all cores to themselves.
-  {
-    name: 'timed e2e tests',
-    command: ['vitest', 'run', '--project', 'e2e-timed'],
-    counted: true,
-    expensive: true,
-  },
+interface Plan {
+  readonly stages: readonly Stage[];
+  /** The areas that run in full. */
+  readonly areas: readonly Area[];
+}
+
+class UsageError extends Error {
+  override readonly name = 'UsageError';
+}
+
+const tool = (name: string, ...command: readonly string[]): Stage => ({
+  name,
+  run: async () => ({ ok: await runTool(command), files: [] }),
+});
+
+const tests = (project: string, paths: readonly string[] = []): Stage => ({
+  name: `${project} tests`,
+  run: () => runVitest(project, ['--project', project, ...paths]),
+  expensive: project !== 'unit',
+});
+
+const programs = (names: readonly BinaryName[]): Stage => ({
+  ...tool('lab programs', 'tsx', 'hack/lab/build-binaries.ts', ...names),
+  expensive: true,
+});
+
+const CONSOLE = tests('console');
+const WITHOUT_CLUSTERS: readonly Stage[] = [
+  tool('types', 'tsc', '--noEmit'),
+  tool('console types', 'tsc', '--noEmit', '--project', 'console'),
+  tool('lint', 'oxlint', '--type-aware', '--deny-warnings'),
+  tool('format', 'biome', 'check', '.'),
+  tool('unused code', 'knip'),
+  tool('generated CRDs', 'tsx', 'hack/generate-crds.ts', '--check'),
+  tool('generated docs', 'tsx', 'hack/generate-docs.ts', '--check'),
+  tests('unit'),
+  CONSOLE,
 ];
 
-interface Count {
-  readonly passed: number;
-  readonly failed: number;
-  /** What failed and how, a few lines each. */
-  readonly failures: readonly string[];
+/** A test builds the add-ons that it needs and that are not cached yet. */
+function endToEnd(areas: readonly Area[], files: readonly string[] = []): readonly Stage[] {
+  const paths = [...files, ...areas.filter((area) => area !== 'monitoring').map(folderOf)];
+  return [
+    ...(areas.includes('monitoring') ? [tests('monitoring')] : []),
+    ...(paths.length > 0 ? [tests('e2e', paths)] : []),
+  ];
 }
 
-/** As the test runner writes it, as far as it is read here. */
-const reportSchema = z.object({
-  numPassedTests: z.number(),
-  numFailedTests: z.number(),
-  testResults: z.array(
-    z.object({
-      name: z.string(),
-      status: z.string(),
-      message: z.string(),
-      assertionResults: z.array(
-        z.object({ fullName: z.string(), status: z.string(), failureMessages: z.array(z.string()) }),
-      ),
-    }),
-  ),
+const coreAnd = (areas: readonly Area[]): Plan => ({
+  stages: [
+    ...WITHOUT_CLUSTERS,
+    programs(areas.length === AREAS.length ? BINARY_NAMES : CORE_PROGRAMS),
+    ...endToEnd(areas, CORE_FILES),
+  ],
+  areas,
 });
-type Report = z.infer<typeof reportSchema>;
-/** Of a failure's message, which may hold whole objects. */
-const SHOWN = 2000;
 
-async function main(): Promise<number> {
-  if (findChromium(process.env) === undefined) {
-    console.error(NO_CHROMIUM);
-    return 1;
-  }
-  const directory = await mkdtemp(join(tmpdir(), 'antipode-test-'));
-  const failures: string[] = [];
-  let total: Count = { passed: 0, failed: 0, failures: [] };
-  try {
-    for (const check of CHECKS) {
-      if (check.expensive === true && failures.length > 0) {
-        console.log(`\n== ${check.name}: not run, because of: ${failures.join(', ')}`);
-        continue;
-      }
-      const report = join(directory, `${check.name.replaceAll(' ', '-')}.json`);
-      if (!(await passes(check, report))) failures.push(check.name);
-      if (check.counted === true) total = sum(total, await countOf(report));
+function planFor(tier: string, argument: string): Plan {
+  if (tier === 'core') return coreAnd([]);
+  if (tier === 'all') return coreAnd(AREAS);
+  if (tier === 'changed') return coreAnd(affectedAreas(changedSince(argument)));
+  const areas = parseAreas(argument);
+  if (areas === undefined)
+    throw new UsageError(`AREA="${argument}" is not valid. Set it to one or more of: ${AREAS.join(', ')}`);
+  return { stages: endToEnd(areas), areas };
+}
+
+/** Includes uncommitted and untracked files. */
+function changedSince(base: string): readonly string[] {
+  return [
+    ['diff', '-z', '--name-only', '--no-renames', '--merge-base', base, '--'],
+    ['ls-files', '-z', '--others', '--exclude-standard'],
+  ].flatMap((args) => {
+    const { status, stdout, stderr } = spawnSync('git', args, { encoding: 'utf8' });
+    if (status !== 0)
+      throw new UsageError(`Cannot compare with BASE="${base}". Set it to a branch or commit.\n${stderr}`);
+    return stdout.split('\0').filter((path) => path !== '');
+  });
+}
+
+const secondsSince = (start: number): string => `${((performance.now() - start) / 1000).toFixed(0)} s`;
+
+async function execute({ stages, areas }: Plan): Promise<boolean> {
+  if ((stages.includes(CONSOLE) || areas.includes('console')) && findChromium(process.env) === undefined)
+    throw new UsageError(NO_CHROMIUM);
+  const failed: string[] = [];
+  const files: FileResult[] = [];
+  for (const { name, run, expensive } of stages) {
+    if (expensive === true && failed.length > 0) {
+      console.log(`\n== ${name}: not run, because ${failed.join(', ')} failed`);
+      continue;
     }
-  } finally {
-    await rm(directory, { recursive: true, force: true });
+    console.log(`\n== ${name}`);
+    const start = performance.now();
+    const outcome = await run();
+    console.log(`== ${name}: ${outcome.ok ? 'ok' : 'FAILED'} in ${secondsSince(start)}`);
+    files.push(...outcome.files);
+    if (!outcome.ok) failed.push(name);
   }
-  // Last, where they are found even when only the end of the output is kept.
-  for (const failure of total.failures) console.log(`\nFAILED ${failure}`);
-  if (failures.length > 0) console.log(`\nFailed: ${failures.join(', ')}`);
-  console.log(`\n${total.passed} passed, ${total.failed} failed`);
-  return failures.length === 0 && total.failed === 0 && total.passed > 0 ? 0 : 1;
+  const seed = process.env['SEED'];
+  const omitted = AREAS.filter((area) => !areas.includes(area));
+  console.log(
+    summarize(files, [
+      ...(omitted.length > 0
+        ? [`Areas not run in full (make test-e2e AREA=...): ${omitted.join(', ')}`]
+        : []),
+      ...(failed.length > 0 ? [`Failed stages: ${failed.join(', ')}`] : []),
+      ...(seed === undefined ? [] : [`Repeat this run with SEED=${seed}`]),
+      `Took ${secondsSince(0)}`,
+    ]),
+  );
+  return failed.length === 0;
 }
 
-async function passes(check: Check, report: string): Promise<boolean> {
-  const reporters = ['--reporter=default', '--reporter=json', `--outputFile.json=${report}`];
-  console.log(`\n== ${check.name}`);
-  const started = performance.now();
-  const code = await run([...check.command, ...(check.counted === true ? reporters : [])]);
-  const took = ((performance.now() - started) / 1000).toFixed(1);
-  console.log(`== ${check.name}: ${code === 0 ? 'ok' : `FAILED (exit ${code})`} in ${took} s`);
-  return code === 0;
+const [command = 'core', value = ''] = process.argv.slice(2);
+if (command === 'all') process.env['SEED'] ??= String(randomInt(2 ** 31));
+try {
+  process.exitCode = (await execute(planFor(command, value))) ? 0 : 1;
+} catch (error) {
+  if (!(error instanceof UsageError)) throw error;
+  console.error(error.message);
+  process.exitCode = 2;
 }
-
-function run([program = '', ...args]: readonly string[]): Promise<number> {
-  return new Promise((resolve, reject) => {
-    const child = spawn(join('node_modules', '.bin', program), args, {
-      stdio: ['ignore', 'inherit', 'inherit'],
-    });
-    child.once('error', reject);
-    child.once('exit', (code) => resolve(code ?? 1));
-  });
-}
-
-/** A report that is missing counts as one failed test: a runner that died must not look like success. */
-async function countOf(path: string): Promise<Count> {
-  try {
-    const report = reportSchema.parse(JSON.parse(await readFile(path, 'utf8')));
-    const { numPassedTests, numFailedTests } = report;
-    return { passed: numPassedTests, failed: numFailedTests, failures: failuresIn(report) };
-  } catch (error) {
-    return { passed: 0, failed: 1, failures: [`to leave a test report: ${String(error)}`] };
-  }
-}
-
-/** A file may fail without any of its tests: in a hook, or while it is read. */
-function failuresIn({ testResults }: Report): readonly string[] {
-  return testResults.flatMap(({ name, status, message, assertionResults }) => {
-    const file = relative(process.cwd(), name);
-    const failed = assertionResults.filter((result) => result.status === 'failed');
-    if (failed.length === 0) return status === 'failed' ? [`${file}\n${message.slice(0, SHOWN)}`] : [];
-    return failed.map(
-      ({ fullName, failureMessages }) =>
-        `${file} > ${fullName}\n${failureMessages.join('\n').slice(0, SHOWN)}`,
-    );
-  });
-}
-
-const sum = (a: Count, b: Count): Count => ({
-  passed: a.passed + b.passed,
-  failed: a.failed + b.failed,
-  failures: [...a.failures, ...b.failures],
-});
-
-process.exitCode = await main();

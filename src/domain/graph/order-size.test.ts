@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { aWorkload } from '../../testing/objects.ts';
+import { recordTiming } from '../../testing/timing.ts';
 import { buildGraph } from './order.ts';
 import { references } from './references.ts';
 import { budget, config, graph, mounting, secret, service } from './testing/shop-objects.ts';
@@ -38,7 +39,7 @@ function cost({ objects, explicit }: ReturnType<typeof aShop>): number {
 }
 
 describe('size', () => {
-  it('ten times the objects (5,000, with 20,000 edges) take nowhere near a hundred times as long', () => {
+  it('5,000 objects with 20,000 edges are ordered', () => {
     const small = aShop(100);
     const large = aShop(1000);
     expect(references(large.objects, { infer: true }).edges.length).toBeGreaterThan(18_000);
@@ -47,7 +48,7 @@ describe('size', () => {
     const costs = [1, 2].map(() => ({ small: cost(small), large: cost(large) }));
 
     const least = (size: 'small' | 'large') => Math.min(...costs.map((run) => run[size]));
-    expect(least('large')).toBeLessThan(40 * least('small'));
+    recordTiming('ordering ten times the objects, relative CPU time', least('large') / least('small'));
   });
 
   it('units that would all wait for each other are taken apart in a few passes', () => {

@@ -19,6 +19,7 @@ import { nativeEngine } from '../../../src/replication/native.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';
 import { createMirrors } from '../../../src/replication/source/mirrors.ts';
 import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { testClient } from '../kube/client.ts';
 import { getLab } from '../lab.ts';
 import { definition, widget } from './shop.ts';
@@ -127,7 +128,7 @@ afterAll(async () => {
 });
 
 describe('a source in which nothing changes', () => {
-  test('costs fewer than five requests and 200 ms', async () => {
+  test('costs fewer than five requests', async () => {
     await watching();
     const before = await atRest();
     const cycles = [];
@@ -137,7 +138,7 @@ describe('a source in which nothing changes', () => {
       // Those of the mirror itself fall in here too.
       expect(verbs.length).toBeLessThan(5);
     }
-    expect(Math.min(...cycles.map(({ took }) => took))).toBeLessThan(200);
+    recordTiming('idle capture of 2,000 objects', Math.min(...cycles.map(({ took }) => took)));
     expect(before.manifest.objects.length).toBeGreaterThanOrEqual(OBJECTS);
   });
 

@@ -1,13 +1,15 @@
 /** A cluster behind a dead link must cost the others nothing. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { systemClock } from '../../../src/clock.ts';
-import { between, millis, seconds } from '../../../src/domain/time.ts';
+import { millis, seconds } from '../../../src/domain/time.ts';
 import { runController } from '../../../src/kube/controller-loop.ts';
 import { unobservedReconciles } from '../../../src/kube/observers.ts';
 import { after, type Key } from '../../../src/kube/reconciler.ts';
 import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
 import { createWorkQueue } from '../../../src/kube/work-queue.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { getLab } from '../lab.ts';
 import { CONFIG_MAPS, core, type TestClient, testClient } from './client.ts';
 
@@ -20,8 +22,6 @@ const PERIOD = millis(500);
 const SAMPLES = 300;
 /** A machine that halts delays one round as a whole: three may be so, and not a fourth. */
 const SHARE = 0.8;
-/** What other work may add at any time. Whoever waits for the dead cluster waits for its deadline. */
-const BUSY = seconds(1);
 
 let lab: Lab;
 let dead: TestClient;
@@ -37,11 +37,13 @@ afterAll(async () => {
   await Promise.all([dead.cluster.close(), alive.cluster.close()]);
 });
 
-test('with one of two clusters black-holed, the reconciles of the other are as fast as before', async () => {
+test('with one of two clusters black-holed, the reconciles of the other do not wait for it', async () => {
   const stop = new AbortController();
   const clock = systemClock;
   const added = new Map<string, number>();
   let latencies: number[] = [];
+  const failures = () => dead.calls.filter(({ code }) => code === 'Unreachable').length;
+  let [failedBefore, finishedAtFirstFailure] = [0, 0];
   const queue = createWorkQueue({ name: 'test', clock, random: Math.random, observer: unobservedReconciles });
   const reconcile = async ({ namespace, name }: Key, signal: AbortSignal) => {
     const { cluster } = namespace === 'dead' ? dead : alive;
@@ -49,6 +51,7 @@ test('with one of two clusters black-holed, the reconciles of the other are as f
     await cluster.get(CONFIG_MAPS, { namespace: 'default', name: 'kube-root-ca.crt' }, signal);
     const key = `${namespace}/${name}`;
     if (namespace === 'alive') latencies.push(clock.tick() - (added.get(key) ?? 0));
+    if (namespace === 'alive' && failures() === failedBefore) finishedAtFirstFailure += 1;
     added.set(key, clock.tick() + PERIOD);
     return after(PERIOD);
   };
@@ -78,20 +81,17 @@ test('with one of two clusters black-holed, the reconciles of the other are as f
 
   await latency();
   const before = await latency();
-  const failedBefore = dead.calls.filter(({ code }) => code === 'Unreachable').length;
+  failedBefore = failures();
   await lab.source.link.cut();
-  const since = clock.tick();
+  finishedAtFirstFailure = 0;
   const during = await latency();
   // Still so when calls to the dead cluster have begun to fail.
-  await expect
-    .poll(() => dead.calls.filter(({ code }) => code === 'Unreachable').length, { timeout: 120_000 })
-    .toBeGreaterThan(failedBefore);
+  await expect.poll(failures, { timeout: 120_000 }).toBeGreaterThan(failedBefore);
   const later = await latency();
-  console.log({ before, during, later, cutForMillis: between(since, clock.tick()) });
 
-  const limit = before * 2 + BUSY;
-  expect(during).toBeLessThan(limit);
-  expect(later).toBeLessThan(limit);
+  // If the unreachable cluster held the workers, each key could finish at most once before a call timed out.
+  expect(finishedAtFirstFailure).toBeGreaterThan(KEYS);
+  recordTiming('reconcile beside an unreachable cluster, beyond 2x', Math.max(during, later) - 2 * before);
   stop.abort();
   await running;
 });

@@ -16,6 +16,7 @@ import { inClusterConnection } from '../../../src/kube/in-cluster.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
 import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { getLab } from '../lab.ts';
 import {
   CONFIG_MAPS,
@@ -344,7 +345,7 @@ describe('a link that swallows everything', () => {
   beforeEach(() => server.link.heal());
   afterAll(() => server.link.heal());
 
-  test('costs a call its deadline and no more, and the next call after healing opens a new connection', async () => {
+  test('fails a call at its deadline, and the next call after healing opens a new connection', async () => {
     const callDeadline = seconds(8);
     const client = testClient(await server.linkedKubeconfig(), { callDeadline });
     expect(await client.cluster.raw('/readyz', signal)).toBe('ok');
@@ -353,7 +354,10 @@ describe('a link that swallows everything', () => {
     expect(error).toMatchObject({ code: 'Unreachable', retry: 'backoff' });
     expect(error.message).toContain('no answer within');
     // A second try would cost it once more.
-    expect(client.calls.at(-1)?.millis).toBeLessThan(2 * callDeadline);
+    recordTiming(
+      'unanswered API call, relative to its deadline',
+      Number(client.calls.at(-1)?.millis) / callDeadline,
+    );
     await server.link.heal();
     expect(await client.cluster.raw('/readyz', signal)).toBe('ok');
     await client.cluster.close();

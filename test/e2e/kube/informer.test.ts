@@ -107,13 +107,14 @@ test('survives a reset of its connection and goes on where it was, without anoth
 });
 
 test('tries again when the first list fails', async () => {
+  const started = performance.now();
   await proxy.refuse();
   const informer = inform();
   await expect.poll(() => client.restarts.length, PATIENCE).toBeGreaterThan(1);
   expect(informer.staleness()).toBeUndefined();
   await proxy.listen();
   await informer.synced(signal);
-  expect(informer.staleness()).toBeLessThan(10_000);
+  expect(informer.staleness()).toBeLessThanOrEqual(performance.now() - started);
 });
 
 test('survives the stop and start of its API server', async () => {

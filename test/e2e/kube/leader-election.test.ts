@@ -1,4 +1,5 @@
 /** Leader election on a real Lease, with a link that is cut. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { systemClock } from '../../../src/clock.ts';
@@ -7,6 +8,7 @@ import { orAborted } from '../../../src/kube/deadline.ts';
 import { type ElectionTiming, type Leadership, runAsLeader } from '../../../src/kube/leader-election.ts';
 import { leaseLock } from '../../../src/kube/lease-lock.ts';
 import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, testClient } from './client.ts';
 
@@ -73,8 +75,13 @@ test('the second replica leads at once when the first stops, and after the lease
   const handedOver = systemClock.tick();
   second.stop.abort();
   expect(await second.ended).toBe('stopped');
+  const holder = ['-n', namespace, 'get', 'lease', 'antipode', '-o', 'jsonpath={.spec.holderIdentity}'];
+  expect(['', 'third']).toContain(await server.kubectl(holder));
   await expect.poll(third.leads, PATIENCE).toBe(true);
-  expect(systemClock.tick() - handedOver).toBeLessThan(TIMING.leaseDuration);
+  recordTiming(
+    'leader handover, relative to the lease duration',
+    (systemClock.tick() - handedOver) / TIMING.leaseDuration,
+  );
   const lease = await server.kubectl(['-n', namespace, 'get', 'lease', 'antipode', '-o', 'jsonpath={.spec}']);
   expect(JSON.parse(lease)).toMatchObject({
     holderIdentity: 'third',

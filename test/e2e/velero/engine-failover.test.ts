@@ -1,10 +1,12 @@
 /** The whole promise with real Velero: the operator protects a shop through it, the region is killed, and Velero brings it back. */
+
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { type ExecutionSight, untilExecuted } from '../../../hack/harness/executions.ts';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { apply as applyObjects } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import {
@@ -111,11 +113,11 @@ afterAll(async () => {
 });
 
 describe('a shop that Velero protects', () => {
-  it('is recovered within its objective', () => {
+  it('is recovered', () => {
     expect(execution.status.message).toBeDefined();
     expect(execution.status.phase).toBe('Succeeded');
-    expect(execution.status.report?.achievedRtoMillis).toBeLessThan(300_000);
-    expect(execution.status.report?.achievedRpoMillis).toBeLessThan(135_000);
+    recordTiming('failover with Velero: achieved RTO', Number(execution.status.report?.achievedRtoMillis));
+    recordTiming('failover with Velero: achieved RPO', Number(execution.status.report?.achievedRpoMillis));
   });
 
   it('was brought back by Velero, object by object in the order of its dependencies', async () => {

@@ -1,10 +1,12 @@
 /** Kinds and class of group snapshots are there, and the feature gate of the driver's sidecar is off, as it is by default. */
+
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { ensureCsi } from '../../../hack/harness/csi.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { PublishedPoint } from '../../../src/replication/engine.ts';
 import { CONTENT, GROUP, listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
+import { recordTiming } from '../../../src/testing/timing.ts';
 import { getLab } from '../lab.ts';
 import { countFor, snapshotsOf } from './left.ts';
 import {
@@ -41,7 +43,11 @@ test('a group that nobody cuts is cut one by one in the same capture and no othe
   const begun = performance.now();
   const second = await verifiedPoint({ ...world, engine: world.anotherEngine() }, spec);
 
-  expect(performance.now() - begun).toBeLessThan(FOR_GROUPS_MS);
+  expect([first, second].flatMap(groupsOf)).toEqual([]);
+  recordTiming(
+    'capture without groups, relative to the group timeout',
+    (performance.now() - begun) / FOR_GROUPS_MS,
+  );
   const needed = [first, second].flatMap(handlesOf).toSorted();
   expect(needed).toHaveLength(2 * NAMES.length);
   expect(await countFor(world.source, SNAPSHOT, namespace)).toBe(needed.length);

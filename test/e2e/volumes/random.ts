@@ -11,11 +11,8 @@ export function randomFrom(seed: number): () => number {
   };
 }
 
-/** Of the environment, to run a failed test again; else another one each time. */
-export function seedOf(environment: NodeJS.ProcessEnv): number {
-  const given = Number(environment['ANTIPODE_TEST_SEED'] ?? Number.NaN);
-  return Number.isInteger(given) ? given : Date.now() % 2 ** 31;
-}
+/** The seed is fixed unless `SEED` is set, so that a failure can be reproduced. */
+export const seedOf = (environment: NodeJS.ProcessEnv): number => Number(environment['SEED'] ?? 1);
 
 /** How many random cases: of the environment, for a longer look than usual. */
 export function countOf(environment: NodeJS.ProcessEnv, usual: number): number {

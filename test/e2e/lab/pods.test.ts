@@ -2,8 +2,8 @@
 import { createServer } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import { afterAll, beforeAll, expect, test, vi } from 'vitest';
-import type { Lab, LabCluster } from '../../hack/lab/types.ts';
-import { getLab } from './lab.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
 
 const NAMESPACE = 'lab-pods';
 const POLICIES = 'lab.antipode.dev/policies';

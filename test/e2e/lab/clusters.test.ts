@@ -15,10 +15,10 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { afterAll, beforeAll, describe, expect, test, vi } from 'vitest';
-import { downLab } from '../../hack/lab/detached.ts';
-import { attachLab } from '../../hack/lab/lab.ts';
-import type { Lab, LabCluster } from '../../hack/lab/types.ts';
-import { getLab } from './lab.ts';
+import { downLab } from '../../../hack/lab/detached.ts';
+import { attachLab } from '../../../hack/lab/lab.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
 
 const NAMESPACE = 'lab-test';
 let lab: Lab;
@@ -252,7 +252,7 @@ describe('losing things', () => {
   test('of a lab whose owner gets SIGKILL half-way nothing is left running, and the next command clears its files', async () => {
     const environment = { ...process.env, ANTIPODE_LAB_DIR: scratch };
     const directory = join(scratch, 'doomed');
-    const supervisor = fileURLToPath(new URL('../../hack/lab/supervisor.ts', import.meta.url));
+    const supervisor = fileURLToPath(new URL('../../../hack/lab/supervisor.ts', import.meta.url));
     const owner = spawn(process.execPath, ['--import', import.meta.resolve('tsx'), supervisor, 'doomed'], {
       env: environment,
       stdio: 'ignore',

@@ -2,8 +2,8 @@
 import { readFileSync } from 'node:fs';
 import { basename } from 'node:path';
 import { afterEach, beforeAll, expect, test } from 'vitest';
-import type { Lab } from '../../hack/lab/types.ts';
-import { getLab } from './lab.ts';
+import type { Lab } from '../../../hack/lab/types.ts';
+import { getLab } from '../lab.ts';
 
 const NAME = 'lab-test-program';
 /** Tells its environment, starts a child and waits for it. */

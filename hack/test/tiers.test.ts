@@ -1,0 +1,53 @@
+import { execFileSync } from 'node:child_process';
+import { readdirSync } from 'node:fs';
+import { relative } from 'node:path';
+import { describe, expect, it } from 'vitest';
+import { AREAS, affectedAreas, areaOf, CORE_FILES, parseAreas } from './tiers.ts';
+
+describe('test files', () => {
+  const onDisk = ['src', 'console', 'hack', 'test']
+    .flatMap((root) =>
+      readdirSync(root, { recursive: true, encoding: 'utf8' }).map((path) => `${root}/${path}`),
+    )
+    .filter((path) => /\.(test|spec)\.[cm]?[jt]sx?$/.test(path));
+  const listed: { file: string; projectName: string }[] = JSON.parse(
+    execFileSync('node_modules/.bin/vitest', ['list', '--filesOnly', '--json'], { encoding: 'utf8' }),
+  );
+
+  it('each belong to exactly one Vitest project', () => {
+    expect(listed.map(({ file }) => relative('.', file)).toSorted()).toEqual(onDisk.toSorted());
+  });
+
+  it('each run in make test, in make test-kind or in an area', () => {
+    const others = listed.filter(({ projectName }) => !['unit', 'console', 'kind'].includes(projectName));
+    expect(others.filter(({ file }) => areaOf(relative('.', file)) === undefined)).toEqual([]);
+  });
+
+  it('exist for every area and every core entry', () => {
+    expect(onDisk.map(areaOf)).toEqual(expect.arrayContaining([...AREAS]));
+    expect(onDisk).toEqual(expect.arrayContaining([...CORE_FILES]));
+  });
+});
+
+it.each([
+  [
+    ['src/gates/gate.ts', 'src/drill/checks.ts'],
+    ['drill', 'moves'],
+  ],
+  [['test/e2e/dns/switching.test.ts'], ['dns']],
+  [['src/kube/informer.test.ts', 'README.md'], []],
+  [['src/new-folder/file.ts'], AREAS],
+  [['test/e2e/volumes/support.ts'], AREAS],
+  [['package-lock.json'], AREAS],
+])('a change to %j selects its areas', (paths, areas) => {
+  expect(affectedAreas(paths)).toEqual(areas);
+});
+
+it.each([
+  ['moves', ['moves']],
+  [' volumes, moves moves', ['moves', 'volumes']],
+  ['', undefined],
+  ['moves,volume', undefined],
+])('AREA=%j means %j', (text, areas) => {
+  expect(parseAreas(text)).toEqual(areas);
+});

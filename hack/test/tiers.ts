@@ -1,0 +1,103 @@
+/** Which test files each command runs. `docs/testing.md` explains the tiers. Pure. */
+import { type BinaryName, CORE_NAMES } from '../lab/binaries.ts';
+
+/** The end-to-end files of `make test`: one for each main feature. Each also belongs to its area. */
+export const CORE_FILES: readonly string[] = [
+  'access/teams',
+  'api/admission',
+  'api/examples',
+  'api/released',
+  'cli/cli',
+  'drill/drill',
+  'engine/capture-restore',
+  'engine/released-point',
+  'failover/operator-killed',
+  'failover/region-loss',
+  'moves/released-fence',
+  'moves/there-and-back',
+  'points/restore',
+].map((name) => `test/e2e/${name}.test.ts`);
+
+/** The programs that the core files need. Velero and Prometheus are not built for `make test`. */
+export const CORE_PROGRAMS: readonly BinaryName[] = [
+  ...CORE_NAMES,
+  'csi-provisioner',
+  'csi-snapshotter',
+  'snapshot-controller',
+];
+
+/** Each area is a folder of `test/e2e`, except `monitoring`, which is `test/monitoring`. */
+export const AREAS = [
+  'access',
+  'api',
+  'chart',
+  'cli',
+  'console',
+  'csi',
+  'dns',
+  'drill',
+  'engine',
+  'execution',
+  'failover',
+  'feasibility',
+  'health',
+  'hooks',
+  'kube',
+  'lab',
+  'monitoring',
+  'moves',
+  'points',
+  'readiness',
+  'standby',
+  'store',
+  'velero',
+  'volumes',
+] as const;
+export type Area = (typeof AREAS)[number];
+
+export const folderOf = (area: Area): string =>
+  area === 'monitoring' ? 'test/monitoring/' : `test/e2e/${area}/`;
+
+export const areaOf = (path: string): Area | undefined =>
+  AREAS.find((area) => path.startsWith(folderOf(area)));
+
+/** The first matching pattern decides. A path that matches none can affect every area. */
+const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
+  [/^(src|hack|console)\/.*\.test\.ts$/, []],
+  [/^(test\/(bench|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
+  // These areas execute commands and manifests from the docs.
+  [/^docs\//, ['api', 'chart', 'monitoring']],
+  [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
+  [/^src\/(cli|domain\/overview)\//, ['cli', 'console']],
+  [/^src\/(domain\/)?dns\//, ['dns', 'failover', 'moves']],
+  [/^src\/(domain\/)?drill\//, ['drill']],
+  [/^src\/(evidence|notify|domain\/notify|controllers\/notifications)\//, ['cli', 'failover']],
+  [/^src\/(gates|domain\/placement)\//, ['moves']],
+  [/^src\/(probes|domain\/health|controllers\/region-health)\//, ['health', 'failover']],
+  [/^src\/metrics\//, ['monitoring', 'failover']],
+  [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
+  [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
+  [/^src\/(domain|replication)\/volumes\//, ['volumes', 'drill', 'moves', 'points', 'standby', 'velero']],
+  [/^src\/replication\/velero\//, ['velero', 'moves']],
+  [/^src\/replication\/hooks\//, ['hooks', 'velero']],
+];
+
+/** The areas to run after these files changed. Test helpers are shared between areas, so they select all. */
+export function affectedAreas(paths: readonly string[]): readonly Area[] {
+  const affected = new Set(
+    paths.flatMap(
+      (path) =>
+        (path.endsWith('.test.ts') ? areaOf(path) : undefined) ??
+        AREAS_BY_PATH.find(([pattern]) => pattern.test(path))?.[1] ??
+        AREAS,
+    ),
+  );
+  return AREAS.filter((area) => affected.has(area));
+}
+
+/** Parses names separated by commas or spaces. @returns undefined if there is none, or one is unknown */
+export function parseAreas(text: string): readonly Area[] | undefined {
+  const names = new Set(text.split(/[\s,]+/).filter((name) => name !== ''));
+  const areas = AREAS.filter((area) => names.has(area));
+  return areas.length > 0 && areas.length === names.size ? areas : undefined;
+}
