@@ -9,7 +9,7 @@ import { systemClock } from '../../src/clock.ts';
 import { nativeEngine } from '../../src/replication/native.ts';
 import { directoryStore } from '../../src/store/testing/directory-store.ts';
 import { connect, quiet } from '../e2e/connect.ts';
-import { type Figure, print } from './figures.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
 import { type MeasureExecution, scenarioToMeasure } from './restore-execution.ts';
 import { mixedLoad, PER_WORKLOAD, pointOf } from './restore-load.ts';
 import { installCrds } from './restore-rates.ts';
@@ -97,7 +97,7 @@ const lab = await startLab({ progress: (line) => console.log(line) });
 try {
   const figures = await measure(lab, count);
   print(figures);
-  process.exitCode = figures.every(({ value, limit = Infinity }) => value <= limit) ? 0 : 1;
+  process.exitCode = withinLimits(figures) ? 0 : 1;
 } finally {
   await lab.stop();
 }

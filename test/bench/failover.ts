@@ -22,7 +22,7 @@ import {
   untilScenario,
 } from '../e2e/support/antipode.ts';
 
-import { type Figure, print } from './figures.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
 import { orderingFigures } from './ordering.ts';
 
 const KEY = { namespace: 'bench-dr', scenario: 'shop' };
@@ -101,4 +101,4 @@ await bundle();
 const figures = [...orderingFigures(), ...(await failoverFigures())];
 print(figures);
 writeFileSync('bench.json', `${JSON.stringify(figures, undefined, 2)}\n`);
-process.exitCode = figures.every(({ value, limit = Infinity }) => value <= limit) ? 0 : 1;
+process.exitCode = withinLimits(figures) ? 0 : 1;

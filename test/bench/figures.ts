@@ -8,6 +8,10 @@ export interface Figure {
   readonly limit?: number;
 }
 
+/** False for a figure that is NaN, so a missing measurement fails. */
+export const withinLimits = (figures: readonly Figure[]): boolean =>
+  figures.every(({ value, limit = Infinity }) => value <= limit);
+
 export function print(figures: readonly Figure[]): void {
   console.log(`\n${'figure'.padEnd(56)}${'measured'.padStart(12)}${'limit'.padStart(12)}`);
   for (const { what, value, unit, limit } of figures) {

@@ -4,7 +4,7 @@
  * Exits with 1 if a test fails, a limit is exceeded, or a measurement or its limit is missing.
  */
 import { runVitest } from '../../hack/test/commands.ts';
-import { type Figure, print } from './figures.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
 
 const LIMITS: Readonly<Record<string, readonly Required<Omit<Figure, 'value'>>[]>> = {
   'test/e2e/engine/capture-mirror.test.ts': [
@@ -83,5 +83,4 @@ const figures = selected
 print(figures);
 const unbounded = timings.filter(({ name }) => !figures.some(({ what }) => what === name));
 for (const { name } of unbounded) console.error(`"${name}" has no limit in test/bench/timing.ts`);
-process.exitCode =
-  ok && unbounded.length === 0 && figures.every(({ value, limit }) => value <= limit) ? 0 : 1;
+process.exitCode = ok && unbounded.length === 0 && withinLimits(figures) ? 0 : 1;
