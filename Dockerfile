@@ -1,8 +1,10 @@
-# The image of the operator, and of the console in a cluster: Node, one bundled file for each, the certificates and
-# time zones of a distroless base, and no shell. It runs as a user without rights on a root file system that may be
-# read-only.
+# The image of the operator, the console and the mover: Node, one bundled file for each, restic, the certificates and
+# time zones of a distroless base, and no shell. It runs as an unprivileged user on a read-only root file system.
 ARG NODE_IMAGE=node:24-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
+ARG RESTIC_IMAGE=restic/restic:0.19.1
+
+FROM ${RESTIC_IMAGE} AS restic
 
 FROM ${NODE_IMAGE} AS build
 WORKDIR /app
@@ -30,12 +32,16 @@ WORKDIR /app
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
 COPY --from=build /app/dist/main.js /app/dist/console-server.js /app/dist/LICENSES.txt ./dist/
 COPY --from=build /app/dist/console ./dist/console
+COPY --from=build /app/dist/mover ./dist/mover
+# The mover runs these two. Node cannot flush a whole file system.
+COPY --from=restic /usr/bin/restic /usr/local/bin/restic
+COPY --from=build /bin/sync /usr/local/bin/sync
 # package.json says that the files of dist are modules.
 COPY package.json LICENSE ./
 # The user of the chart's Pod security context: a volume mounted at the store belongs to it.
 COPY --from=build --chown=65532:65532 /points /var/lib/antipode
 USER 65532:65532
 EXPOSE 8080
-# Node is process 1 and handles SIGTERM itself; it starts no children that would need reaping.
+# Node is process 1 and handles SIGTERM itself; it waits for the only children it starts.
 ENTRYPOINT ["/usr/local/bin/node", "dist/main.js"]
 CMD ["--help"]

@@ -21,7 +21,7 @@ const __dirname = import.meta.dirname;`;
 export async function bundle(): Promise<void> {
   const { metafile } = await build({
     absWorkingDir: ROOT,
-    entryPoints: ['src/main.ts', 'src/cli/main.ts', 'src/console-server.ts'],
+    entryPoints: ['src/main.ts', 'src/cli/main.ts', 'src/console-server.ts', 'src/mover/main.ts'],
     outbase: 'src',
     outdir: DIST,
     bundle: true,

@@ -113,6 +113,7 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     appearances: queue('appearances'),
     standbys: queue('standbys'),
     garbage: queue('garbage'),
+    volumes: queue('volumes'),
     finds: queue('finds'),
     gates: queue('gates'),
     lookouts: queue('lookouts'),
@@ -152,6 +153,8 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     run('appearances', 2),
     run('standbys', 2, STANDBY_DEADLINE),
     run('garbage', 2),
+    // They only wait for mover Pods, which each region limits itself.
+    run('volumes', 64, CAPTURE_DEADLINE),
     run('finds', 2, REVIEW_DEADLINE),
     run('gates', 32, REVIEW_DEADLINE),
     run('lookouts', 4),

@@ -16,6 +16,7 @@ import { createNameLooks } from './controllers/dr-scenario/names/name-looks.ts';
 import { createDiscovery } from './controllers/dr-scenario/points/discovery.ts';
 import { createGarbage } from './controllers/dr-scenario/points/garbage.ts';
 import { createStandbys } from './controllers/dr-scenario/standby/standbys.ts';
+import { createMaintenance } from './controllers/dr-scenario/volumes/maintenance.ts';
 import { drillGarbage } from './controllers/drill-garbage.ts';
 import { failoverTurns } from './controllers/failover-turns/turns.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
@@ -44,6 +45,8 @@ import { proberFor } from './probes/prober.ts';
 import { createEngines } from './replication/engines.ts';
 import { clusterLimits } from './replication/restore/cluster-limits.ts';
 import { createMirrors } from './replication/source/mirrors.ts';
+import { createSlots } from './replication/volumes/mover/slots.ts';
+import { createTransfers } from './replication/volumes/transfers.ts';
 import { createStores } from './store/stores.ts';
 import type { Queues } from './triggers.ts';
 import { ANTIPODE_VERSION } from './version.ts';
@@ -51,13 +54,14 @@ import { ANTIPODE_VERSION } from './version.ts';
 /** Time one query to one authoritative DNS server may take. */
 const DNS_QUERY_TIMEOUT = seconds(2);
 
-/** Reviews, captures, appearances, standbys, garbage, finds, gates, lookouts and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
+/** Reviews, captures, appearances, standbys, garbage, volumes, finds, gates, lookouts and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
 type OfScenarios =
   | 'reviews'
   | 'captures'
   | 'appearances'
   | 'standbys'
   | 'garbage'
+  | 'volumes'
   | 'finds'
   | 'gates'
   | 'lookouts'
@@ -92,7 +96,18 @@ export function createReconcilers(
   const stores = createStores(options.storeDir, { secrets, clock, random, threads });
   const limits = clusterLimits(clock);
   const mirrors = createMirrors({ clock, log }, leadership.signal);
-  const engines = createEngines({ stores, clusters, clock, log, limits, mirrors, objective: objectiveUid });
+  const transfers = createTransfers(clock, (scenario) => queues.scenarios.add(scenario));
+  const moverServices = { secrets, random, slots: createSlots(), transfers };
+  const engines = createEngines({
+    stores,
+    clusters,
+    clock,
+    log,
+    limits,
+    mirrors,
+    moverServices,
+    objective: objectiveUid,
+  });
   const events = createEventRecorder(
     { cluster: objective, clock, log, identity: options.identity, onFailed: () => metrics.eventFailed() },
     leadership.signal,
@@ -116,6 +131,7 @@ export function createReconcilers(
   const reviews = createReviews({ ...common, ...queues });
   const standbys = createStandbys({ ...common, ...queues });
   const garbage = createGarbage({ ...common, ...queues });
+  const maintenance = createMaintenance({ ...common, ...queues });
   const finds = createDiscovery({ ...common, ...queues });
   const lookout = createLookout({ ...common, ...queues });
   const gates = createGateKeeper({
@@ -167,6 +183,8 @@ export function createReconcilers(
       reviews,
       standbys,
       garbage,
+      maintenance,
+      transfers,
       finds,
       gates,
       nameLooks,
@@ -179,6 +197,7 @@ export function createReconcilers(
     reviews: reviews.reconcile,
     standbys: standbys.reconcile,
     garbage: garbage.reconcile,
+    volumes: maintenance.reconcile,
     finds: finds.reconcile,
     gates: gates.reconcile,
     lookouts: lookout.reconcile,

@@ -159,7 +159,23 @@ hooks:
   # what those Pods can. Without it, hooks fail and say so.
   enabled: false
 
-# How the data of volumes reaches the recovery region.
+# part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/mover.md.
+mover:
+  # Set it in both regions. Creates the namespace antipode-data, in which mover Pods run the image above as root.
+  enabled: false
+  # Mover Pods that run at the same time in this region. Failovers and planned moves are not limited.
+  maxPods: 4
+  # Bytes per second for all of these Pods together, for example 100Mi. Empty: no limit.
+  bandwidth: ""
+  # Memory limit of one Pod.
+  memory: 1Gi
+  # Size limit of the emptyDir that holds restic's cache.
+  cacheSize: 4Gi
+  serviceAccount:
+    # For workload identity, if the store has no credentialsSecret: for example eks.amazonaws.com/role-arn.
+    annotations: {}
+
+# Other methods of replicating volume data.
 volumes:
   # part=source: lets this user take and delete VolumeSnapshots. Rights know no owner: it could delete
   # those of others too. Without it, volumes are not copied by snapshots, and the scenario says so.

@@ -7,7 +7,17 @@ import { DRILL_LABEL } from '../domain/drill/policies.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
 import { letGo } from '../replication/volumes/clean/checks.ts';
-import { CLAIM, CONTENT, GROUP_CONTENT, listOf, NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
+import {
+  CLAIM,
+  CONTENT,
+  GROUP_CONTENT,
+  listOf,
+  NAMESPACE,
+  selectorOf,
+  typeOf,
+} from '../replication/volumes/kinds.ts';
+import { settingsIn } from '../replication/volumes/mover/access.ts';
+import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
 
 const PARALLEL = 16;
 
@@ -43,7 +53,11 @@ export async function removeDrill(
     await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
   });
   // Volumes that are made of them may need them until they are gone.
-  if (namespaces.length === 0) await removeImports(target, id, signal);
+  if (namespaces.length === 0) {
+    await removeImports(target, id, signal);
+    if ((await settingsIn(target, signal)) !== undefined)
+      await removeStaging(target, selectorOf({ owner: drillIdentity(id) }, 'staging'), signal);
+  }
   return namespaces.length === 0 ? undefined : namespaces.map(described).join('; ');
 }
 

@@ -3,6 +3,7 @@ import { Counter, type Registry } from 'prom-client';
 import { isAhead } from '../domain/protection/point-age.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../domain/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
+import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
 
 /** What is known of one scenario's protection, for the gauges; ages are computed when scraped. */
 export interface ScenarioFacts {
@@ -16,6 +17,7 @@ export interface ScenarioFacts {
   readonly predictedRto: Millis | undefined;
   /** Volume claims with data: those that have it in the newest verified point, and those that would lose it. */
   readonly claims: { readonly copied: number; readonly missing: number };
+  readonly volumes?: VolumeFacts;
   readonly lastCapture:
     | { readonly duration: Millis; readonly objects: number; readonly bytes: number }
     | undefined;
@@ -100,6 +102,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
       }
     },
   );
+  addVolumeGauges(gauge, known);
   const captures = new Counter({
     name: 'antipode_replication_total',
     help: 'Captures by result.',

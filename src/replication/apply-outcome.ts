@@ -14,7 +14,14 @@ export type ApplyOutcome =
   /** Is in the target as it should be; `note` says what of it could not be kept, e.g. an owner that is not there. */
   | { readonly kind: 'applied'; readonly object: KubeObject; readonly note?: string }
   /** Left to a controller of the target, which makes it out of what was restored; looked for again soon. */
-  | { readonly kind: 'awaited'; readonly key: string; readonly message: string; readonly why?: Why }
+  | {
+      readonly kind: 'awaited';
+      readonly key: string;
+      readonly message: string;
+      readonly why?: Why;
+      /** Its data is being copied. */
+      readonly isProgressing?: boolean;
+    }
   /** Exists in the target and is not ours: never touched. */
   | { readonly kind: 'foreign'; readonly key: string; readonly message: string; readonly why?: Why }
   /** The target refuses it for now (quota, terminating namespace, webhook, unreachable): worth trying again. */

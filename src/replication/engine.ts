@@ -14,6 +14,7 @@ import type { ApplyOutcome, Rehearsal, RehearsalBudget, RestoreOptions } from '.
 import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
 import type { ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
+import type { MaintainContext, Maintained } from './volumes/methods/method.ts';
 
 /** A manifest with the digest it was published under. */
 export interface PublishedPoint {
@@ -29,6 +30,8 @@ export interface Regions {
   readonly recovery: Cluster | undefined;
   /** Whether the source is judged Healthy: only then what is not ready there counts as how it is. Default: not known. */
   readonly isSourceHealthy?: boolean;
+  /** The application is stopped for a planned move, and waits for this copy. */
+  readonly isSourceFenced?: boolean;
 }
 
 export type CaptureResult =
@@ -56,6 +59,8 @@ export type VerifyResult =
       readonly changedSince: number;
       /** What could not be seen of it, for people. */
       readonly warnings: readonly string[];
+      /** Keys of the PVCs for whose method the recovery region has restored a volume. */
+      readonly restored: readonly string[];
     }
   /** The stored copy is not what was captured, or lacks something the source had. */
   | { readonly kind: 'mismatch'; readonly differences: readonly string[] };
@@ -97,6 +102,14 @@ export interface StandbyRequest {
   readonly kinds: ReadonlySet<string> | undefined;
   /** Whether what the point does not have is taken away. */
   readonly isPruning: boolean;
+}
+
+export interface MaintenanceRequest extends Pick<MaintainContext, 'task' | 'spec' | 'isCheckDue'> {
+  readonly scenario: ScenarioIdentity;
+  /** Name of the newest verified recovery point. */
+  readonly point: string;
+  /** Names of all recovery points that the scenario lists. */
+  readonly listed: ReadonlySet<string>;
 }
 
 export interface Engine {
@@ -152,6 +165,11 @@ export interface Engine {
     listed: ReadonlySet<string>,
     signal: AbortSignal,
   ): Promise<string | undefined>;
+  /**
+   * Pre-fills volumes in the recovery region, or prunes their repositories.
+   * @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError
+   */
+  maintainVolumes(request: MaintenanceRequest, recovery: Cluster, signal: AbortSignal): Promise<Maintained>;
   /**
    * Has a point kept beyond all retention, whoever prunes.
    * @param reason undefined: not any more

@@ -11,6 +11,7 @@ import type { Mirrors } from './source/mirrors.ts';
 import { importVeleroBackup } from './velero/backup/import.ts';
 import { veleroEngine } from './velero/engine.ts';
 import { settingsOf } from './velero/settings.ts';
+import type { MoverServices } from './volumes/mover/access.ts';
 
 export interface EnginesDeps {
   readonly stores: Stores;
@@ -21,6 +22,7 @@ export interface EnginesDeps {
   readonly limits: ClusterLimits;
   /** Of the source regions, shared by all engines. */
   readonly mirrors: Mirrors;
+  readonly moverServices: MoverServices;
   /** Uid of the objective cluster, when known. */
   readonly objective: string | undefined;
 }
@@ -42,8 +44,9 @@ export function createEngines(deps: EnginesDeps): Engines {
   const of = (spec: DRScenarioSpec): Engine => {
     const place = stores.place(spec);
     const store = stores.at(place);
+    const mover = { ...deps.moverServices, store, bucket: place.s3, clock, log };
     const native = once(placeKey(place), () => ({
-      ...nativeEngine({ store, clock, log, limits, mirrors, objective }),
+      ...nativeEngine({ store, clock, log, limits, mirrors, objective, mover }),
       // Any store may have backups of Velero, whoever makes the points.
       importBackup: (...asked) => importVeleroBackup({ store, clock }, ...asked),
     }));

@@ -30,12 +30,14 @@ import { restoreObjects } from './restore/restore.ts';
 import { sessions } from './restore/sessions.ts';
 import { endStandby } from './restore/standby/remove.ts';
 import { keepStandby } from './restore/standby/standby.ts';
+import type { ScenarioIdentity } from './scenario.ts';
 import type { Mirrors } from './source/mirrors.ts';
-import { removeSnapshotsOfNone } from './volumes/clean/clean.ts';
+import { pointsInUse, removeSnapshotsOfNone } from './volumes/clean/clean.ts';
 import { createTrials } from './volumes/cut/trials.ts';
+import { maintainVolumes } from './volumes/maintain.ts';
+import type { Mover } from './volumes/mover/access.ts';
 import { placedClaims } from './volumes/place/placed-claims.ts';
 import { proveClaims } from './volumes/prove/prove.ts';
-import { createSamples } from './volumes/prove/samples.ts';
 
 export interface NativeEngineDeps {
   readonly store: Store;
@@ -56,6 +58,8 @@ export interface NativeEngineDeps {
    * every capture reads the whole source.
    */
   readonly mirrors?: Mirrors;
+  /** Default: the mover cannot be used. */
+  readonly mover?: Mover;
 }
 
 export function nativeEngine({
@@ -65,6 +69,7 @@ export function nativeEngine({
   limits = clusterLimits(clock),
   mirrors,
   objective,
+  mover,
 }: NativeEngineDeps): Engine {
   const busy = new Set<string>();
   const removed = new Set<string>();
@@ -72,12 +77,16 @@ export function nativeEngine({
     await erasePoint(store, name, signal);
     removed.add(name);
   };
+  const makerFor = (scenario: ScenarioIdentity) => ({
+    owner: { ...scenario, objective },
+    store: store.location,
+  });
   const cache: CaptureCache = new Map();
   const known = sessions(clock);
   const manifests = nothingKnown();
   const trials = createTrials(clock);
-  const samples = createSamples(clock);
-  const deps = { store, clock, log, busy, mirrors, cache, manifests, objective, trials, samples };
+  const { samples } = trials;
+  const deps = { store, clock, log, busy, mirrors, cache, manifests, objective, trials, samples, mover };
   return {
     capture: (scenario, spec, regions, signal) =>
       capture(
@@ -111,8 +120,25 @@ export function nativeEngine({
       return { ...pruned, problems: [...halves.problems, ...(pruned.problems ?? [])] };
     },
     collectGarbage: (scenario, region, listed, signal) => {
-      const maker = { owner: { ...scenario, objective }, store: store.location };
+      const maker = makerFor(scenario);
       return removeSnapshotsOfNone({ maker, store, busy, listed, removed, log, trials }, region, signal);
+    },
+    maintainVolumes: async ({ scenario, point, listed, ...request }, region, signal) => {
+      const published = await publishedPoint(store, point, signal);
+      if (published === undefined) return { restores: new Map(), warnings: [] };
+      const { resources, replication } = request.spec;
+      const maker = makerFor(scenario);
+      const context = {
+        ...request,
+        manifest: published.manifest,
+        maker,
+        region,
+        mover,
+        open: async (opening: AbortSignal) =>
+          wantedPoint(await openPoint(store, point, opening), resources, replication.transforms),
+        pointsInUse: (listing: AbortSignal) => pointsInUse({ maker, store, busy, listed }, listing),
+      };
+      return maintainVolumes(context, signal);
     },
     hold: (name, reason, signal) => holdPoint(store, name, reason, signal),
     remove: async (scenario, name, signal) => {
@@ -128,10 +154,10 @@ export function nativeEngine({
       rehearse(point, scenario, limits.limited(target), before, budget, signal),
     restore: (point, keys, scenario, target, options, signal) => {
       const session = known.of(point, limits.limited(target));
-      const maker = { owner: { ...scenario, objective }, store: store.location };
+      const maker = makerFor(scenario);
       const data = session.claims(maker);
       const placing = { point, scenario, target: session.target.cluster, lists: session.lists, data };
-      const volumes = placedClaims({ ...placing, request: options.volumes });
+      const volumes = placedClaims({ ...placing, maker, mover, request: options.volumes });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
     handOver: (point, target, signal) =>

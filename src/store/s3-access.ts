@@ -44,7 +44,9 @@ const IDLE_TIMEOUT = seconds(15);
 const MAX_SOCKETS = 32;
 
 interface Settings {
-  readonly credentials: S3ClientConfig['credentials'];
+  readonly credentials:
+    | { readonly accessKeyId: string; readonly secretAccessKey: string; readonly sessionToken?: string }
+    | undefined;
   readonly authority: string | undefined;
 }
 
@@ -90,16 +92,21 @@ function unreadable(error: unknown): unknown {
   return new StoreError('StoreUnavailable', message, { cause: error });
 }
 
-async function readSettings(
+/**
+ * @param credentialsField the field of the spec that names the credentials, for messages
+ * @throws StoreError when a Secret is missing or incomplete, KubeError
+ */
+export async function readSettings(
   { credentialsSecret, caSecret }: S3StoreSpec,
   secrets: SecretReader,
   signal: AbortSignal,
+  credentialsField = 'store.s3.credentialsSecret',
 ): Promise<Settings> {
   const [credentials, authority] = await Promise.all([
     credentialsSecret === undefined
       ? undefined
-      : readSecret('credentialsSecret', credentialsSecret, secrets, signal),
-    caSecret === undefined ? undefined : readSecret('caSecret', caSecret, secrets, signal),
+      : readSecret(credentialsField, credentialsSecret, secrets, signal),
+    caSecret === undefined ? undefined : readSecret('store.s3.caSecret', caSecret, secrets, signal),
   ]);
   const sessionToken = credentials?.optional('sessionToken');
   return {
@@ -114,7 +121,7 @@ async function readSettings(
 
 async function readSecret(field: string, name: string, secrets: SecretReader, signal: AbortSignal) {
   const data = await secrets(name, signal);
-  const where = `Secret ${name} (spec.replication.store.s3.${field})`;
+  const where = `Secret ${name} (spec.replication.${field})`;
   if (data === undefined)
     throw new StoreError('StoreUnauthorized', `${where} is not in the operator's namespace: create it there`);
   const optional = (key: string): string | undefined => {

@@ -21,6 +21,7 @@ export function partialEngine(calls: Partial<Engine>): Engine {
     rehearse: unexpected,
     restore: unexpected,
     prove: unexpected,
+    maintainVolumes: unexpected,
     endStandby: unexpected,
     forget: unexpected,
     ...calls,

@@ -82,6 +82,17 @@ groups:
           summary: "{{ $labels.scenario }}: {{ $value }} volume claims would come back empty"
           description: "Their data is in no recovery point. See status.volumes of the DRScenario for why; exclude in replication.volumes.claims what may be empty."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeVolumeDataMissing.md
+      - alert: AntipodeVolumeDataUnprotected
+        expr: |
+          count without (pvc, reason) (max without (instance, pod) (antipode_volume_unprotected))
+          unless antipode:scenario_away
+        for: 30m
+        keep_firing_for: 5m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.scenario }}: the copies of {{ $value }} PVCs may not be restorable"
+          description: "The recovery region has not restored them, a restore failed, or they were copied while in use. kubectl dr status names each PVC with the cause and the fix."
+          runbook_url: https://antipode.dev/docs/runbooks/AntipodeVolumeDataUnprotected.md
       - alert: AntipodePredictedRTOMissed
         expr: |
           max without (instance, pod, kind) (antipode_rto_seconds{kind="predicted"})

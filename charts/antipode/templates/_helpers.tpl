@@ -50,3 +50,12 @@ app.kubernetes.io/managed-by: {{ .Release.Service }}
 app.kubernetes.io/component: console
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
+
+{{- define "antipode.image" -}}
+{{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) }}
+{{- end -}}
+
+{{/* Not empty in a region with the mover. `helm upgrade --reuse-values` from an older chart has no mover values. */}}
+{{- define "antipode.hasMover" -}}
+{{- if and (.Values.mover).enabled (not (include "antipode.runs" .)) }}true{{ end -}}
+{{- end -}}

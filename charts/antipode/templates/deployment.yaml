@@ -47,7 +47,7 @@ spec:
         seccompProfile: { type: RuntimeDefault }
       containers:
         - name: operator
-          image: {{ printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag) | quote }}
+          image: {{ include "antipode.image" . | quote }}
           imagePullPolicy: {{ .Values.image.pullPolicy }}
           args:
             - --namespace={{ .Release.Namespace }}
@@ -59,7 +59,7 @@ spec:
             {{- if eq .Values.part "observer" }}
             - --observer
             {{- end }}
-            - --probe-image={{ default (printf "%s:%s" .Values.image.repository (default .Chart.AppVersion .Values.image.tag)) (.Values.tests).probeImage }}
+            - --probe-image={{ default (include "antipode.image" .) (.Values.tests).probeImage }}
             {{- /* In parentheses: an upgrade with --reuse-values knows no group that the release did not have. */}}
             {{- if (.Values.access).closed }}
             - --closed-regions

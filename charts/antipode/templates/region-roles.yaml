@@ -29,7 +29,7 @@ rules:
     resources: [pods/exec]
     verbs: [get, create]
   {{- end }}
-  {{- if and .Values.volumes.snapshots (not $restores) }}
+  {{- if and (or .Values.volumes.snapshots (include "antipode.hasMover" .)) (not $restores) }}
   # Snapshots of the volumes of scenarios: taken, kept from being deleted along with their namespace
   # (patch), and deleted with their recovery point.
   - apiGroups: [snapshot.storage.k8s.io]
@@ -41,6 +41,16 @@ rules:
   - apiGroups: [snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
     resources: [volumesnapshotcontents, volumegroupsnapshotcontents]
     verbs: [patch, delete]
+  {{- end }}
+  {{- if include "antipode.hasMover" . }}
+  # The mover reads a volume in its own namespace, through a second PersistentVolume or an imported snapshot.
+  # See mover-policies.yaml for the limits.
+  - apiGroups: [""]
+    resources: [persistentvolumes]
+    verbs: [create, patch, delete]
+  - apiGroups: [snapshot.storage.k8s.io, groupsnapshot.storage.k8s.io]
+    resources: [volumesnapshotcontents, volumegroupsnapshotcontents]
+    verbs: [create]
   {{- end }}
   {{- if .Values.volumes.volsync }}
   # Copies by VolSync. The key of a connection is made in the recovery region and given to the source.

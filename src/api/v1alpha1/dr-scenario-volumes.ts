@@ -3,8 +3,11 @@ import { z } from 'zod';
 import { dnsLabel, objectName, sentence, timestamp } from './common.ts';
 import { durationText, textMatching } from './text.ts';
 
-const STRATEGIES = ['Auto', 'SnapshotHandle', 'VeleroDataMover', 'VolSync', 'Exclude'] as const;
-const strategy = z.enum(STRATEGIES);
+/** The methods that copy volume data into a recovery point. */
+export const METHOD_NAMES = ['SnapshotHandle', 'Mover', 'VeleroDataMover', 'VolSync'] as const;
+export type MethodName = (typeof METHOD_NAMES)[number];
+
+const strategy = z.enum(['Auto', ...METHOD_NAMES, 'Exclude']);
 export type VolumeStrategy = z.infer<typeof strategy>;
 
 const claimName = textMatching(
@@ -19,12 +22,57 @@ const place = textMatching(
   { max: 253 },
 );
 
+const mover = z.object({
+  prefill: z
+    .boolean()
+    .optional()
+    .describe(
+      'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
+    ),
+  allowLiveCopy: z
+    .array(claimName)
+    .max(128)
+    .optional()
+    .meta({ 'x-kubernetes-list-type': 'atomic' })
+    .describe(
+      'PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.',
+    ),
+  credentialsSecret: objectName
+    .optional()
+    .describe(
+      "Secret in the operator's namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.",
+    ),
+  fullReadOnMove: z
+    .boolean()
+    .optional()
+    .describe(
+      'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.',
+    ),
+  pruneInterval: durationText('1s')
+    .optional()
+    .describe('How often the data of deleted recovery points is removed from the bucket. Default: 1h.'),
+});
+
+const volSync = z.object({
+  serviceType: z
+    .enum(['LoadBalancer', 'ClusterIP'])
+    .optional()
+    .describe(
+      'Type of the Service that receives the data of each PVC. ClusterIP needs a network that spans both regions. Default: LoadBalancer.',
+    ),
+  serviceAnnotations: z
+    .record(z.string().min(1).max(317), z.string().max(1024))
+    .meta({ maxProperties: 32 })
+    .optional()
+    .describe('Annotations of those Services, for example to choose the scheme of the load balancer.'),
+});
+
 export const volumes = z
   .object({
     strategy: strategy
       .default('Auto')
       .describe(
-        'How data reaches the recovery region. Auto: snapshot handles where both regions have the CSI driver and the recovery region sees the snapshot, else the data mover that is there, else none, which is said; data that the newest point has is never left out so.',
+        'How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.',
       ),
     claims: z
       .array(
@@ -51,14 +99,39 @@ export const volumes = z
     snapshotClass: objectName
       .optional()
       .describe("VolumeSnapshotClass to use. Default: the driver's default class, else its only one."),
+    recoverySnapshotClass: objectName
+      .optional()
+      .describe('Replaces snapshotClass while the application runs in the recovery region.'),
+    firstSnapshotTimeout: durationText('1s')
+      .optional()
+      .describe(
+        'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.',
+      ),
+    minSnapshotInterval: durationText('0s')
+      .optional()
+      .describe(
+        'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.',
+      ),
+    mover: mover.optional().describe('Settings for PVCs that the built-in mover copies.'),
+    volSync: volSync.optional().describe('Settings for PVCs that VolSync copies.'),
   })
   .default({ strategy: 'Auto', claims: [], snapshotTimeout: '5m' });
 export type VolumesSpec = z.infer<typeof volumes>;
 
+export const consistency = z.enum(['Stopped', 'Application', 'Crash', 'None']);
+export type Consistency = z.infer<typeof consistency>;
+
+const prefill = z.object({
+  state: z.enum(['Ready', 'Failed']).describe('Result of the last refresh.'),
+  asOf: timestamp.optional().describe('For Ready: the instant of the data in the volume.'),
+  message: sentence.optional().describe('For Failed: the cause and the fix.'),
+});
+export type PrefillStatus = z.infer<typeof prefill>;
+
 const volumeStatus = z.object({
   claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
   strategy: z
-    .enum(['SnapshotHandle', 'VeleroDataMover', 'VolSync', 'Shared', 'Exclude'])
+    .enum([...METHOD_NAMES, 'Shared', 'Exclude'])
     .describe(
       'How its data is in the newest verified point; Shared: it is on storage that both regions reach; Exclude: it is not.',
     ),
@@ -68,13 +141,62 @@ const volumeStatus = z.object({
     .optional()
     .describe('False: there is nothing to copy, since the claim has no volume yet. Absent: there is.'),
   instant: timestamp.optional().describe('The instant the data is of.'),
+  consistency: consistency
+    .optional()
+    .describe(
+      'Stopped: no Pod used the PVC. Application: hooks ran around the copy. Crash: a snapshot, as after a power failure. None: files were read while they were in use.',
+    ),
+  snapshotDriver: z.string().max(253).optional().describe('CSI driver that takes a snapshot for each copy.'),
+  snapshotLocation: z
+    .string()
+    .max(253)
+    .optional()
+    .describe('For SnapshotHandle: where its VolumeSnapshotClass stores snapshots, if it names a location.'),
+  repository: z
+    .string()
+    .max(512)
+    .optional()
+    .describe('For Mover: its restic repository, below `antipode/volumes/`.'),
+  snapshot: z.string().max(64).optional().describe('For Mover: ID of the restic snapshot.'),
+  bytes: z.int().optional().describe('For Mover: size of all files.'),
+  bytesUploaded: z.int().optional().describe('For Mover: what the last copy added to the bucket.'),
+  restored: z
+    .object({
+      region: z.string().max(253).describe('The region that restored it.'),
+      at: timestamp.describe('When that was first observed.'),
+    })
+    .optional()
+    .describe(
+      'Evidence that data copied by this method can be restored. Without it the PVC is not protected.',
+    ),
+  prefill: prefill.optional().describe('For Mover: the last restore in the recovery region.'),
 });
+export type VolumeStatus = z.infer<typeof volumeStatus>;
 /** Of the schema: the claims that status lists. */
 export const MAX_VOLUME_STATUSES = 128;
 export const volumesStatus = z
   .array(volumeStatus)
   .max(MAX_VOLUME_STATUSES)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });
+
+const transfer = z.object({
+  claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`.'),
+  operation: z
+    .enum(['Snapshot', 'Backup', 'Prefill', 'Restore'])
+    .describe(
+      'Snapshot: the storage prepares a first snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.',
+    ),
+  region: z.string().max(253).describe('Where it runs.'),
+  bytesDone: z.int().optional().describe('Bytes processed, including unchanged ones.'),
+  bytesTotal: z.int().optional().describe('Size of all files.'),
+  bytesPerSecond: z.int().optional().describe('Recent rate.'),
+  secondsRemaining: z.int().optional().describe('Estimate at that rate.'),
+});
+export type Transfer = z.infer<typeof transfer>;
+export const transfersStatus = z
+  .array(transfer)
+  .max(MAX_VOLUME_STATUSES)
+  .meta({ 'x-kubernetes-list-type': 'atomic' });
 
 const claimState = z.object({
   claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`, in the recovery region.'),

@@ -12,7 +12,7 @@ import { graphStatus, replicationStatus } from './dr-scenario-replication-status
 import { dependencies, resources } from './dr-scenario-selection.ts';
 import { standbyStatus } from './dr-scenario-standby.ts';
 import { verification } from './dr-scenario-verification.ts';
-import { volumesStatus } from './dr-scenario-volumes.ts';
+import { transfersStatus, volumesStatus } from './dr-scenario-volumes.ts';
 import type { KindDefinition } from './kind-definition.ts';
 import { placement } from './placement.ts';
 import { durationText } from './text.ts';
@@ -97,6 +97,7 @@ export const drScenarioStatus = z.object({
     .optional()
     .describe('What is held ready in the recovery region, with `standby: Warm`.'),
   graph: graphStatus.optional().describe('What was found, and how it depends on each other.'),
+  transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
     .optional()
     .describe(
@@ -107,7 +108,7 @@ export const drScenarioStatus = z.object({
     .max(16)
     .optional()
     .describe(
-      'Volume claims whose data is in the newest verified point, of all that have any, `2/3`; without those that the spec excludes.',
+      'PVCs whose data is protected, of all that have any, `2/3`; without those that the spec excludes.',
     ),
   feasibility: feasibilityStatus
     .optional()

@@ -66,6 +66,7 @@ export async function act(
       const age = ageOf(cache, step.id, deps.clock.tick());
       const observation = await observe({ step, world, look, cache, deps, age }, signal);
       cache.lastTried.set(step.id, deps.clock.tick());
+      if (extendsTimeout(step, observation)) cache.triedSince.set(step.id, deps.clock.tick());
       observations.set(step.id, observation);
     }
   };
@@ -74,6 +75,12 @@ export async function act(
   for (const end of ended) if (end.status === 'rejected') throw end.reason;
   return observations;
 }
+
+/** A restore that fails again and again also makes progress each time, and must still time out. */
+const ATTEMPTS_WITH_EXTENSION = 3;
+
+const extendsTimeout = ({ attempts = 0 }: StepStatus, observation: Observation): boolean =>
+  observation.kind === 'waiting' && observation.isProgressing === true && attempts < ATTEMPTS_WITH_EXTENSION;
 
 /** Keys of the objects that the steps of a pass wait for, as far as they were looked at before. */
 const lookedFor = (steps: readonly StepStatus[], { unready }: Cache): readonly string[] =>

@@ -107,6 +107,7 @@ export async function gatherAdmission(
               points: knownPoints(objects, scenario.status, accepted).offered,
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
               moved: lastEndedMove(others, scenario.uid),
+              lastCaptureMillis: scenario.status.replication?.lastCaptureMillis,
               vanished: openQuestion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
               atRisk: acceptedSpec === undefined ? [] : claimsOf(scenario.status, acceptedSpec).atRisk,

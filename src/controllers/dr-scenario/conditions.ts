@@ -1,10 +1,11 @@
 /** What each condition of a scenario says, one function a condition. Pure. */
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { ConditionUpdate } from '../../domain/conditions.ts';
+import { type ConditionUpdate, findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { firstFew } from '../../domain/first-few.ts';
+import type { ClaimsOfPoint } from '../../domain/protection/data-at-risk.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
 import { rpoState } from '../../domain/protection/schedule.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
@@ -142,18 +143,23 @@ export function replicatedCondition(
 export function volumesCondition(
   capture: CaptureOutcome | undefined,
   elsewhere: string | undefined,
+  ofStatus: ClaimsOfPoint | undefined,
+  { conditions = [] }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
   if (elsewhere !== undefined)
     return condition('VolumeDataProtected', 'False', 'VolumeDataNotCopied', elsewhere);
-  if (capture?.kind !== 'succeeded') return undefined;
+  if (capture?.kind !== 'succeeded') {
+    // Restores succeed and fail between captures too.
+    const reason = findCondition(conditions, 'VolumeDataProtected')?.reason;
+    const isAllCopied = reason !== undefined && reason !== 'NoVolumes' && reason !== 'VolumeDataNotCopied';
+    return isAllCopied && ofStatus !== undefined && ofStatus.copied > 0
+      ? copiedCondition(ofStatus)
+      : undefined;
+  }
   const { volumesWithoutData: claims, volumes = [] } = capture.point.manifest;
   if (claims.length === 0 && volumes.length === 0)
     return condition('VolumeDataProtected', 'True', 'NoVolumes', 'there are no volume claims');
-  if (claims.length === 0) {
-    const copied = volumes.filter(({ strategy }) => strategy !== 'Exclude').length;
-    const message = `the data of ${counted(copied, 'volume claim')} is in the point, and the recovery region can read it`;
-    return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
-  }
+  if (claims.length === 0) return ofStatus && copiedCondition(ofStatus);
   const reasons = new Map(volumes.map(({ claim, reason }) => [claim, reason]));
   const texts = claims.map((claim) => (reasons.has(claim) ? `${claim} (${reasons.get(claim)})` : claim));
   return condition(
@@ -161,6 +167,23 @@ export function volumesCondition(
     'False',
     'VolumeDataNotCopied',
     `${firstFew(texts, 10)}: the claim is restored, the data in it is not; replicate it by other means`,
+  );
+}
+
+function copiedCondition({ copied, unprotected }: ClaimsOfPoint): ConditionUpdate {
+  const [worst] = unprotected;
+  if (worst === undefined) {
+    const message = `the data of ${counted(copied, 'volume claim')} is in the point, and the recovery region can read it`;
+    return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
+  }
+  const alike = unprotected.filter(({ message }) => message === worst.message).map(({ claim }) => claim);
+  const others = unprotected.length - alike.length;
+  const more = others === 0 ? '' : `. ${others} more are not protected either; see kubectl dr status`;
+  return condition(
+    'VolumeDataProtected',
+    'False',
+    worst.reason,
+    `PVC ${firstFew(alike, 10)}: ${worst.message}${more}`,
   );
 }
 

@@ -143,7 +143,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     },
     verify: async () =>
       world.proof === 'passed'
-        ? { kind: 'verified', at: clock.now(), compared: 1, changedSince: 0, warnings: [] }
+        ? { kind: 'verified', at: clock.now(), compared: 1, changedSince: 0, warnings: [], restored: [] }
         : { kind: 'mismatch', differences: ['Deployment/shop/web is missing'] },
     points: async () => world.found,
     prune: async (owner, { verified }) => {
@@ -243,6 +243,8 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     },
     nameLooks: { start: () => undefined, cancel: ignore },
     looks: { start: () => undefined, cancel: ignore },
+    maintenance: { start: () => undefined, cancel: ignore },
+    transfers: { of: () => [] },
     standbys: { start: () => undefined, cancel: ignore },
     engines: { forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`) },
     assertLeading: ignore,

@@ -15,6 +15,7 @@ import { KubeError } from '../../kube/errors.ts';
 import { after, done, type Key, keyText, type Reconcile } from '../../kube/reconciler.ts';
 import { sparingLog } from '../../kube/watch-log.ts';
 import type { Engines } from '../../replication/engines.ts';
+import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../gates-finalizer.ts';
 import { publishStatus } from '../resources.ts';
 import type { Appearances } from './capture/appearances.ts';
@@ -45,6 +46,7 @@ import { standbyRequestOf } from './standby/standby.ts';
 import { standbyView } from './standby/standby-view.ts';
 import type { Standbys } from './standby/standbys.ts';
 import { statusFor } from './status.ts';
+import { type Maintenance, maintenanceRequestOf } from './volumes/maintenance.ts';
 import { identityOf, type ScenarioWorld } from './world.ts';
 
 export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps, ReportDeps {
@@ -57,6 +59,8 @@ export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps, ReportDep
   readonly finds: Pick<Discovery, 'start' | 'cancel'>;
   readonly nameLooks: Pick<NameLooks, 'start' | 'cancel'>;
   readonly looks: Pick<Looks, 'start' | 'cancel'>;
+  readonly maintenance: Pick<Maintenance, 'start' | 'cancel'>;
+  readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Pick<Engines, 'forget'>;
   /** Throws when this replica no longer leads; called before every effect. */
   readonly assertLeading: () => void;
@@ -71,8 +75,8 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     caches.delete(keyText(key));
     deps.captures.withdraw(key);
     deps.appearances.forget(key);
-    for (const jobs of [deps.reviews, deps.standbys, deps.garbage, deps.finds, deps.nameLooks, deps.looks])
-      jobs.cancel(key);
+    const { reviews, standbys, garbage, finds, nameLooks, looks, maintenance } = deps;
+    for (const jobs of [reviews, standbys, garbage, finds, nameLooks, looks, maintenance]) jobs.cancel(key);
     deps.engines.forget({ ...key, namespace: key.namespace ?? '' });
   };
   return async (key, signal) => {
@@ -116,6 +120,8 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
       standby: standbyView(world, decision, looked),
       found: deps.finds.start(key, discoveryRequestOf(world, decision.inForce)),
       replication: deps.captures.state(key),
+      maintenance: deps.maintenance.start(key, maintenanceRequestOf(world, decision)),
+      transfers: deps.transfers.of(identityOf(world)),
     };
     const now = deps.clock.now();
     const told = statusFor(world, decision, outcome, now);

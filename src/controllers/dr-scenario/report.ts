@@ -80,7 +80,7 @@ function reportProblem(
 function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
   const { recoveryPoint, replication, rpo, rto } = status;
   const duration = replication?.lastCaptureMillis;
-  const { copied, atRisk } = claimsOf(status, spec);
+  const { copied, atRisk, unprotected } = claimsOf(status, spec);
   return {
     rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
     rto: parseDuration(spec.objectives.rto) ?? millis(0),
@@ -89,6 +89,7 @@ function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
     achievedRto: optionalMillis(rto?.achievedMillis),
     predictedRto: optionalMillis(rto?.predictedP50Millis),
     claims: { copied, missing: atRisk.length },
+    volumes: { unprotected, transfers: status.transfers ?? [] },
     lastCapture:
       recoveryPoint === undefined || duration === undefined
         ? undefined

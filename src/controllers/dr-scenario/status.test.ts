@@ -526,10 +526,10 @@ describe('the status of a scenario', () => {
 
 describe('the data of volume claims', () => {
   const claim = 'PersistentVolumeClaim/shop/data';
-  const statusWith = (strategy: 'Exclude' | 'SnapshotHandle', volumes = {}) => {
+  const statusWith = (strategy: 'Exclude' | 'SnapshotHandle', volumes = {}, restored = [claim]) => {
     const volumesWithoutData = strategy === 'Exclude' ? [claim] : [];
     const withVolumes = { ...manifest, volumes: [{ claim, strategy, reason: 'so' }], volumesWithoutData };
-    const capture = { ...captured, point: { ...point, manifest: withVolumes } };
+    const capture = { ...captured, restored, point: { ...point, manifest: withVolumes } };
     const world = aWorld({ spec: { replication: { volumes } } });
     return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
   };
@@ -538,6 +538,15 @@ describe('the data of volume claims', () => {
     const { phase, data, conditions = [] } = statusWith('Exclude');
     expect({ phase, data }).toEqual({ phase: 'AtRisk', data: '0/1' });
     expect(findCondition(conditions, 'Protected')).toMatchObject({ status: 'True' });
+  });
+
+  it('puts it at risk while the recovery region has not restored a copy', () => {
+    const { phase, data, conditions = [] } = statusWith('SnapshotHandle', {}, []);
+    expect({ phase, data }).toEqual({ phase: 'AtRisk', data: '0/1' });
+    expect(findCondition(conditions, 'VolumeDataProtected')).toMatchObject({
+      status: 'False',
+      reason: 'RestoreNotVerified',
+    });
   });
 
   it('leaves it Protected when it is copied, or excluded on purpose', () => {

@@ -6,7 +6,7 @@ import {
   drScenarioStatus,
 } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
-import { MAX_VOLUME_STATUSES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { type ClaimsOfPoint, claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
@@ -36,6 +36,8 @@ import { pointsAfter } from './points/points-after.ts';
 import { intactCondition, vanishedAfter } from './points/vanished.ts';
 import { proofOf } from './proof/tests.ts';
 import type { StandbyView } from './standby/standby-view.ts';
+import type { MaintenanceResult } from './volumes/maintenance.ts';
+import { volumeStatuses } from './volumes/volume-status.ts';
 import type { ScenarioWorld } from './world.ts';
 
 export interface Outcome extends NamesOutcome {
@@ -50,6 +52,8 @@ export interface Outcome extends NamesOutcome {
   readonly found?: Discovered | undefined;
   /** What is new of its gates. */
   readonly gates?: readonly ConditionUpdate[];
+  readonly maintenance?: MaintenanceResult | undefined;
+  readonly transfers?: readonly Transfer[];
   /** What of replication is under way. */
   readonly replication: CaptureState;
 }
@@ -66,15 +70,17 @@ export function statusFor(
   const vanished = vanishedAfter(world, outcome.capture);
   const recoveryPoint = pointInForce(before, points, decision);
   const proof = proofOf(world, decision, now);
+  const source = seenBy(outcome.capture, outcome.looked);
+  const sampled = outcome.capture?.kind === 'succeeded' ? outcome.capture.restored : undefined;
+  const news = { seen: source, sampled, maintenance: outcome.maintenance, executions: world.executions };
+  const volumes = volumeStatuses(before.volumes, news, decision.inForce, now);
+  const claims = decision.inForce === undefined ? undefined : claimsOf({ volumes }, decision.inForce);
   const updates = [
-    ...conditionUpdates(world, decision, outcome, { points, recoveryPoint, vanished }, now),
+    ...conditionUpdates(world, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
     ...(outcome.gates ?? []),
     ...(proof.condition === undefined ? [] : [proof.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
-  const source = seenBy(outcome.capture, outcome.looked);
-  const volumes = (source && volumesOf(source)) ?? before.volumes;
-  const claims = decision.inForce === undefined ? undefined : claimsOf({ volumes }, decision.inForce);
   return fitted(drScenarioStatus, {
     ...before,
     observedGeneration: world.parsed.generation,
@@ -89,6 +95,7 @@ export function statusFor(
     replication: replicationStatus(before, decision, outcome.capture, outcome.replication, now),
     graph: (source && graphOf(source, decision.acceptedGeneration)) ?? before.graph,
     volumes,
+    transfers: outcome.transfers?.length === 0 ? undefined : outcome.transfers?.slice(),
     data: dataOf(claims),
     feasibility,
     ...standbyOf(outcome.standby),
@@ -129,13 +136,14 @@ interface Points {
   /** The one that counts, if any does. */
   readonly recoveryPoint: PointStatus | undefined;
   readonly vanished: DRScenarioStatus['vanished'];
+  readonly claims: ClaimsOfPoint | undefined;
 }
 
 function conditionUpdates(
   world: ScenarioWorld,
   decision: Decision,
   outcome: Outcome,
-  { points, recoveryPoint: point, vanished }: Points,
+  { points, recoveryPoint: point, vanished, claims }: Points,
   now: Instant,
 ): readonly ConditionUpdate[] {
   const update = acceptedCondition(decision, outcome.capture, world.parsed);
@@ -145,7 +153,7 @@ function conditionUpdates(
   const elsewhere = elsewhereOnly(points, inForce.recovery.region);
   const optional = [
     replicatedCondition(decision, inForce, outcome.capture, outcome.looked),
-    volumesCondition(outcome.capture, elsewhere),
+    volumesCondition(outcome.capture, elsewhere, inForce.suspend ? undefined : claims, world.parsed.status),
     dnsCondition(world, decision, inForce, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
@@ -195,31 +203,17 @@ function phaseOf(
   if (decision.inForce.suspend) return 'Suspended';
   const protection = updates.find(({ type }) => type === 'Protected');
   // To people Protected means with data; the condition goes on speaking of the point alone.
-  const isWhole = (claims?.atRisk ?? []).length === 0 && vanished?.point === undefined;
+  const isWhole =
+    claims?.atRisk.length === 0 && claims.unprotected.length === 0 && vanished?.point === undefined;
   if (protection?.status === 'True') return isWhole ? 'Protected' : 'AtRisk';
   return protection?.reason === 'NoRecoveryPoint' ? 'Protecting' : 'AtRisk';
 }
 
 /** Undefined when there is no claim with data that should be copied. */
 function dataOf(claims: ClaimsOfPoint | undefined): string | undefined {
-  const { copied, atRisk } = claims ?? { copied: 0, atRisk: [] };
+  const { copied = 0, atRisk = [], unprotected = [] } = claims ?? {};
   const all = copied + atRisk.length;
-  return all === 0 ? undefined : `${copied}/${all}`;
-}
-
-function volumesOf({ volumes, record: { volumesWithoutData } }: Seen): DRScenarioStatus['volumes'] {
-  const missing = new Set(volumesWithoutData);
-  const isMissing = ({ claim }: { readonly claim: string }): number => (missing.has(claim) ? 0 : 1);
-  return volumes
-    .toSorted((a, b) => isMissing(a) - isMissing(b))
-    .slice(0, MAX_VOLUME_STATUSES)
-    .map(({ claim, strategy, reason, instant: at }) => ({
-      claim,
-      strategy,
-      reason,
-      ...(strategy === 'Exclude' && !missing.has(claim) ? { hasData: false } : {}),
-      ...(at === undefined ? {} : { instant: at }),
-    }));
+  return all === 0 ? undefined : `${copied - unprotected.length}/${all}`;
 }
 
 function graphOf({ record, warnings }: Seen, generation: number | undefined): DRScenarioStatus['graph'] {

@@ -32,6 +32,18 @@ test.for<[string, string, object, ScenarioFacts, Verdict?]>([
   ['a Failover home from a region that is lost', 'admitted', { kind: 'Failover' }, away, 'Failed'],
   ['a Failover home that names the region it leaves', 'admitted', { kind: 'Failover', from: 'north' }, away],
   ['a Failover that needs no gate', 'admitted', { kind: 'Failover' }, { ...home, notClosable: 'read only' }],
+  [
+    'a Switchover whose final copy would time out',
+    'CaptureTooSlow',
+    { kind: 'Switchover' },
+    { ...home, lastCaptureMillis: 301_000 },
+  ],
+  [
+    'a Failover after a slow capture',
+    'admitted',
+    { kind: 'Failover' },
+    { ...home, lastCaptureMillis: 301_000 },
+  ],
   ['a Failover that is sent twice', 'AlreadyFailedOver', { kind: 'Failover' }, away],
   ['a Switchover that is sent twice', 'AlreadyFailedOver', { kind: 'Switchover' }, away],
   ['a Failback that is sent twice', 'RunsElsewhere', { kind: 'Failback' }, home],

@@ -4,6 +4,7 @@
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
+import { formatDuration, millis, parseDuration } from '../time.ts';
 import {
   type Admission,
   type AdmissionFacts,
@@ -56,7 +57,7 @@ function checkDirection(
 
 function checkPlanned(
   { spec: { kind, scenario: name }, source }: AdmissionFacts,
-  { activeRegion, notClosable, notFenced, atRisk }: ScenarioFacts,
+  { activeRegion, notClosable, notFenced, atRisk, lastCaptureMillis = 0 }: ScenarioFacts,
   spec: DRScenarioSpec,
 ): Refusal | undefined {
   if (notClosable !== undefined)
@@ -71,6 +72,12 @@ function checkPlanned(
     return refuse(
       'NotClosable',
       `${spec.source.region} is Failed, so there can be no last copy: start a Failover`,
+    );
+  const { stepTimeout } = spec.failover;
+  if (lastCaptureMillis > (parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY))
+    return refuse(
+      'CaptureTooSlow',
+      `the last capture took ${formatDuration(millis(lastCaptureMillis))}, so the final copy would exceed failover.stepTimeout (${stepTimeout}) while the application is stopped. Raise the timeout, or wait for a faster capture`,
     );
   const empty = emptyVolumes(atRisk, spec);
   return empty === undefined ? undefined : refuse('VolumeDataMissing', empty);

@@ -59,6 +59,8 @@ export interface ScenarioFacts {
   readonly unfinished?: Unfinished | undefined;
   /** These claims would come back empty although nobody asked for that; see data-at-risk.ts. */
   readonly atRisk?: readonly string[];
+  /** How long the last capture took. */
+  readonly lastCaptureMillis?: number | undefined;
   /** What of the source has vanished, while nobody has said that it was meant. */
   readonly vanished?: string | undefined;
   /** The point that has it. */

@@ -36,7 +36,12 @@ export type Observation =
   /** Carried out completely just now; what remains is waiting until it shows. */
   | { readonly kind: 'applied'; readonly message: string; readonly notes?: readonly string[] }
   /** Carried out before and does not show yet, or what is needed to try it is not there yet. */
-  | { readonly kind: 'waiting'; readonly message: string }
+  | {
+      readonly kind: 'waiting';
+      readonly message: string;
+      /** Volume data is being restored, which does not count against the step's timeout. */
+      readonly isProgressing?: true;
+    }
   /** Could not be carried out this time; worth another attempt. */
   | { readonly kind: 'blocked'; readonly message: string }
   /** Waiting will not help. */

@@ -7,6 +7,7 @@ import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
 import { GATE_LABEL, PURPOSE_LABEL } from '../../api/ownership.ts';
 import { GROUP } from '../../api/v1alpha1/common.ts';
+import { MOVER_NAMESPACE } from '../mover/settings.ts';
 import { VOLSYNC_API } from '../volumes/volsync.ts';
 import { accountOfToken, isAccountToken, isGeneratedToken } from './account-token.ts';
 import { isElection, leadsToPods } from './elections.ts';
@@ -68,7 +69,8 @@ function decideWithOwners(first: KubeObject, neighbours: Neighbours, verdicts: M
 function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | undefined {
   const kind = kindOf(object);
   const isGate = object.metadata.labels?.[GATE_LABEL] !== undefined;
-  if (groupOf(object.apiVersion) === GROUP || isOwnSync(object) || isGate) return 'Bookkeeping';
+  if (groupOf(object.apiVersion) === GROUP || isOwnSync(object) || isOfMover(object) || isGate)
+    return 'Bookkeeping';
   if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
   if (isClusterOwned(object, kind, neighbours)) return 'ClusterOwned';
@@ -83,6 +85,9 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
  */
 const isOwnSync = ({ apiVersion, metadata }: KubeObject): boolean =>
   groupOf(apiVersion) === VOLSYNC_GROUP && metadata.labels?.[PURPOSE_LABEL] !== undefined;
+
+/** The mover's namespace has credentials and copies of other PVCs, and no application. */
+const isOfMover = ({ metadata }: KubeObject): boolean => metadata.namespace === MOVER_NAMESPACE;
 
 /**
  * These reasons also hold for what the object owns: in the other cluster it would have no

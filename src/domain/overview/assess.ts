@@ -102,6 +102,11 @@ const runs: Rule = ({ running }) =>
 
 const dataLeftOut: Rule = (facts) => {
   const volumes = conditionOf(facts, 'VolumeDataProtected');
+  // These messages end with their fix.
+  const why = volumes?.message ?? '';
+  if (hasReason(volumes, 'RestoreFailed')) return { urgency: 'Broken', state: 'Data restore failed', why };
+  if (hasReason(volumes, 'RestoreNotVerified', 'LiveCopyNotAllowed'))
+    return { urgency: 'Look', state: 'Data not verified', why };
   return volumes?.status === 'False'
     ? {
         urgency: 'Look',

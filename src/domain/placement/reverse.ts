@@ -32,8 +32,7 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
   const named = (text: string) => text.replace(/^[^/]+(?=\/)/, there);
   const key = (text: string) => text.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, there);
   const exclude = [...(resources.exclude ?? []).map(key), ...strangers];
-  // The class is one of the source.
-  const { snapshotClass: _, ...volumes } = replication.volumes;
+  const { snapshotClass: _, recoverySnapshotClass, mover, ...volumes } = replication.volumes;
   return {
     ...spec,
     source: spec.recovery,
@@ -51,7 +50,12 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
       ...replication,
       transforms: replication.transforms.flatMap(inverse).toReversed(),
       hooks: replication.hooks.map((hook) => ({ ...hook, namespace: there(hook.namespace) })),
-      volumes: { ...volumes, claims: volumes.claims.map((one) => ({ ...one, claim: named(one.claim) })) },
+      volumes: {
+        ...volumes,
+        ...(recoverySnapshotClass !== undefined && { snapshotClass: recoverySnapshotClass }),
+        ...(mover && { mover: { ...mover, allowLiveCopy: (mover.allowLiveCopy ?? []).map(named) } }),
+        claims: volumes.claims.map((one) => ({ ...one, claim: named(one.claim) })),
+      },
     },
     dns: {
       ...dns,

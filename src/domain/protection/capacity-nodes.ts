@@ -69,7 +69,10 @@ function requestedByNode(
 }
 
 /** Says why none of its pods may run on the node, however empty; undefined when they may. */
-export function exclusion({ pod, pods }: Demand, node: NodeRoom): string | undefined {
+export function exclusion(
+  { pod, pods }: Pick<Demand, 'pod' | 'pods'>,
+  node: Pick<NodeRoom, 'name' | 'labels' | 'taints'>,
+): string | undefined {
   if (!matches({ matchLabels: labelsAt(pod, 'nodeSelector') }, node.labels)) return 'its nodeSelector';
   if (!affinityAllows(pod, node)) return 'its node affinity';
   const nodeName = textAt(pod, 'nodeName');
@@ -95,7 +98,7 @@ export function nodeRequirements({ pod, pods }: Demand): string {
 }
 
 /** Terms are alternatives; an absent list allows all, an empty term nothing (k8s.io/component-helpers, nodeaffinity). */
-function affinityAllows(pod: unknown, node: NodeRoom): boolean {
+function affinityAllows(pod: unknown, node: Pick<NodeRoom, 'name' | 'labels'>): boolean {
   const required = fieldsAt(
     pod,
     'affinity',

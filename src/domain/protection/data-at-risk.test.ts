@@ -25,7 +25,11 @@ const volumes = [
 
 describe('claims at risk', () => {
   it('are those with data that no point has, unless there is none to copy', () => {
-    expect(claimsOf({ volumes }, spec)).toEqual({ atRisk: ['shop/db', 'shop/cache'], copied: 1 });
+    expect(claimsOf({ volumes }, spec)).toEqual({
+      atRisk: ['shop/db', 'shop/cache'],
+      copied: 1,
+      unprotected: [expect.objectContaining({ claim: 'shop/files', reason: 'RestoreNotVerified' })],
+    });
   });
 
   it('are none that the spec excludes, from the moment it says so', () => {

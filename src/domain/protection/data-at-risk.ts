@@ -9,6 +9,7 @@ import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { requestedStrategy } from '../volumes/requested-strategy.ts';
+import { claimName, type Unprotected, unprotectedOf } from '../volumes/unprotected.ts';
 
 /** Status says how the data of these claims is copied; they are sorted by that. */
 export interface ClaimsOfPoint {
@@ -16,26 +17,28 @@ export interface ClaimsOfPoint {
   readonly atRisk: readonly string[];
   /** So many have their data in the point. */
   readonly copied: number;
+  /** Those of them that do not count as protected. */
+  readonly unprotected: readonly Unprotected[];
 }
 
 export function claimsOf(
   { volumes = [] }: Pick<DRScenarioStatus, 'volumes'>,
-  { replication }: Pick<DRScenarioSpec, 'replication'>,
+  spec: Pick<DRScenarioSpec, 'replication' | 'recovery'>,
 ): ClaimsOfPoint {
+  const { replication } = spec;
   const missing = volumes.filter(({ strategy, hasData }) => strategy === 'Exclude' && hasData !== false);
   return {
     atRisk: missing
       .filter(({ claim }) => isDataRequested(claim, replication.volumes))
-      .map(({ claim }) => nameOf(claim)),
+      .map(({ claim }) => claimName(claim)),
     copied: volumes.filter(({ strategy }) => strategy !== 'Exclude').length,
+    unprotected: unprotectedOf(volumes, spec),
   };
 }
 
-const nameOf = (claim: string): string => claim.slice(claim.indexOf('/') + 1);
-
 /** Tells whether the data of a claim is to be copied. @param claim its refKey */
 export const isDataRequested = (claim: string, spec: VolumesSpec): boolean =>
-  requestedStrategy(nameOf(claim), spec) !== 'Exclude';
+  requestedStrategy(claimName(claim), spec) !== 'Exclude';
 
 /**
  * Says why no failover may start by itself, with the remedy; undefined when none would bring

@@ -7,6 +7,7 @@
 import { type FindingReason, findingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 import { firstFew } from '../first-few.ts';
 import { formatDuration, type Millis, millis, seconds, tick, toSeconds } from '../time.ts';
+import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
 import type { Samples } from './durations.ts';
 import type { Finding } from './feasibility-finding.ts';
 import type { Estimate, Forecast, Leg } from './forecast.ts';
@@ -34,6 +35,7 @@ export interface FeasibilityFacts {
   readonly rto: Millis;
   /** Recent captures took so long, from start to verified. */
   readonly captures: Samples;
+  readonly snapshotLimit?: SnapshotLimit | undefined;
   /** There is none while there is no recovery point. */
   readonly forecast: Forecast | undefined;
   readonly recovery: Rehearsed;
@@ -68,6 +70,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
     ...facts.plan,
     ...(recovery.kind === 'rehearsed' ? recovery.findings : []),
     ...rtoFindings(facts.rto, facts.forecast),
+    ...limitFindings(facts),
     ...rpoFindings(facts.rpo, facts.captures),
   ].toSorted((a, b) => severity.indexOf(a.reason) - severity.indexOf(b.reason));
   const [first] = findings;
@@ -174,6 +177,20 @@ export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] 
       reason: 'RPOTooShort',
       message: `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} that a point is old at best when the next is verified (captures take ${formatDuration(capture)}, p95 of ${captures.length})`,
       remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or select less`,
+    },
+  ];
+}
+
+function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): readonly Finding[] {
+  if (snapshotLimit === undefined || snapshotLimit.interval === 0) return [];
+  const cycle = millis(snapshotLimit.interval + (nearestRank(captures, 0.95) ?? 0));
+  if (rpo >= cycle) return [];
+  return [
+    {
+      object: 'spec.objectives.rpo',
+      reason: 'RPOTooShort',
+      message: `an RPO of ${formatDuration(rpo)} cannot be held, because ${snapshotLimit.because}`,
+      remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
     },
   ];
 }

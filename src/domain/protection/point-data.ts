@@ -3,8 +3,9 @@
  * any region; its data only where that is, so a point made for one recovery
  * region proves nothing for another. Pure.
  */
+import { traitsOf } from '../volumes/methods.ts';
 import { isCopied } from '../volumes/shared.ts';
-import type { PointManifest, PointVolume } from './point.ts';
+import type { PointManifest } from './point.ts';
 
 export interface PointData {
   /** Claims whose data is in the point. */
@@ -15,16 +16,13 @@ export interface PointData {
   readonly dataRegion?: string;
 }
 
-/** What a mover keeps is apart from the regions. */
-const OF_REGION: ReadonlySet<PointVolume['strategy']> = new Set(['SnapshotHandle', 'VolSync']);
-
 export function pointData({
   volumes = [],
   volumesWithoutData,
   recoveryRegion,
 }: Pick<PointManifest, 'volumes' | 'volumesWithoutData' | 'recoveryRegion'>): PointData {
   const claimsWithData = volumes.filter(isCopied).length;
-  const isOfRegion = volumes.some(({ strategy }) => OF_REGION.has(strategy));
+  const isOfRegion = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
   const empty = volumesWithoutData.filter((claim) => !onPurpose.has(claim));
   return {

@@ -4,6 +4,8 @@
  * `antipode/points/<name>.json` beside (never inside) Velero's own prefix.
  */
 import { z } from 'zod';
+import { consistency, METHOD_NAMES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { rootDirectory } from '../mover/task.ts';
 
 /**
  * The format in which points are written; every one since 1, that of the first release,
@@ -66,12 +68,29 @@ const sourceVolume = z.object({
 });
 export type SourceVolume = z.infer<typeof sourceVolume>;
 
+/** A snapshot in a restic repository of the store. */
+const resticCopy = z.object({
+  /** Path below `antipode/volumes/`. */
+  repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
+  snapshot: z.string().regex(/^[0-9a-f]{64}$/),
+  /** Public half of the recovery key, to tell which key opens it. */
+  key: z.string(),
+  root: rootDirectory,
+  bytes: z.int(),
+  bytesUploaded: z.int(),
+  /** When every file was last read regardless of its timestamps (RFC 3339). */
+  fullReadAt: z.string(),
+  /** Name of the VolumeSnapshot that was read. It stays until the next copy, so that the next one is incremental. */
+  sourceSnapshot: z.string().optional(),
+});
+export type ResticCopy = z.infer<typeof resticCopy>;
+
 /** How the data of one claim is in the point, or why it is not. */
 const pointVolume = z.object({
   /** refKey of the claim. */
   claim: z.string(),
   /** Shared: it is where both regions reach it, and not in the point. */
-  strategy: z.enum(['SnapshotHandle', 'VeleroDataMover', 'VolSync', 'Shared', 'Exclude']),
+  strategy: z.enum([...METHOD_NAMES, 'Shared', 'Exclude']),
   /** Why this strategy, in a sentence. */
   reason: z.string(),
   /** For Exclude: the user wants it without its data. */
@@ -91,10 +110,17 @@ const pointVolume = z.object({
       group: z.string().optional(),
       /** The group in the storage's terms: a region imports a member only when it knows the group. */
       groupHandle: z.string().optional(),
+      /** The recovery region had provisioned a volume from a snapshot of this driver. */
+      sampled: z.literal(true).optional(),
+      /** Where its VolumeSnapshotClass stores it, if that names a location. */
+      location: z.string().optional(),
     })
     .optional(),
   /** For VolSync: the VolumeSnapshot it made in the recovery region, `namespace/name`. */
   image: z.string().optional(),
+  restic: resticCopy.optional(),
+  /** Absent: Crash, if the data is copied. */
+  consistency: consistency.optional(),
   /** Absent when the claim had none, and in points of format 1. */
   volume: sourceVolume.optional(),
 });

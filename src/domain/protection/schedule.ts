@@ -13,6 +13,7 @@
  * failed attempt and its retry fit in.
  */
 import { between, formatDuration, type Millis, millis, seconds, type Tick } from '../time.ts';
+import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
 import { type Attempt, type PastCaptures, usualDuration } from './past-captures.ts';
 import { isAhead } from './point-age.ts';
 
@@ -71,6 +72,17 @@ export function soonestCapture(history: CaptureHistory): NextCapture {
   if (last === undefined || consecutiveFailures > 0) return nextCapture(history);
   const delay = waitFor(restAfter(last.took), between(last.endedAt, now));
   return { delay, because: 'the edited spec is tried' };
+}
+
+/** Delays a capture until the storage allows another snapshot. A failed attempt may have taken one too. */
+export function withinLimit(
+  due: NextCapture,
+  { last, now }: CaptureHistory,
+  limit: SnapshotLimit | undefined,
+): NextCapture {
+  if (last === undefined || limit === undefined) return due;
+  const delay = waitFor(limit.interval, between(last.startedAt, now));
+  return delay > due.delay ? { delay, because: limit.because } : due;
 }
 
 /** From start to start, so that the RPO holds if it can. */

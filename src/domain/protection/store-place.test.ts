@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { storeFindings } from './store-place.ts';
+import { snapshotFindings, storeFindings } from './store-place.ts';
 
 const specWith = (store: object) =>
   drScenarioSpec.parse({
@@ -50,4 +50,18 @@ describe('case 23, an object store that would be dead with the source region', (
   it('is not suspected while the region of the source is not known', () => {
     expect(storeFindings(bucket({ region: 'eu-west-1' }), undefined)).toEqual([]);
   });
+});
+
+it('finds snapshots whose class stores them in the source region', () => {
+  const volume = { strategy: 'SnapshotHandle', reason: '' } as const;
+  const volumes = [
+    { ...volume, claim: 'pinned', snapshotLocation: 'EUROPE-WEST1' },
+    { ...volume, claim: 'multi-regional', snapshotLocation: 'eu' },
+    { ...volume, claim: 'default' },
+  ];
+
+  expect(snapshotFindings(volumes, 'europe-west1')).toMatchObject([
+    { object: 'pinned', reason: 'StoreInSourceRegion' },
+  ]);
+  expect(snapshotFindings(volumes, undefined)).toEqual([]);
 });

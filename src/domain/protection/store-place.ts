@@ -3,6 +3,7 @@
  * told before that day comes, since on that day nothing can be done about it. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Finding } from './feasibility-finding.ts';
 
 /**
@@ -28,6 +29,23 @@ export function storeFindings(
       remedy: 'keep recovery points in a bucket of another region',
     },
   ];
+}
+
+/** Snapshots that are themselves the copy must not be stored in the source region only. */
+export function snapshotFindings(
+  volumes: readonly VolumeStatus[],
+  providerRegion: string | undefined,
+): readonly Finding[] {
+  const pinned = volumes.filter(
+    ({ snapshotLocation }) =>
+      providerRegion !== undefined && snapshotLocation?.toLowerCase() === providerRegion,
+  );
+  return pinned.map(({ claim }) => ({
+    object: claim,
+    reason: 'StoreInSourceRegion',
+    message: `its VolumeSnapshotClass stores snapshots in ${providerRegion}, the source region, so they would be lost with it`,
+    remedy: 'name a class with another location in replication.volumes.snapshotClass, or use strategy Mover',
+  }));
 }
 
 /** As whole words: `eu-west-1` is not in `s3.eu-west-10.example.com`. */

@@ -25,7 +25,7 @@ function strategyProblem(
 ): string | undefined {
   const field = `spec.replication.volumes.strategy is ${strategy}`;
   const moving = 'spec.replication.velero.snapshotMoveData';
-  if (strategy === 'VolSync')
+  if (strategy === 'VolSync' || strategy === 'Mover')
     return `${field}, which is the native engine's: set engine to native, or the strategy to SnapshotHandle or VeleroDataMover`;
   if (strategy === 'VeleroDataMover' && !movesData)
     return `${field}, and Velero moves no data unless it is told to: set ${moving} to true`;

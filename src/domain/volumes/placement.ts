@@ -92,7 +92,7 @@ function problemOf(volume: KubeObject, claim: KubeObject): string | undefined {
 const classNameOf = (object: KubeObject, classes: readonly KubeObject[]): string =>
   storageClassOf(object)?.name ?? standardClass(classes)?.metadata.name ?? '';
 
-const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
+export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /**
  * Whether a new volume is made for the claim, now or once its class is there. Not for

@@ -2,6 +2,7 @@
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume, SourceVolume } from '../protection/point.ts';
 import { fits } from '../wildcard.ts';
+import { methodNameOf } from './methods.ts';
 import { storageOf } from './storage.ts';
 
 export function isShared(
@@ -13,8 +14,8 @@ export function isShared(
 }
 
 /** Whether the point has the data itself, not merely the way to it. */
-export const isCopied = ({ strategy }: Pick<PointVolume, 'strategy'>): boolean =>
-  strategy !== 'Exclude' && strategy !== 'Shared';
+export const isCopied = (volume: Pick<PointVolume, 'strategy'>): boolean =>
+  methodNameOf(volume) !== undefined;
 
 /** Why the data of a volume is not copied that both regions reach, and what that asks of people. */
 export const sharedReason = (volume: SourceVolume, source: string, recovery: string): string =>

@@ -1,8 +1,10 @@
-/** How long a scenario gives the storage to get snapshots ready. Pure. */
-import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+/** How long a scenario waits for its storage. Pure. */
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Millis, minutes, parseDuration } from '../time.ts';
 
-const DEFAULT = minutes(5);
+export const snapshotPatience = (volumes: VolumesSpec | undefined): Millis =>
+  parseDuration(volumes?.snapshotTimeout ?? '') ?? minutes(5);
 
-export const snapshotPatience = ({ snapshotTimeout }: DRScenarioSpec['replication']['volumes']): Millis =>
-  parseDuration(snapshotTimeout) ?? DEFAULT;
+/** The first snapshot of a cloud disk copies all of it, which can take hours. */
+export const firstSnapshotPatience = ({ firstSnapshotTimeout = '' }: VolumesSpec): Millis =>
+  parseDuration(firstSnapshotTimeout) ?? minutes(4 * 60);

@@ -7,6 +7,7 @@ const CLAIM = 'PersistentVolumeClaim/shop/data';
 const able: DriverFacts = {
   snapshotClass: { kind: 'found', name: 'fast' },
   inRecovery: true,
+  takesSnapshotsInRecovery: true,
   handles: { kind: 'yes' },
 };
 
@@ -15,7 +16,9 @@ function abilities(driver: Partial<DriverFacts> = {}, more: Partial<Abilities> =
     engine: 'native',
     source: 'eu-west',
     recovery: 'eu-north',
+    sourceSnapshotProblem: undefined,
     snapshotProblem: undefined,
+    moverProblem: 'the mover is not enabled in eu-west',
     volSyncProblem: 'eu-west and eu-north do not have it',
     driver: () => ({ ...able, ...driver }),
     ...more,
@@ -109,7 +112,7 @@ describe('Auto', () => {
     expect(chooseStrategy(bound, 'Auto', world)).toEqual({
       kind: 'volsync',
       reason:
-        'VolSync copies it to eu-north; no snapshot: eu-north does not have the CSI driver csi.example.com',
+        'VolSync copies it to eu-north; no snapshot: eu-north does not have the CSI driver csi.example.com; no mover: the mover is not enabled in eu-west',
     });
   });
 
@@ -169,4 +172,47 @@ describe('a request', () => {
       expect(choice).toMatchObject({ kind: 'exclude', hasData: false });
     },
   );
+});
+
+describe('the mover', () => {
+  const enabled = { moverProblem: undefined, volSyncProblem: undefined };
+  const hostPath: ClaimFacts = { ...bound, volume: { kind: 'other', what: 'a hostPath volume' } };
+  const snapshot = { driver: DRIVER, snapshotClass: 'fast' };
+
+  test.each([{ kind: 'no', message: 'not found' }, { kind: 'unconfirmed' }] as const)(
+    'reads a snapshot when handles are $kind, and comes before VolSync',
+    (handles) => {
+      expect(chooseStrategy(bound, 'Auto', abilities({ handles }, enabled))).toMatchObject({
+        kind: 'mover',
+        snapshot,
+      });
+    },
+  );
+
+  test('reads the volume itself without CSI, for which VolSync is never chosen', () => {
+    expect(chooseStrategy(hostPath, 'Auto', abilities({}, enabled))).toEqual({
+      kind: 'mover',
+      reason: expect.any(String),
+    });
+    expect(chooseStrategy(hostPath, 'Auto', abilities({}, { volSyncProblem: undefined })).kind).toBe(
+      'exclude',
+    );
+  });
+
+  test.each([
+    ['VolSync', 'volsync'],
+    ['Mover', 'mover'],
+    ['SnapshotHandle', 'snapshot'],
+  ] as const)('a PVC that %s copied keeps that method', (previous, kind) => {
+    expect(chooseStrategy({ ...bound, previous }, 'Auto', abilities({}, enabled)).kind).toBe(kind);
+  });
+
+  test('cannot read a ReadWriteOncePod volume that is in use, unless it has snapshots', () => {
+    const held = { isHeldExclusively: true };
+    expect(chooseStrategy({ ...bound, ...held }, 'Mover', abilities({}, enabled)).kind).toBe('mover');
+    expect(chooseStrategy({ ...hostPath, ...held }, 'Mover', abilities({}, enabled))).toEqual({
+      kind: 'impossible',
+      message: expect.stringMatching(/shop\/data.*ReadWriteOncePod.*create a VolumeSnapshotClass/),
+    });
+  });
 });

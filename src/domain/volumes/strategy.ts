@@ -4,7 +4,7 @@
  * first way that works and says what the others lack. Where none does, the data is left out
  * only if it was so before: a point without it would push those that have it out of retention.
  */
-import type { VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../protection/point.ts';
 import { sharedReason } from './shared.ts';
 
@@ -26,6 +26,12 @@ export interface ClaimFacts {
   readonly shared?: SourceVolume | undefined;
   /** The newest point of these regions has its data. */
   readonly wasCopied: boolean;
+  /** The method that copied it last. Auto tries it first. */
+  readonly previous?: MethodName | undefined;
+  /** Why the mover cannot copy this PVC in any way, with the fix. */
+  readonly moverObstacle?: string | undefined;
+  /** It is ReadWriteOncePod, and a Pod uses it. */
+  readonly isHeldExclusively?: boolean;
 }
 
 /** This says whether the recovery region can make volumes of snapshots that the source took. */
@@ -33,16 +39,20 @@ export type HandlesRead =
   | { readonly kind: 'yes' }
   /** It is found out with the snapshots of this capture. */
   | { readonly kind: 'untried' }
+  /** The snapshot was imported, which some drivers accept for any handle, but no volume could be tried. */
+  | { readonly kind: 'unconfirmed' }
   /** `message` is what the recovery region said. */
   | { readonly kind: 'no'; readonly message: string };
 
 /** This is known of one driver in both regions. */
 export interface DriverFacts {
   readonly snapshotClass:
-    | { readonly kind: 'found'; readonly name: string }
+    | { readonly kind: 'found'; readonly name: string; readonly location?: string }
     /** `message` is a whole sentence without full stop, with the remedy. */
     | { readonly kind: 'missing'; readonly message: string };
   readonly inRecovery: boolean;
+  /** False if the recovery region is known to have no VolumeSnapshotClass for it. */
+  readonly takesSnapshotsInRecovery: boolean;
   readonly handles: HandlesRead;
 }
 
@@ -51,13 +61,14 @@ export interface Abilities {
   /** Messages name the two regions by these. */
   readonly source: string;
   readonly recovery: string;
-  /**
-   * This says why snapshots cannot be taken in the source, or imported in the recovery region;
-   * undefined when they can.
-   */
+  /** Why snapshots cannot be taken in the source; undefined when they can. */
+  readonly sourceSnapshotProblem: string | undefined;
+  /** The same, or why they cannot be imported in the recovery region. */
   readonly snapshotProblem: string | undefined;
   /** This says why VolSync cannot be used; undefined when it can. */
   readonly volSyncProblem: string | undefined;
+  /** Why the mover cannot be used; undefined when it can. */
+  readonly moverProblem: string | undefined;
   readonly driver: (name: string) => DriverFacts;
 }
 
@@ -67,6 +78,13 @@ export type Choice =
       readonly reason: string;
       readonly driver: string;
       readonly snapshotClass: string;
+      readonly location?: string;
+    }
+  /** With `snapshot` the mover reads a clone, otherwise the volume itself. */
+  | {
+      readonly kind: 'mover';
+      readonly reason: string;
+      readonly snapshot?: { readonly driver: string; readonly snapshotClass: string };
     }
   | { readonly kind: 'volsync'; readonly reason: string }
   | { readonly kind: 'data-mover'; readonly reason: string }
@@ -93,16 +111,7 @@ export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abili
     };
   if (facts.volume.kind === 'none')
     return { kind: 'exclude', reason: 'the claim has no volume yet, so no data', hasData: false };
-  switch (request) {
-    case 'SnapshotHandle':
-      return orImpossible(bySnapshot(facts, abilities, ''), facts, request);
-    case 'VolSync':
-      return orImpossible(byVolSync(abilities, ''), facts, request);
-    case 'VeleroDataMover':
-      return orImpossible(byDataMover(abilities, ''), facts, request);
-    case 'Auto':
-      break;
-  }
+  if (request !== 'Auto') return orImpossible(OFFERS[request](facts, abilities, ''), facts, request);
   if (facts.shared !== undefined)
     return {
       kind: 'shared',
@@ -117,11 +126,49 @@ type Way =
   | Exclude<Choice, { kind: 'exclude' | 'impossible' | 'shared' }>
   | { readonly kind: 'no'; readonly why: string };
 
+/** @param before what stands against the methods that were tried first */
+type Offer = (facts: ClaimFacts, abilities: Abilities, before: string) => Way;
+
+const OFFERS: Readonly<Record<MethodName, Offer>> = {
+  SnapshotHandle: bySnapshot,
+  Mover: byMover,
+  VolSync: byVolSync,
+  VeleroDataMover: byDataMover,
+};
+const AUTO_ORDER: readonly MethodName[] = ['SnapshotHandle', 'Mover', 'VolSync', 'VeleroDataMover'];
+
+const METHOD_OF: Readonly<Partial<Record<Choice['kind'], MethodName>>> = {
+  snapshot: 'SnapshotHandle',
+  mover: 'Mover',
+  volsync: 'VolSync',
+  'data-mover': 'VeleroDataMover',
+};
+
+/** Undefined if the data is not copied. */
+export const chosenMethod = ({ kind }: Choice): MethodName | undefined => METHOD_OF[kind];
+
+/** The snapshot that the capture must take in the source for this choice, if any. */
+export function snapshotFor(
+  choice: Choice,
+): { readonly driver: string; readonly snapshotClass: string } | undefined {
+  if (choice.kind === 'mover') return choice.snapshot;
+  return choice.kind === 'snapshot'
+    ? { driver: choice.driver, snapshotClass: choice.snapshotClass }
+    : undefined;
+}
+
+/** A PVC keeps its method while that works. Snapshots that cannot be confirmed are the last resort. */
+function orderFor({ previous, volume }: ClaimFacts, abilities: Abilities): ReadonlySet<MethodName> {
+  const isDoubtful = volume.kind === 'csi' && abilities.driver(volume.driver).handles.kind === 'unconfirmed';
+  const order = isDoubtful ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
+  return new Set(previous === undefined ? order : [previous, ...order]);
+}
+
 function firstThatWorks(facts: ClaimFacts, abilities: Abilities): Choice {
   const whyNot: string[] = [];
-  for (const way of [bySnapshot, withoutFacts(byVolSync), withoutFacts(byDataMover)]) {
+  for (const method of orderFor(facts, abilities)) {
     const before = whyNot.length === 0 ? '' : `; ${whyNot.join('; ')}`;
-    const found = way(facts, abilities, before);
+    const found = OFFERS[method](facts, abilities, before);
     if (found.kind !== 'no') return found;
     whyNot.push(found.why);
   }
@@ -131,18 +178,12 @@ function firstThatWorks(facts: ClaimFacts, abilities: Abilities): Choice {
   return { kind: 'impossible', message };
 }
 
-const withoutFacts =
-  (way: (abilities: Abilities, before: string) => Way) =>
-  (_facts: ClaimFacts, abilities: Abilities, before: string): Way =>
-    way(abilities, before);
-
 function orImpossible(way: Way, { claim }: ClaimFacts, request: VolumeStrategy): Choice {
   if (way.kind !== 'no') return way;
   const message = `${claim}: spec.replication.volumes asks for ${request}, but ${way.why}; mend that, or choose another strategy for it`;
   return { kind: 'impossible', message };
 }
 
-/** @param before what stands against the ways that were tried first */
 function bySnapshot({ volume, recoveryClass }: ClaimFacts, abilities: Abilities, before: string): Way {
   const { source, recovery, snapshotProblem } = abilities;
   const no = (why: string): Way => ({ kind: 'no', why: `no snapshot: ${why}` });
@@ -161,19 +202,54 @@ function bySnapshot({ volume, recoveryClass }: ClaimFacts, abilities: Abilities,
     );
   if (handles.kind === 'no')
     return no(`${recovery} does not read snapshots of ${source} (${handles.message})`);
-  const reason =
-    handles.kind === 'yes'
-      ? `${recovery} reads snapshots of ${driver} by their handle`
-      : `whether ${recovery} reads snapshots of ${driver} is tried with this one`;
-  return { kind: 'snapshot', reason: reason + before, driver, snapshotClass: snapshotClass.name };
+  const reason = {
+    yes: `${recovery} reads snapshots of ${driver} by their handle`,
+    untried: `whether ${recovery} reads snapshots of ${driver} is tried with this one`,
+    unconfirmed: `${recovery} imports snapshots of ${driver}, but has not provisioned a volume from one`,
+  }[handles.kind];
+  const { name, location } = snapshotClass;
+  return {
+    kind: 'snapshot',
+    reason: reason + before,
+    driver,
+    snapshotClass: name,
+    ...(location !== undefined && { location }),
+  };
 }
 
-function byVolSync({ recovery, volSyncProblem }: Abilities, before: string): Way {
-  if (volSyncProblem !== undefined) return { kind: 'no', why: `no VolSync: ${volSyncProblem}` };
+function byMover(facts: ClaimFacts, abilities: Abilities, before: string): Way {
+  const { volume } = facts;
+  const problem = abilities.moverProblem ?? facts.moverObstacle;
+  if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
+  if (volume.kind === 'csi' && abilities.sourceSnapshotProblem === undefined) {
+    const { snapshotClass } = abilities.driver(volume.driver);
+    if (snapshotClass.kind === 'found') {
+      const snapshot = { driver: volume.driver, snapshotClass: snapshotClass.name };
+      return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${before}`, snapshot };
+    }
+  }
+  if (facts.isHeldExclusively === true)
+    return {
+      kind: 'no',
+      why: 'no mover: a ReadWriteOncePod volume cannot be read while its Pod runs, so create a VolumeSnapshotClass for it or use ReadWriteOnce',
+    };
+  return { kind: 'mover', reason: `the mover copies the volume to the bucket, without a snapshot${before}` };
+}
+
+/** VolSync takes a CSI snapshot at both ends. */
+function byVolSync({ volume, recoveryClass }: ClaimFacts, abilities: Abilities, before: string): Way {
+  const { recovery, volSyncProblem } = abilities;
+  const no = (why: string): Way => ({ kind: 'no', why: `no VolSync: ${why}` });
+  if (volSyncProblem !== undefined) return no(volSyncProblem);
+  if (volume.kind !== 'csi') return no('it needs a CSI snapshot of the volume');
+  const { snapshotClass } = abilities.driver(volume.driver);
+  if (snapshotClass.kind === 'missing') return no(snapshotClass.message);
+  if (recoveryClass !== undefined && !abilities.driver(recoveryClass.driver).takesSnapshotsInRecovery)
+    return no(`${recovery} has no VolumeSnapshotClass of ${recoveryClass.driver}`);
   return { kind: 'volsync', reason: `VolSync copies it to ${recovery}${before}` };
 }
 
-function byDataMover({ engine }: Abilities, before: string): Way {
+function byDataMover(_facts: ClaimFacts, { engine }: Abilities, before: string): Way {
   if (engine !== 'velero')
     return {
       kind: 'no',

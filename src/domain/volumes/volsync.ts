@@ -7,6 +7,7 @@
  */
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
 import { PRIVILEGED_MOVERS } from './mover-user.ts';
@@ -37,6 +38,7 @@ export interface Destination {
   /** Labels and annotations. */
   readonly metadata: Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
   readonly options?: EndOptions;
+  readonly service?: VolumesSpec['volSync'];
 }
 
 /** A ReplicationDestination, which receives the data and makes a VolumeSnapshot of it. */
@@ -47,6 +49,7 @@ export function destinationOf({
   trigger,
   metadata,
   options = {},
+  service = {},
 }: Destination): KubeObject {
   const spec = fieldsAt(claim, 'spec') ?? {};
   const storageClassName = storageClassOf(claim)?.name;
@@ -65,7 +68,8 @@ export function destinationOf({
         ...(textAt(spec, 'volumeMode') === 'Block' ? { volumeMode: 'Block' } : {}),
         ...optionsOf(options),
         // The source is in another cluster.
-        serviceType: 'LoadBalancer',
+        serviceType: service.serviceType ?? 'LoadBalancer',
+        ...(service.serviceAnnotations && { serviceAnnotations: service.serviceAnnotations }),
       },
     },
   };

@@ -35,6 +35,20 @@ function showScenario(metrics: Metrics, clock: Clock): void {
     achievedRto: seconds(12),
     predictedRto: seconds(42),
     claims: { copied: 2, missing: 1 },
+    volumes: {
+      unprotected: [{ claim: 'shop/db', reason: 'RestoreNotVerified' }],
+      transfers: [
+        {
+          claim: 'PersistentVolumeClaim/shop/db',
+          operation: 'Prefill',
+          region: 'eu-north',
+          bytesDone: 300,
+          bytesTotal: 1000,
+          bytesPerSecond: 100,
+          secondsRemaining: 7,
+        },
+      ],
+    },
     lastCapture: { duration: millis(800), objects: 104, bytes: 250_000 },
   });
   const lastExecution = { kind: 'Failover', phase: 'Failed' };

@@ -50,6 +50,7 @@ export interface CaptureDeps extends ViewDeps {
   /** This process has read these manifests of the store. */
   readonly manifests: Known;
   readonly trials: VolumeDeps['trials'];
+  readonly mover?: VolumeDeps['mover'];
   /** The uid of the objective cluster, when known, is recorded in every point. */
   readonly objective?: string | undefined;
 }
@@ -149,9 +150,9 @@ async function captureAnew(current: Capture, signal: AbortSignal): Promise<Captu
   const nothing = { again: undefined, data: NO_DATA, dataAt: undefined, warnings: [] };
   const hasHooks = spec.replication.hooks.some(({ when }) => when !== 'AfterRestore');
   if (claims.length === 0 && !hasHooks) return conclude(current, collection, nothing, undefined, signal);
-  const { clock, log, store, objective, trials } = deps;
+  const { clock, log, store, objective, trials, mover } = deps;
   const maker = { owner: { ...scenario, objective }, store: store.location };
-  const volumes = { clock, log, trials, maker };
+  const volumes = { clock, log, trials, maker, mover };
   const concludeSeen = (seen: SeenWithData, name: string) =>
     conclude(current, collection, seen, name, signal);
   return captureWithData(

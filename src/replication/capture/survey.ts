@@ -2,14 +2,13 @@
  * What a recovery point of a spec would have, found by reading alone: for people who want to see that before
  * anything is copied.
  */
-import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { spreadWarnings } from '../../domain/volumes/spread.ts';
 import type { Regions, SurveyResult } from '../engine.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { viewOf } from '../source/view.ts';
 import { chooseAll, NO_DATA, pairOf, plannedData, type VolumeData } from '../volumes/choose/choose.ts';
-import { volumeFacts } from '../volumes/choose/facts.ts';
+import { type FactsRequest, volumeFacts } from '../volumes/choose/facts.ts';
 import type { CaptureDeps } from './capture.ts';
 import { collectFrom, evidenceOf } from './collect.ts';
 import { draftOf, orderOf } from './draft.ts';
@@ -18,11 +17,11 @@ import { readerWarnings } from './reader-warnings.ts';
 import { NOTHING_KNOWN } from './standings.ts';
 import { claimsIn } from './with-data.ts';
 
-type SurveyDeps = Pick<CaptureDeps, 'clock' | 'trials'>;
+type SurveyDeps = Pick<CaptureDeps, 'clock' | 'trials' | 'mover'>;
 
 /** See Engine.survey. @throws KubeError, InvalidRulesError */
 export async function survey(
-  { clock, trials }: SurveyDeps,
+  { clock, trials, mover }: SurveyDeps,
   scenario: ScenarioIdentity,
   spec: DRScenarioSpec,
   regions: Regions,
@@ -35,7 +34,8 @@ export async function survey(
   if (order.kind !== 'graph') return order;
   const { graph } = order;
   const evidence = evidenceOf(collection);
-  const data = await dataOf(claimsIn(collection), spec, regions, trials, signal);
+  const request = { claims: claimsIn(collection), spec, regions, maker: { owner: scenario }, mover };
+  const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);
   const warnings = [
     ...order.warnings,
     ...readerWarnings(collection, evidence, view, spec.source.region),
@@ -49,13 +49,11 @@ export async function survey(
 }
 
 async function dataOf(
-  claims: readonly KubeObject[],
-  spec: DRScenarioSpec,
-  regions: Regions,
+  request: FactsRequest,
   trials: SurveyDeps['trials'],
   signal: AbortSignal,
 ): Promise<VolumeData> {
+  const { claims, spec, regions } = request;
   if (claims.length === 0) return NO_DATA;
-  const facts = await volumeFacts(claims, spec, regions, new Set(), signal);
-  return plannedData(chooseAll(facts, spec, pairOf(spec, regions), trials));
+  return plannedData(chooseAll(await volumeFacts(request, signal), spec, pairOf(spec, regions), trials));
 }

@@ -16,6 +16,8 @@ import { eachObject } from '../points/archive.ts';
 import { damaged, storedArchive } from '../points/points.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
 import { type View, type ViewDeps, viewOf, viewText } from '../source/view.ts';
+import { confirmation } from '../volumes/methods/method.ts';
+import type { Mover } from '../volumes/mover/access.ts';
 import { confirmData } from '../volumes/prove/confirm.ts';
 import type { Samples } from '../volumes/prove/samples.ts';
 import { type CaptureCache, forgetPoint, markVerified, questionText, scenarioKey } from './capture-cache.ts';
@@ -28,6 +30,7 @@ export interface VerifyDeps extends ViewDeps {
   readonly store: Store;
   readonly cache: CaptureCache;
   readonly samples: Samples;
+  readonly mover?: Mover | undefined;
   readonly log: Log;
   /** This is the uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
@@ -59,9 +62,9 @@ export async function verify(
     owner: { ...point.manifest.scenario, objective: deps.objective },
     store: deps.store.location,
   };
-  const { problems, warnings } =
+  const { problems, warnings, restored } =
     compared.differences.length > 0
-      ? { problems: [], warnings: [] }
+      ? confirmation()
       : await confirmData(
           point.manifest,
           spec,
@@ -73,7 +76,7 @@ export async function verify(
   if (differences.length === 0) {
     markVerified(deps.cache, point, readAt);
     const { compared: count, changedSince } = compared;
-    return { kind: 'verified', at, compared: count, changedSince, warnings };
+    return { kind: 'verified', at, compared: count, changedSince, warnings, restored };
   }
   const rest = differences.length - NAMED;
   const more = rest > 0 ? [`and ${rest} more`] : [];

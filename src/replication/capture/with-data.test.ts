@@ -65,12 +65,19 @@ test('data that the newest point does not have, or has of other regions, is left
 });
 
 test('what VolSync copies is not left out because the recovery region cannot be reached', async () => {
-  const served = { group: 'volsync.backube', version: 'v1alpha1', verbs: [], namespaced: true };
-  const type = { ...served, kind: 'ReplicationSource', resource: 'replicationsources' };
-  const source = partialCluster('eu-west', {
-    discover: async () => [type],
-    create: async (object) => object,
-  });
+  const served = {
+    ...SERVED,
+    [SNAPSHOT.group]: ['VolumeSnapshotClass'],
+    'volsync.backube': ['ReplicationSource'],
+  };
+  const region = memoryCluster('eu-west', served);
+  region.put(
+    anObject('PersistentVolume', 'pv-1', {
+      spec: { csi: { driver: 'csi.example.com', volumeHandle: 'v1' } },
+    }),
+    anObject('VolumeSnapshotClass', 'snapshots', { apiVersion: SNAPSHOT_API, driver: 'csi.example.com' }),
+  );
+  const source = { ...region.cluster, create: async (object: KubeObject) => object };
 
   const { result, concluded } = await captureAfter(undefined, { source, recovery: undefined });
 

@@ -63,7 +63,7 @@ export async function captureWithData(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy } = capture;
-  const learnt = { ...capture, copiedBefore: await learnFromNewest(capture, signal) };
+  const learnt = { ...capture, ...(await learnFromNewest(capture, signal)) };
   const names: string[] = [];
   try {
     // Each attempt has a name of its own: the snapshots of the first may not be gone when the second asks.
@@ -96,21 +96,19 @@ async function takeName(
 
 /**
  * What the newest point has of these regions must not be left out now because it
- * cannot be copied at the moment. After a restart: what it has by snapshot was
- * read in the recovery region once.
- * @returns refKeys of the claims whose data it has
+ * cannot be copied at the moment. After a restart, it also tells of which drivers the
+ * recovery region has provisioned a volume.
  */
 async function learnFromNewest(
   { store, scenario, spec, regions, manifests, volumes: { trials, log }, last }: DataCapture,
   signal: AbortSignal,
-): Promise<ReadonlySet<string>> {
+): Promise<Pick<CutRequest, 'copiedBefore' | 'previous'>> {
   const newest = last?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
   const copied = copiedBefore(newest?.manifest, spec);
   const pair = pairOf(spec, regions);
-  for (const { claim, strategy, snapshot } of last === undefined ? (newest?.manifest.volumes ?? []) : [])
-    if (copied.has(claim) && strategy === 'SnapshotHandle' && snapshot !== undefined)
-      trials.learn(pair, snapshot.driver, { kind: 'yes' });
-  return copied;
+  for (const { claim, snapshot } of last === undefined ? (newest?.manifest.volumes ?? []) : [])
+    if (copied.has(claim) && snapshot?.sampled === true) trials.learn(pair, snapshot.driver, { kind: 'yes' });
+  return { copiedBefore: copied, previous: newest?.manifest.volumes };
 }
 
 type Once =
@@ -119,13 +117,13 @@ type Once =
   | { readonly kind: 'missed'; readonly claims: readonly KubeObject[]; readonly unseen: readonly string[] };
 
 async function captureOnce(
-  capture: DataCapture & Pick<CutRequest, 'copiedBefore'>,
+  capture: DataCapture & Pick<CutRequest, 'copiedBefore' | 'previous'>,
   name: string,
   claims: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<Once> {
-  const { spec, regions, volumes } = capture;
-  const request = { point: name, claims, spec, regions, copiedBefore: capture.copiedBefore };
+  const { spec, regions, volumes, previous } = capture;
+  const request = { point: name, claims, spec, regions, copiedBefore: capture.copiedBefore, previous };
   const result = await cutBetweenHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;
   const { cut, warnings } = result;

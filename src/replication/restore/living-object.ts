@@ -9,7 +9,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import { isCopied } from '../../domain/volumes/shared.ts';
+import { traitsOf } from '../../domain/volumes/methods.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
@@ -82,11 +82,12 @@ export function unreadableData(
   region: string,
 ): Obstacle | undefined {
   const volume = volumes.find(({ claim }) => claim === key);
-  if (volume === undefined || !isCopied(volume)) return undefined;
-  if (volume.strategy === 'VeleroDataMover')
+  const traits = volume && traitsOf(volume);
+  if (traits === undefined) return undefined;
+  if (traits.restoredBy === 'velero')
     return dataElsewhere(key, `in the Velero backup ${name}`, 'restore the claim from there with Velero');
-  // The storage of the source has its own snapshots; copies of VolSync are in the recovery region alone.
-  if (volume.strategy === 'SnapshotHandle' && region === sourceRegion) return undefined;
+  if (traits.location === 'store' || (traits.location === 'storage' && region === sourceRegion))
+    return undefined;
   if (recoveryRegion === undefined || region === recoveryRegion) return undefined;
   const remedy = `make the claim, and copy the data back from ${recoveryRegion}`;
   return dataElsewhere(key, `in ${recoveryRegion}`, remedy);

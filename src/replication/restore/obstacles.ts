@@ -8,7 +8,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { Decision, Whose } from '../objects/decide.ts';
-import type { Occupied } from '../volumes/fill/occupied.ts';
+import type { NotProvided } from '../volumes/methods/method.ts';
 
 /** An outcome that stands in the way. */
 export type Obstacle = Exclude<ApplyOutcome, { kind: 'applied' }>;
@@ -149,9 +149,14 @@ export function fieldsForgotten(key: string, fields: string, cluster: string): O
   return obstacle('refused', key, cause, remedy);
 }
 
-/** What a claim is to be made from cannot be made: its name is taken. */
-export const sourceOccupied = (key: string, { cause, remedy }: Occupied): Obstacle =>
-  obstacle('blocked', key, cause, remedy);
+/** For a PVC whose data is not ready to be used. */
+export function notProvided(key: string, why: NotProvided): Obstacle {
+  if (!('kind' in why)) return obstacle('blocked', key, why.cause, why.remedy);
+  const message = `${key}: ${why.message}`;
+  return why.kind === 'failed'
+    ? { kind: 'blocked', key, message }
+    : { kind: 'awaited', key, message, isProgressing: why.isProgressing === true };
+}
 
 /** Of a Secret for the token of an account: the cluster deletes it as soon as it sees it. */
 export function accountMissing(key: string, account: string, cluster: string): Obstacle {

@@ -14,10 +14,10 @@ import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { takenBack } from '../objects/hand-over.ts';
 import { normalize } from '../objects/normalize.ts';
-import type { PlacedClaim } from '../volumes/place/placed-claims.ts';
+import type { PlacedClaim } from '../volumes/methods/method.ts';
 import { asScaled, isAsDesired, withDesiredDigest } from './as-desired.ts';
 import { addressNote, nodePortNote, withFreePorts } from './node-ports.ts';
-import { sourceOccupied } from './obstacles.ts';
+import { notProvided } from './obstacles.ts';
 import { type Prepared, prepare, withDataNotes } from './prepare.ts';
 import { makeWay } from './recreate.ts';
 import type { DesiredObject, Replay } from './replay.ts';
@@ -30,8 +30,8 @@ export async function create(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   const given = await prepared(replay, desired, undefined, signal);
-  const occupied = await given.provide?.(signal);
-  if (occupied !== undefined) return sourceOccupied(desired.key, occupied);
+  const missing = await given.provide?.(signal);
+  if (missing !== undefined) return notProvided(desired.key, missing);
   const created = await withFreePorts(given.object, (object) => replay.target.cluster.create(object, signal));
   const outcome = await applied(replay, desired, created, given);
   replay.recreating.delete(desired.key);
@@ -47,8 +47,8 @@ export async function update(
 ): Promise<ApplyOutcome> {
   const { cluster } = replay.target;
   const given = await prepared(replay, desired, existing, signal);
-  const occupied = await given.provide?.(signal);
-  if (occupied !== undefined) return sourceOccupied(desired.key, occupied);
+  const missing = await given.provide?.(signal);
+  if (missing !== undefined) return notProvided(desired.key, missing);
   if (isAsDesired(existing, given.object)) {
     const owned = await withOwners(replay.target, desired.type, existing, given.object, signal);
     return applied(replay, desired, owned, given);

@@ -15,7 +15,6 @@ import { capture } from './backup/capture.ts';
 import { checkLocation } from './location.ts';
 import { VeleroProblem } from './problem.ts';
 import { collectGarbage, prune, removeOne } from './prune.ts';
-import { proveMoved } from './restore/prove.ts';
 import { restore } from './restore/restore.ts';
 import type { WaveAnswer } from './restore/run-wave.ts';
 import type { Waves } from './restore/waves.ts';
@@ -55,11 +54,6 @@ export function veleroEngine(given: VeleroEngineDeps, settings: VeleroSettings):
         return [...obstacles, asObstacle(error, settings)];
       }
     },
-    prove: async (point, keys, target, signal) =>
-      new Map([
-        ...(await native.prove(point, keys, target, signal)),
-        ...(await proveMoved(point.manifest, keys, target, signal)),
-      ]),
     // Velero restores what is absent, and cannot change single objects back.
     restore: (point, keys, scenario, target, options, signal) =>
       options.overwrites === undefined

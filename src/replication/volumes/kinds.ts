@@ -1,6 +1,6 @@
 /** The kinds of the snapshot APIs, and what is common to the objects of them that Antipode makes. */
 import { at, textAt } from '../../api/fields.ts';
-import type { KubeObject } from '../../api/object.ts';
+import { groupOf, type KubeObject } from '../../api/object.ts';
 import {
   bounded,
   distinctName,
@@ -31,6 +31,8 @@ export const NAMESPACE = { group: '', kind: 'Namespace' } as const;
 export const SECRET = { group: '', kind: 'Secret' } as const;
 export const CSI_NODE = { group: 'storage.k8s.io', kind: 'CSINode' } as const;
 export const NODE = { group: '', kind: 'Node' } as const;
+export const POD = { group: '', kind: 'Pod' } as const;
+export const CONFIG_MAP = { group: '', kind: 'ConfigMap' } as const;
 export const CLAIM = { group: '', kind: 'PersistentVolumeClaim' } as const;
 
 export interface KindName {
@@ -52,8 +54,9 @@ const STORE_ANNOTATION = 'antipode.dev/store';
 /**
  * `point`: data of a recovery point. `check`: for as long as one look takes. `restore`: until its claim is filled.
  * `volsync`: what directs VolSync, for one point after the other.
+ * `backup`, `prune`: one run of the mover. `staging`: a volume that the mover fills, until it is handed over.
  */
-export type Purpose = 'point' | 'check' | 'restore' | 'volsync';
+export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'prune' | 'staging';
 /** The recovery point, cut to what a label may hold: to find what belongs together, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
 const LABEL_LIMIT = 63;
@@ -177,6 +180,28 @@ export async function getOne(
 ): Promise<KubeObject | undefined> {
   const type = await typeOf(cluster, kind, signal);
   return type === undefined ? undefined : cluster.get(type, key, signal);
+}
+
+/** @throws KubeError */
+export async function removeOne(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<void> {
+  const { uid, deletionTimestamp } = object.metadata;
+  const type = await typeOf(cluster, { group: groupOf(object.apiVersion), kind: object.kind }, signal);
+  if (type !== undefined && deletionTimestamp === undefined)
+    await cluster.remove(type, object.metadata, signal, uid === undefined ? {} : { uid });
+}
+
+/** Patches an object only if it is unchanged since it was read. @throws KubeError, code Conflict if it has changed */
+export async function patchOne(
+  cluster: Cluster,
+  object: KubeObject,
+  patch: { readonly metadata?: object; readonly spec?: object },
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  const type = await typeOf(cluster, { group: groupOf(object.apiVersion), kind: object.kind }, signal);
+  const metadata = { ...patch.metadata, resourceVersion: object.metadata.resourceVersion };
+  return type === undefined
+    ? object
+    : cluster.mergePatch(type, object.metadata, { ...patch, metadata }, signal);
 }
 
 /** What kind of volume the claim is for; absent means a file system. */

@@ -127,6 +127,19 @@ tests:
         eval_time: 25h
         exp_samples: [{ labels: '{alertname="AntipodeSuspended", scenario="dr/shop"}', value: 1 }]
 
+  - name: PVCs whose copies are not protected fire one alert for their scenario after half an hour
+    interval: 1m
+    input_series:
+      - { series: 'antipode_leader{pod="a"}', values: 1x40 }
+      - { series: 'antipode_volume_unprotected{scenario="dr/shop", pvc="shop/a", reason="RestoreFailed", pod="a"}', values: 1x40 }
+      - { series: 'antipode_volume_unprotected{scenario="dr/shop", pvc="shop/b", reason="RestoreNotVerified", pod="a"}', values: 1x40 }
+      - { series: 'antipode_volume_unprotected{scenario="dr/crm", pvc="crm/a", reason="RestoreNotVerified", pod="a"}', values: 1x10 stale }
+    promql_expr_test:
+      - { expr: 'ALERTS{alertstate="firing"}', eval_time: 29m }
+      - expr: count by (alertname, scenario) (ALERTS{alertstate="firing"})
+        eval_time: 31m
+        exp_samples: [{ labels: '{alertname="AntipodeVolumeDataUnprotected", scenario="dr/shop"}', value: 1 }]
+
   - name: claims without data, and a failover that would take too long, are told after a quarter of an hour
     interval: 1m
     input_series:

@@ -700,12 +700,13 @@ spec:
                       type: object
                       properties:
                         strategy:
-                          description: 'How data reaches the recovery region. Auto: snapshot handles where both regions have the CSI driver and the recovery region sees the snapshot, else the data mover that is there, else none, which is said; data that the newest point has is never left out so.'
+                          description: How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.
                           default: Auto
                           type: string
                           enum:
                             - Auto
                             - SnapshotHandle
+                            - Mover
                             - VeleroDataMover
                             - VolSync
                             - Exclude
@@ -730,6 +731,7 @@ spec:
                                 enum:
                                   - Auto
                                   - SnapshotHandle
+                                  - Mover
                                   - VeleroDataMover
                                   - VolSync
                                   - Exclude
@@ -771,6 +773,91 @@ spec:
                           type: string
                           minLength: 1
                           maxLength: 253
+                        recoverySnapshotClass:
+                          description: Replaces snapshotClass while the application runs in the recovery region.
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                              message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                          type: string
+                          minLength: 1
+                          maxLength: 253
+                        firstSnapshotTimeout:
+                          description: 'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.'
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                              message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                            - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                              message: must be 1s or longer
+                          type: string
+                          minLength: 2
+                          maxLength: 16
+                        minSnapshotInterval:
+                          description: 'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.'
+                          x-kubernetes-validations:
+                            - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                              message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                            - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''0s'')'
+                              message: must be 0s or longer
+                          type: string
+                          minLength: 2
+                          maxLength: 16
+                        mover:
+                          description: Settings for PVCs that the built-in mover copies.
+                          type: object
+                          properties:
+                            prefill:
+                              description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
+                              type: boolean
+                            allowLiveCopy:
+                              description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                              type: array
+                              items:
+                                x-kubernetes-validations:
+                                  - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
+                                    message: must name claims as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                type: string
+                                minLength: 1
+                                maxLength: 317
+                              maxItems: 128
+                              x-kubernetes-list-type: atomic
+                            credentialsSecret:
+                              description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                            fullReadOnMove:
+                              description: 'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.'
+                              type: boolean
+                            pruneInterval:
+                              description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
+                              x-kubernetes-validations:
+                                - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
+                                  message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
+                                - rule: '!self.matches(r''^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$'') || size(self) == 0 || self.matches(r''^[0-9]+d'') || duration(self) >= duration(''1s'')'
+                                  message: must be 1s or longer
+                              type: string
+                              minLength: 2
+                              maxLength: 16
+                        volSync:
+                          description: Settings for PVCs that VolSync copies.
+                          type: object
+                          properties:
+                            serviceType:
+                              description: 'Type of the Service that receives the data of each PVC. ClusterIP needs a network that spans both regions. Default: LoadBalancer.'
+                              type: string
+                              enum:
+                                - LoadBalancer
+                                - ClusterIP
+                            serviceAnnotations:
+                              description: Annotations of those Services, for example to choose the scheme of the load balancer.
+                              type: object
+                              additionalProperties:
+                                type: string
+                                maxLength: 1024
+                              maxProperties: 32
                     transforms:
                       description: How objects differ in the recovery region.
                       default: []
@@ -2664,11 +2751,12 @@ spec:
                           type: object
                           properties:
                             strategy:
-                              description: 'How data reaches the recovery region. Auto: snapshot handles where both regions have the CSI driver and the recovery region sees the snapshot, else the data mover that is there, else none, which is said; data that the newest point has is never left out so.'
+                              description: How volume data reaches the recovery region. Auto keeps the method that a PVC already has, and otherwise takes the first that works of SnapshotHandle, Mover, VolSync and VeleroDataMover. If none works, status.volumes reports why.
                               type: string
                               enum:
                                 - Auto
                                 - SnapshotHandle
+                                - Mover
                                 - VeleroDataMover
                                 - VolSync
                                 - Exclude
@@ -2690,6 +2778,7 @@ spec:
                                     enum:
                                       - Auto
                                       - SnapshotHandle
+                                      - Mover
                                       - VeleroDataMover
                                       - VolSync
                                       - Exclude
@@ -2722,6 +2811,73 @@ spec:
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            recoverySnapshotClass:
+                              description: Replaces snapshotClass while the application runs in the recovery region.
+                              type: string
+                              minLength: 1
+                              maxLength: 253
+                              pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                            firstSnapshotTimeout:
+                              description: 'How long the first snapshot of a PVC may take to become ready once the storage has taken it. Default: 4h.'
+                              type: string
+                              minLength: 2
+                              maxLength: 16
+                              pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                            minSnapshotInterval:
+                              description: 'Shortest time between two captures, for storage that limits the rate of snapshots. Default: the known limit of the CSI driver, if any.'
+                              type: string
+                              minLength: 2
+                              maxLength: 16
+                              pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                            mover:
+                              description: Settings for PVCs that the built-in mover copies.
+                              type: object
+                              properties:
+                                prefill:
+                                  description: 'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.'
+                                  type: boolean
+                                allowLiveCopy:
+                                  description: PVCs (`namespace/name`, `*` matches any text in the name) that count as protected although they are copied while in use, without a snapshot or hooks. Suitable for uploads and documents, not for databases.
+                                  type: array
+                                  items:
+                                    type: string
+                                    minLength: 1
+                                    maxLength: 317
+                                    pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
+                                  maxItems: 128
+                                  x-kubernetes-list-type: atomic
+                                credentialsSecret:
+                                  description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
+                                  type: string
+                                  minLength: 1
+                                  maxLength: 253
+                                  pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
+                                fullReadOnMove:
+                                  description: 'The last copy of a Switchover or Failback reads every file. With false it trusts timestamps, which shortens the downtime for large volumes. Default: true.'
+                                  type: boolean
+                                pruneInterval:
+                                  description: 'How often the data of deleted recovery points is removed from the bucket. Default: 1h.'
+                                  type: string
+                                  minLength: 2
+                                  maxLength: 16
+                                  pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
+                            volSync:
+                              description: Settings for PVCs that VolSync copies.
+                              type: object
+                              properties:
+                                serviceType:
+                                  description: 'Type of the Service that receives the data of each PVC. ClusterIP needs a network that spans both regions. Default: LoadBalancer.'
+                                  type: string
+                                  enum:
+                                    - LoadBalancer
+                                    - ClusterIP
+                                serviceAnnotations:
+                                  description: Annotations of those Services, for example to choose the scheme of the load balancer.
+                                  type: object
+                                  additionalProperties:
+                                    type: string
+                                    maxLength: 1024
+                                  maxProperties: 32
                         transforms:
                           description: How objects differ in the recovery region.
                           type: array
@@ -4050,6 +4206,50 @@ spec:
                     - edges
                     - leftOut
                     - longestPath
+                transfers:
+                  description: Copies of volume data that are in progress.
+                  type: array
+                  items:
+                    type: object
+                    properties:
+                      claim:
+                        description: '`PersistentVolumeClaim/namespace/name`.'
+                        type: string
+                        maxLength: 600
+                      operation:
+                        description: 'Snapshot: the storage prepares a first snapshot. Backup: upload from the source. Prefill, Restore: download, in advance or for a DRExecution.'
+                        type: string
+                        enum:
+                          - Snapshot
+                          - Backup
+                          - Prefill
+                          - Restore
+                      region:
+                        description: Where it runs.
+                        type: string
+                        maxLength: 253
+                      bytesDone:
+                        description: Bytes processed, including unchanged ones.
+                        type: integer
+                        format: int64
+                      bytesTotal:
+                        description: Size of all files.
+                        type: integer
+                        format: int64
+                      bytesPerSecond:
+                        description: Recent rate.
+                        type: integer
+                        format: int64
+                      secondsRemaining:
+                        description: Estimate at that rate.
+                        type: integer
+                        format: int64
+                    required:
+                      - claim
+                      - operation
+                      - region
+                  maxItems: 128
+                  x-kubernetes-list-type: atomic
                 volumes:
                   description: How the data of each claim reaches the recovery region; those without data in the point first.
                   type: array
@@ -4065,6 +4265,7 @@ spec:
                         type: string
                         enum:
                           - SnapshotHandle
+                          - Mover
                           - VeleroDataMover
                           - VolSync
                           - Shared
@@ -4081,6 +4282,75 @@ spec:
                         type: string
                         format: date-time
                         maxLength: 40
+                      consistency:
+                        description: 'Stopped: no Pod used the PVC. Application: hooks ran around the copy. Crash: a snapshot, as after a power failure. None: files were read while they were in use.'
+                        type: string
+                        enum:
+                          - Stopped
+                          - Application
+                          - Crash
+                          - None
+                      snapshotDriver:
+                        description: CSI driver that takes a snapshot for each copy.
+                        type: string
+                        maxLength: 253
+                      snapshotLocation:
+                        description: 'For SnapshotHandle: where its VolumeSnapshotClass stores snapshots, if it names a location.'
+                        type: string
+                        maxLength: 253
+                      repository:
+                        description: 'For Mover: its restic repository, below `antipode/volumes/`.'
+                        type: string
+                        maxLength: 512
+                      snapshot:
+                        description: 'For Mover: ID of the restic snapshot.'
+                        type: string
+                        maxLength: 64
+                      bytes:
+                        description: 'For Mover: size of all files.'
+                        type: integer
+                        format: int64
+                      bytesUploaded:
+                        description: 'For Mover: what the last copy added to the bucket.'
+                        type: integer
+                        format: int64
+                      restored:
+                        description: Evidence that data copied by this method can be restored. Without it the PVC is not protected.
+                        type: object
+                        properties:
+                          region:
+                            description: The region that restored it.
+                            type: string
+                            maxLength: 253
+                          at:
+                            description: When that was first observed.
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                        required:
+                          - region
+                          - at
+                      prefill:
+                        description: 'For Mover: the last restore in the recovery region.'
+                        type: object
+                        properties:
+                          state:
+                            description: Result of the last refresh.
+                            type: string
+                            enum:
+                              - Ready
+                              - Failed
+                          asOf:
+                            description: 'For Ready: the instant of the data in the volume.'
+                            type: string
+                            format: date-time
+                            maxLength: 40
+                          message:
+                            description: 'For Failed: the cause and the fix.'
+                            type: string
+                            maxLength: 4096
+                        required:
+                          - state
                     required:
                       - claim
                       - strategy
@@ -4090,7 +4360,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - claim
                 data:
-                  description: Volume claims whose data is in the newest verified point, of all that have any, `2/3`; without those that the spec excludes.
+                  description: PVCs whose data is protected, of all that have any, `2/3`; without those that the spec excludes.
                   type: string
                   maxLength: 16
                 feasibility:

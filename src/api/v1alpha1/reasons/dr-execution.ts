@@ -14,6 +14,8 @@ export const drExecutionReasons = {
   AlreadyRun: 'A DRExecution of this name has moved the scenario before; nothing was touched.',
   RunsElsewhere: 'The application is not in the region that the move is to leave; nothing was touched.',
   NotClosable: 'A Switchover or Failback could not close one of the regions; nothing was touched.',
+  CaptureTooSlow:
+    'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback. Nothing was changed.',
   LastMoveUnsettled:
     'The region that the last move left is not closed yet, or copying has not turned round; nothing was touched.',
   NamesStuck: 'A name could not follow a Switchover or Failback; nothing was touched.',

@@ -51,7 +51,7 @@ export const drScenarioReasons = {
   Feasible:
     'The objectives can be met as far as is measured, and the recovery cluster would take everything it could be asked about; the message counts what it could not.',
   StoreInSourceRegion:
-    'The bucket of the recovery points is in the source region: with the region lost, none could be read.',
+    'The bucket, or the location of volume snapshots, is in the source region and would be lost with it.',
   Unplannable:
     'The newest recovery point is too large for one execution, or cannot be put into an order; the message says what to do.',
   RPOTooShort: 'The RPO is shorter than the captures take; the message says which would hold.',
@@ -78,6 +78,12 @@ export const drScenarioReasons = {
   VolumeDataCopied: 'The data of every volume claim that has any is part of the newest recovery point.',
   VolumeDataNotCopied:
     'Volume claims are recreated empty: their data is not part of the recovery point, or is in another region than the recovery region; the message says why.',
+  RestoreNotVerified:
+    'The data is in the recovery point, but the recovery region has not yet restored data by that method.',
+  RestoreFailed:
+    'The recovery region could not restore the newest data of a PVC. The message gives the cause.',
+  LiveCopyNotAllowed:
+    'A PVC is copied while in use, without a snapshot or hooks, and is not listed in mover.allowLiveCopy.',
   // DNSReady
   RecordsServed:
     'Every name answers with the active region on its authoritative servers, and nothing seen there keeps it from being moved.',

@@ -55,7 +55,8 @@ async function copy(
   const engine = engineFor(world, deps);
   const spec = ofClosedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
   const target = deps.clusters.region(world.plan.recoveryRegion);
-  const regions = { source: cluster, recovery: target.kind === 'available' ? target.cluster : undefined };
+  const recovery = target.kind === 'available' ? target.cluster : undefined;
+  const regions = { source: cluster, recovery, isSourceFenced: true };
   // Else the newest point might be confirmed, with its own instant.
   engine.forget(scenario);
   const result = await captureAnew(

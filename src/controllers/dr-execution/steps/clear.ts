@@ -8,7 +8,7 @@ import { keptUntil } from '../../../gates/left-behind/kept-volumes.ts';
 import { liveObjects } from '../../../gates/left-behind/objects.ts';
 import { type AtGate, gateStep } from './gates.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { describe, isObstacle, named } from './obstacle.ts';
+import { awaiting, describe, isObstacle, named } from './obstacle.ts';
 
 export const clear = gateStep({
   side: 'to',
@@ -42,6 +42,7 @@ async function makeWay(gate: AtGate, context: RestoreContext, signal: AbortSigna
     claims.length === 0 ? [] : await engine.restore(point, claims, identity, target, options, signal);
   // What waiting cannot help with fails the step of its unit, and all else goes on.
   const passing = outcomes.filter(isObstacle).filter(({ kind }) => kind !== 'foreign' && kind !== 'refused');
+  if (passing.length > 0 && passing.every(({ kind }) => kind === 'awaited')) return awaiting(passing);
   if (passing.length > 0) return { kind: 'blocked', message: named(passing.map(describe)) };
   const stale = await liveObjects(target, clearing.stale, signal);
   const notes = [

@@ -15,7 +15,7 @@ import type { Cache } from '../deps.ts';
 import { afterRestore } from './after-restore.ts';
 import { hooksOf } from './hooks-of.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { describe, isObstacle, named, type Obstacle } from './obstacle.ts';
+import { awaiting, describe, isObstacle, named, type Obstacle } from './obstacle.ts';
 import { inPoint, readinessContext } from './readiness-context.ts';
 import { restoredClaims } from './restored-claims.ts';
 import type { StepActions } from './step.ts';
@@ -142,8 +142,7 @@ function dataState(evidence: Evidence | undefined): Readiness | undefined {
 
 /** What waiting cannot help with comes first, and decides; what a controller is still to make is looked for at the pace of looks. */
 function inTheWay(obstacles: readonly Obstacle[]): Observation {
-  if (obstacles.every(({ kind }) => kind === 'awaited'))
-    return { kind: 'waiting', message: named(obstacles.map(describe)) };
+  if (obstacles.every(({ kind }) => kind === 'awaited')) return awaiting(obstacles);
   const hopeless = obstacles.filter(({ kind }) => kind !== 'blocked' && kind !== 'awaited');
   const message = named((hopeless.length > 0 ? hopeless : obstacles).map(describe));
   return { kind: hopeless.length > 0 ? 'failed' : 'blocked', message };

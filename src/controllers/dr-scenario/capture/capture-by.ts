@@ -42,6 +42,7 @@ export type CapturedBy =
       readonly kind: 'succeeded';
       readonly point: PublishedPoint;
       readonly verifiedAt: Instant;
+      readonly restored: readonly string[];
       /** What could not be seen of the point when it was proven. */
       readonly warnings: readonly string[];
       readonly stored: Stored;
@@ -85,11 +86,11 @@ async function captureAndVerify(
   const proof = await prove(point, spec, () => engine.verify(point, spec, regions, signal));
   // What is not proven is pruned too: else such points would pile up with their snapshots.
   if (proof.kind === 'failed') return { ...proof, stored: await prune() };
-  const { at: verifiedAt, warnings } = proof;
+  const { at: verifiedAt, warnings, restored } = proof;
   const comparing = { world, spec, engine, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdVanished(point.manifest, comparing, signal);
   const stored = await prune(point, vanished);
-  return { kind: 'succeeded', point, verifiedAt, warnings, stored, vanished };
+  return { kind: 'succeeded', point, verifiedAt, restored, warnings, stored, vanished };
 }
 
 async function prove(

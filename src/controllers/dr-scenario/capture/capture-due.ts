@@ -9,6 +9,7 @@ import {
   captureBefore,
   type NextCapture,
   type nextCapture,
+  withinLimit,
 } from '../../../domain/protection/schedule.ts';
 import {
   elapsed,
@@ -20,6 +21,7 @@ import {
   parseDuration,
   type Tick,
 } from '../../../domain/time.ts';
+import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
 import { type ScenarioWorld } from '../world.ts';
 import { rankOf } from './capture-rank.ts';
 
@@ -52,7 +54,9 @@ export function scheduled(
     spread: spreadOf(world.object.metadata.uid ?? ''),
     now: now.tick,
   };
-  const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, plan);
+  const limit = snapshotLimit(spec.replication.volumes, world.parsed.status.volumes);
+  const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
+  const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
   return { kind: 'now', ...rankOf(world, cache, rpo, now) };
 }

@@ -34,7 +34,14 @@ function run(answer: Engine['capture'], subject: Partial<Subject> = {}, its: Par
   const clock = manualClock();
   const engine = partialEngine({
     capture: answer,
-    verify: async () => ({ kind: 'verified', at: clock.now(), compared: 1, changedSince: 0, warnings: [] }),
+    verify: async () => ({
+      kind: 'verified',
+      at: clock.now(),
+      compared: 1,
+      changedSince: 0,
+      warnings: [],
+      restored: [],
+    }),
     prune: async () => ({ kept: [], removed: [] }),
     ...its,
   });

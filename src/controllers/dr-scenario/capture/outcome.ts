@@ -27,6 +27,8 @@ type Ended =
       readonly kind: 'succeeded';
       readonly point: PublishedPoint;
       readonly verifiedAt: Instant;
+      /** Keys of the PVCs for whose method the recovery region has restored a volume. Default: none. */
+      readonly restored?: readonly string[];
       /** What has vanished from the source since an earlier point. Default: not much. */
       readonly vanished?: Vanished | undefined;
       readonly stored: Stored;

@@ -12,8 +12,9 @@ import { type Forecast, forecast } from '../../../domain/protection/forecast.ts'
 import type { Lack } from '../../../domain/protection/lacking/lack.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { planFindings } from '../../../domain/protection/plan-findings.ts';
-import { storeFindings } from '../../../domain/protection/store-place.ts';
+import { snapshotFindings, storeFindings } from '../../../domain/protection/store-place.ts';
 import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
+import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
 import type { Decision } from '../decide.ts';
 import { newestPointOf, type ScenarioWorld } from '../world.ts';
 import type { FeasibilityCache } from './feasible.ts';
@@ -46,17 +47,20 @@ export function feasibilityView(
   const predicted = graph === undefined ? undefined : predict(world, inForce, graph);
   const lacks = isAway ? [] : (cache?.lacks ?? []);
   const recovery = isAway ? away(activeRegion) : (cache?.answer ?? NO_POINT);
+  const { volumes } = world.parsed.status;
+  const providerRegion = world.regions.get(inForce.source.region)?.providerRegion;
   const verdict = decideFeasibility({
     rpo: parseDuration(inForce.objectives.rpo) ?? millis(0),
     rto: parseDuration(inForce.objectives.rto) ?? millis(0),
     captures: captures.length > 0 ? captures : lastCapture(world.parsed.status),
+    snapshotLimit: snapshotLimit(inForce.replication.volumes, volumes),
     forecast: predicted,
     recovery,
     plan:
       graph === undefined
         ? []
         : planFindings({ name: `recovery point ${cache?.point}`, ...graph }, hostnamesOf(inForce)),
-    store: storeFindings(inForce, world.regions.get(inForce.source.region)?.providerRegion),
+    store: [...storeFindings(inForce, providerRegion), ...snapshotFindings(volumes ?? [], providerRegion)],
     lacks,
   });
   return { verdict, forecast: predicted, recovery, lacks };

@@ -6,6 +6,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
+import { isRestoredByVelero } from '../../../domain/volumes/methods.ts';
 import type { Store } from '../../../store/store.ts';
 import { readArchive } from '../../points/archive.ts';
 import { archiveKey } from '../../points/layout.ts';
@@ -17,7 +18,7 @@ const isClaim = ({ apiVersion, kind }: KubeObject): boolean =>
 
 /** Keys of claims that are not Velero's to make: it would have them given any free volume. @param manifest as it reads in the recovery region */
 export function claimsOfNoMover({ volumes = [] }: Pick<PointManifest, 'volumes'>): ReadonlySet<string> {
-  return new Set(volumes.flatMap(({ claim, strategy }) => (strategy === 'VeleroDataMover' ? [] : [claim])));
+  return new Set(volumes.flatMap((volume) => (isRestoredByVelero(volume) ? [] : [volume.claim])));
 }
 
 /** Velero finds the upload of a claim, and names its operation, by what is on the claim. */

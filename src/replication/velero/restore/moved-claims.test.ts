@@ -2,10 +2,11 @@ import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { classifyMoved } from '../../../domain/volumes/moved.ts';
 import { anObject } from '../../../testing/objects.ts';
 import { partialCluster } from '../../../testing/region.ts';
 import { restoreFile, waveName } from '../settings.ts';
-import { classifyMoved, noteClaims, unfilled } from './moved-claims.ts';
+import { noteClaims, unfilled } from './moved-claims.ts';
 
 const POINT = 'dr-shop-20260102030405';
 const KEY = 'PersistentVolumeClaim/shop/data';

@@ -4,6 +4,7 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { isOpen } from '../../../domain/volumes/moved.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createUnlessThere } from '../../../kube/create-unless-there.ts';
 import type { Log } from '../../../kube/log.ts';
@@ -19,7 +20,7 @@ import { describeStage, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage
 import { type Followed, untilEnded } from '../until-ended.ts';
 import { absentOf } from './absent.ts';
 import { type Derived, derive } from './derived.ts';
-import { isOpen, movedClaims, unfilled } from './moved-claims.ts';
+import { movedClaims, unfilled } from './moved-claims.ts';
 import { outcome } from './restore-outcome.ts';
 
 export interface WaveDeps {

@@ -1,15 +1,12 @@
 /** This file chooses a way for each claim of a point, with what is known at the moment. */
-import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { toRfc3339 } from '../../../domain/time.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
-import { type Choice, chooseStrategy } from '../../../domain/volumes/strategy.ts';
+import { type Choice, chooseStrategy, chosenMethod, snapshotFor } from '../../../domain/volumes/strategy.ts';
 import type { Regions } from '../../engine.ts';
-import type { Taken, Wanted } from '../cut/snapshots.ts';
+import type { Wanted } from '../cut/snapshots.ts';
 import type { Pair, Trials } from '../cut/trials.ts';
-import { modeOf } from '../kinds.ts';
-import type { ToSync } from '../volsync/listen.ts';
+import type { Assignment, Copies } from '../methods/method.ts';
 import type { Surveyed, VolumeFacts } from './facts.ts';
 
 /** The keys are refKeys of the claims. */
@@ -44,21 +41,15 @@ export const withVolume = (choices: Choices): ReadonlySet<string> =>
 /** Returns the claims of which snapshots are to be taken. */
 export function wantedOf(choices: Choices): readonly Wanted[] {
   return [...choices.values()].flatMap(({ surveyed: { claim }, choice }) => {
-    if (choice.kind !== 'snapshot') return [];
-    const { snapshotClass, driver } = choice;
-    return [{ claim, snapshotClass, driver }];
+    const snapshot = snapshotFor(choice);
+    return snapshot === undefined ? [] : [{ claim, ...snapshot }];
   });
 }
 
-/** Returns the claims that VolSync is to copy. */
-export function synced(choices: Choices): readonly ToSync[] {
-  return [...choices.values()].flatMap(({ surveyed: { claim, facts }, choice }) => {
-    if (choice.kind !== 'volsync') return [];
-    const { volume, recoveryClass } = facts;
-    const driver = volume.kind === 'csi' ? volume.driver : undefined;
-    return [{ claim, reason: choice.reason, drivers: { source: driver, recovery: recoveryClass?.driver } }];
-  });
-}
+export const assignmentsOf = (choices: Choices): readonly Assignment[] =>
+  [...choices.values()].flatMap(({ surveyed, choice }) =>
+    choice.kind === 'impossible' ? [] : [{ surveyed, choice }],
+  );
 
 /** This says how the data of the claims is in a point. */
 export interface VolumeData {
@@ -69,18 +60,10 @@ export interface VolumeData {
 
 export const NO_DATA: VolumeData = { volumes: [], withoutData: [] };
 
-/** @param copied by VolSync */
-export function describeVolumes(
-  choices: Choices,
-  taken: ReadonlyMap<string, Taken>,
-  copied: ReadonlyMap<string, PointVolume>,
-): VolumeData {
+export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
   const all = [...choices].map(([claim, { surveyed, choice }]) => {
-    const snapshot = taken.get(claim);
-    const way =
-      choice.kind === 'snapshot' && snapshot !== undefined
-        ? snapshotVolume(surveyed.claim, choice, snapshot)
-        : (copied.get(claim) ?? notCopied(claim, choice));
+    const copy = copies.get(claim);
+    const way = typeof copy === 'object' ? copy : notCopied(claim, choice);
     const { source } = surveyed;
     const volume = source === undefined ? way : { ...way, volume: source };
     const isMissing = volume.strategy === 'Exclude' && !(choice.kind === 'exclude' && !choice.hasData);
@@ -95,7 +78,7 @@ export function describeVolumes(
 /** Returns how the data of each claim would get into a point, if one were made now. */
 export function plannedData(choices: Choices): VolumeData {
   const volumes = [...choices].map(([claim, { choice }]): PointVolume => {
-    const strategy = WAYS[choice.kind];
+    const strategy = chosenMethod(choice);
     return strategy === undefined || choice.kind === 'impossible'
       ? notCopied(claim, choice)
       : { claim, strategy, reason: choice.reason };
@@ -104,12 +87,6 @@ export function plannedData(choices: Choices): VolumeData {
     choice.kind === 'impossible' || (choice.kind === 'exclude' && choice.hasData);
   return { volumes, withoutData: [...choices].flatMap(([claim, one]) => (hasNone(one) ? [claim] : [])) };
 }
-
-const WAYS: Readonly<Partial<Record<Choice['kind'], PointVolume['strategy']>>> = {
-  snapshot: 'SnapshotHandle',
-  volsync: 'VolSync',
-  'data-mover': 'VeleroDataMover',
-};
 
 function notCopied(claim: string, choice: Choice): PointVolume {
   if (choice.kind === 'shared') return { claim, strategy: 'Shared', reason: choice.reason };
@@ -122,26 +99,3 @@ export const excluded = (claim: string, reason: string): PointVolume => ({
   strategy: 'Exclude',
   reason,
 });
-
-function snapshotVolume(
-  claim: KubeObject,
-  { driver, reason }: Extract<Choice, { kind: 'snapshot' }>,
-  taken: Taken,
-): PointVolume {
-  const { namespace, name, handle, cutAt, restoreSize, group, groupHandle } = taken;
-  return {
-    claim: taken.claim,
-    strategy: 'SnapshotHandle',
-    reason,
-    instant: toRfc3339(cutAt),
-    snapshot: {
-      driver,
-      handle,
-      name: `${namespace}/${name}`,
-      ...(restoreSize === undefined ? {} : { restoreSize }),
-      sourceVolumeMode: modeOf(claim),
-      ...(group === undefined ? {} : { group: `${namespace}/${group}` }),
-      ...(groupHandle === undefined ? {} : { groupHandle }),
-    },
-  };
-}

@@ -1,5 +1,5 @@
 /** This file chooses the class that snapshots of a driver are cut by. */
-import { textAt } from '../../../api/fields.ts';
+import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DriverFacts } from '../../../domain/volumes/strategy.ts';
 import { classesOf } from './driver-class.ts';
@@ -15,6 +15,15 @@ export function snapshotClassFor(
   source: string,
 ): DriverFacts['snapshotClass'] {
   const missing = (message: string) => ({ kind: 'missing' as const, message });
+  const found = (name: string) => {
+    const parameters = fieldsAt(
+      classes.find(({ metadata }) => metadata.name === name),
+      'parameters',
+    );
+    // The parameters of Google's and Azure's disk drivers.
+    const location = textAt(parameters, 'storage-locations') ?? textAt(parameters, 'location');
+    return { kind: 'found' as const, name, ...(location !== undefined && { location }) };
+  };
   if (requested !== undefined) {
     const named = classes.find(({ metadata }) => metadata.name === requested);
     if (named === undefined)
@@ -23,10 +32,10 @@ export function snapshotClassFor(
       );
     if (textAt(named, 'driver') !== driver)
       return missing(`VolumeSnapshotClass ${requested} is not of ${driver}`);
-    return { kind: 'found', name: requested };
+    return found(requested);
   }
   const { all, standard } = classesOf(driver, classes);
-  if (standard !== undefined) return { kind: 'found', name: standard };
+  if (standard !== undefined) return found(standard);
   return missing(
     all.length === 0
       ? `${source} has no VolumeSnapshotClass of ${driver}: create one`

@@ -12,8 +12,8 @@ import { inParallel } from '../../../kube/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { MANIFESTS, nameOfKey, nameStem } from '../../points/layout.ts';
 import type { Trials } from '../cut/trials.ts';
-import { isOfFormer, type KindName, listOf, type Maker, pointOf, selectorOf, typeOf } from '../kinds.ts';
-import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../volsync/kinds.ts';
+import { isOfFormer, listOf, type Maker, pointOf, selectorOf } from '../kinds.ts';
+import { METHODS } from '../methods/methods.ts';
 import { removeChecks } from './checks.ts';
 import type { LateContents } from './late-contents.ts';
 import {
@@ -95,6 +95,17 @@ export interface SweepDeps {
   readonly trials: Pick<Trials, 'lateContents'>;
 }
 
+/** Names of the recovery points that are published, listed or being captured. @throws StoreError */
+export async function pointsInUse(
+  { maker, store, busy, listed }: Pick<SweepDeps, 'maker' | 'store' | 'busy' | 'listed'>,
+  signal: AbortSignal,
+): Promise<ReadonlySet<string>> {
+  // Read first: a point that is published during the listing was busy before it.
+  const capturing = [...busy];
+  const published = await store.list(`${MANIFESTS}${nameStem(maker.owner)}`, signal);
+  return new Set([...capturing, ...published.map(nameOfKey), ...listed]);
+}
+
 /**
  * Removes the snapshots in a region of which no published point knows: their
  * point was removed, or its capture was killed. Those made for a scenario of this
@@ -107,23 +118,19 @@ export async function removeSnapshotsOfNone(
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const stem = `${MANIFESTS}${nameStem(maker.owner)}`;
   try {
-    // Before the snapshots: a point that is published meanwhile was busy when they were listed.
-    const before = new Set(busy);
-    const published = new Set((await store.list(stem, signal)).map(nameOfKey));
-    const isInUse = (point: string): boolean =>
-      published.has(point) || listed.has(point) || before.has(point) || busy.has(point);
+    const inUse = await pointsInUse({ maker, store, busy, listed }, signal);
+    const isInUse = (point: string): boolean => inUse.has(point) || busy.has(point);
     const isNeeded: IsNeeded = (point, object) =>
       isInUse(point) || (isOfFormer(object, maker) && !gone.has(point));
     const removed = await removeSnapshots(maker, isNeeded, region, trials.lateContents, signal);
     const { points } = removed;
     if (points.length > 0) log.info({ points, cluster: region.name }, 'removed the snapshots of points');
-    const failed = [
-      ...removed.failed,
-      ...(await removeSyncs(maker, isNeeded, region, signal)),
-      ...(await removeChecks(maker, isInUse, region, signal)),
-    ];
+    const failed = [...removed.failed];
+    const context = { maker, isNeeded, isBusy: (point: string) => busy.has(point) };
+    for (const method of Object.values(METHODS))
+      failed.push(...((await method.clean?.(context, region, signal)) ?? []));
+    failed.push(...(await removeChecks(maker, isInUse, region, signal)));
     if (failed.length === 0) return undefined;
     signal.throwIfAborted();
     return describeFailed(failed);
@@ -131,29 +138,4 @@ export async function removeSnapshotsOfNone(
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     return error.message;
   }
-}
-
-/** What directs VolSync is marked with the newest point that it was used for. */
-function removeSyncs(
-  maker: Maker,
-  isNeeded: IsNeeded,
-  region: Cluster,
-  signal: AbortSignal,
-): Promise<readonly KubeError[]> {
-  const labelSelector = selectorOf(maker, 'volsync');
-  const ofKind = async (kind: KindName): Promise<void> => {
-    const type = await typeOf(region, kind, signal);
-    if (type === undefined) return;
-    for (const object of await listOf(region, kind, { labelSelector }, signal)) {
-      const point = pointOf(object, maker);
-      const { namespace = '', name } = object.metadata;
-      if (point !== undefined && !isNeeded(point, object))
-        await region.remove(type, { namespace, name }, signal);
-    }
-  };
-  const kinds = [REPLICATION_SOURCE, REPLICATION_DESTINATION];
-  return tryEach(
-    kinds.map((kind) => () => ofKind(kind)),
-    signal,
-  );
 }

@@ -5,29 +5,29 @@
  * source are read, so that they are of the same moment as the data, while the
  * storage gets the snapshots ready.
  */
-import type { KubeObject } from '../../../api/object.ts';
+import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { type Instant, instant, type Tick } from '../../../domain/time.ts';
+import { between, type Instant, instant, seconds, type Tick } from '../../../domain/time.ts';
+import { firstSnapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { isSurrounded } from '../../hooks/around-capture.ts';
 import {
-  type Choices,
   chooseAll,
   describeVolumes,
   impossibilities,
   pairOf,
-  synced,
   type VolumeData,
+  wantedOf,
   withVolume,
 } from '../choose/choose.ts';
 import { removeSnapshots } from '../clean/clean.ts';
 import { removeTheseSnapshots } from '../clean/remove-snapshots.ts';
 import { describeFailed } from '../clean/try-each.ts';
-import type { Syncs } from '../volsync/volsync.ts';
+import { problemsIn, type StartedCopy } from '../methods/method.ts';
 import { type Asked, askForAll } from './ask.ts';
 import { follow, type Milestone } from './follow.ts';
 import { lookAtGroups, protectGroups } from './groups.ts';
-import { type Incomplete, incomplete, type PlannedCut } from './plan-cut.ts';
+import { assignedBy, type Incomplete, incomplete, type PlannedCut } from './plan-cut.ts';
 import { detailsOf, keyOfClaim, lookAtSnapshots, protect, type Taken } from './snapshots.ts';
 import { tryDrivers } from './try-drivers.ts';
 
@@ -58,48 +58,65 @@ export async function carryOut(planned: PlannedCut, signal: AbortSignal): Promis
 }
 
 async function cut(work: Work, signal: AbortSignal): Promise<CutEnd> {
-  const { regions, choices, ready } = work;
+  const { regions, choices, prepared } = work;
   const { asked, refused } = await askForAll(work, signal);
   if (refused.size > 0) return incomplete(refused);
   const { reached, problems } = await until('cut', work, asked, signal);
   if (problems.size > 0) return incomplete(problems);
   const taken = await detailsOf(reached, regions.source, signal);
-  const syncs = await ready?.start(signal);
-  // What hooks have frozen stays so until VolSync has cut too; without them nothing waits for it.
-  const uncut = isSurrounded(work.spec.replication.hooks) ? await syncs?.untilCut(signal) : undefined;
-  if (uncut !== undefined && uncut.size > 0) return incomplete(uncut);
+  const started = new Map<MethodName, StartedCopy>();
+  for (const [name, copy] of prepared) started.set(name, await copy.start(signal));
+  // An application that hooks have frozen stays so until every method has its data. Without hooks nothing waits.
+  for (const copy of isSurrounded(work.spec.replication.hooks) ? started.values() : []) {
+    const inconsistent = await copy.untilConsistent?.(signal);
+    if (inconsistent !== undefined && inconsistent.size > 0) return incomplete(inconsistent);
+  }
   const instants = [
     ...[...taken.values()].map(({ cutAt }) => cutAt),
-    ...(syncs === undefined ? [] : [syncs.at]),
+    ...[...started.values()].flatMap(({ at }) => at ?? []),
   ];
   return {
     kind: 'cut',
     cut: {
       at: instants.length === 0 ? undefined : instant(Math.min(...instants)),
       claims: withVolume(choices),
-      settle: (settling) => orDiscard(work, () => settle(work, asked, syncs, settling), settling),
+      settle: (settling) => orDiscard(work, () => settle(work, asked, started, settling), settling),
       discard: (discarding) => discard(work, discarding),
     },
   };
 }
 
-function until(milestone: Milestone, work: Work, { groups, singles }: Asked, signal: AbortSignal) {
-  const { wanted, point, maker, regions, since, patience, clock } = work;
+/** A first snapshot that takes longer than this is shown in status.transfers. */
+const SLOW_SNAPSHOT = seconds(10);
+
+async function until(milestone: Milestone, work: Work, { groups, singles }: Asked, signal: AbortSignal) {
+  const { wanted, point, maker, regions, since, patience, clock, copiedBefore, spec } = work;
+  const transfers = work.mover?.transfers;
+  const keys = wanted.map(({ claim }) => keyOfClaim(claim));
+  const first = keys.filter((key) => milestone === 'ready' && !copiedBefore.has(key));
+  const transferOf = (claim: string) =>
+    ({ claim, operation: 'Snapshot', region: regions.source.name }) as const;
   const look = async (looking: AbortSignal) => {
+    if (between(since, clock.tick()) > SLOW_SNAPSHOT)
+      for (const key of first) transfers?.report(maker.owner, transferOf(key));
     const [grouped, single] = await Promise.all([
       lookAtGroups(groups, regions.source, looking),
       lookAtSnapshots(singles, point, maker, regions.source, looking),
     ]);
     return new Map([...grouped, ...single]);
   };
-  const keys = wanted.map(({ claim }) => keyOfClaim(claim));
-  return follow({ look, keys, milestone, since, patience, clock }, signal);
+  const slow = { keys: new Set(first), patience: firstSnapshotPatience(spec.replication.volumes) };
+  try {
+    return await follow({ look, keys, milestone, since, patience, slow, clock }, signal);
+  } finally {
+    for (const key of first) transfers?.end(maker.owner, transferOf(key));
+  }
 }
 
 async function settle(
   work: Work,
   asked: Asked,
-  syncs: Syncs | undefined,
+  started: ReadonlyMap<MethodName, StartedCopy>,
   signal: AbortSignal,
 ): Promise<Settled> {
   const { point, maker, regions, spec, wanted, facts, trials } = work;
@@ -112,44 +129,34 @@ async function settle(
   await protect([...taken.values()], point, maker, regions.source, signal);
   await protectGroups(asked.groups, point, maker, regions.source, signal);
   const pair = pairOf(spec, regions);
-  const unknown = await tryDrivers({ ...work, pair, recovery: regions.recovery }, wanted, taken, signal);
+  const byHandle = wanted.filter(
+    ({ claim }) => work.choices.get(keyOfClaim(claim))?.choice.kind === 'snapshot',
+  );
+  const trial = { ...work, pair, recovery: regions.recovery, transforms: spec.replication.transforms };
+  const unknown = await tryDrivers(trial, byHandle, taken, signal);
   if (unknown !== undefined) return { kind: 'incomplete', messages: [unknown] };
   // With what the trials have shown.
   const choices = chooseAll(facts, spec, pair, trials);
   const impossible = impossibilities(choices);
   if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
-  // Copies that are made in another way after all begin with a cut of their own.
-  const late = synced(choices).filter(({ claim }) => taken.has(keyOfClaim(claim)));
-  if (late.length > 0) return { kind: 'incomplete', messages: late.map(describeLate) };
-  const copied = await finishSyncs(syncs, signal);
-  if (copied.problems.size > 0) return incomplete(copied.problems);
-  await removeUseless(choices, reached, taken, work, signal);
-  return { kind: 'settled', data: describeVolumes(choices, taken, copied.volumes) };
-}
-
-const describeLate = ({ claim, reason }: ReturnType<typeof synced>[number]): string =>
-  `${keyOfClaim(claim)}: ${reason}; it is copied so from the next capture on`;
-
-async function finishSyncs(syncs: Syncs | undefined, signal: AbortSignal) {
-  const volumes = new Map<string, PointVolume>();
-  const problems = new Map<string, string>();
-  for (const [claim, ended] of (await syncs?.finish(signal)) ?? [])
-    if (typeof ended === 'string') problems.set(claim, ended);
-    else volumes.set(claim, ended);
-  return { volumes, problems };
-}
-
-/** Snapshots of drivers that the recovery region turned out not to read. */
-async function removeUseless(
-  choices: Choices,
-  snapshots: ReadonlyMap<string, KubeObject>,
-  taken: ReadonlyMap<string, Taken>,
-  { regions, trials }: Work,
-  signal: AbortSignal,
-): Promise<void> {
-  const useless = [...taken.keys()].filter((key) => choices.get(key)?.choice.kind !== 'snapshot');
-  const objects = useless.flatMap((key) => snapshots.get(key) ?? []);
+  const kept = [...taken.values()].filter(({ claim }) => choices.get(claim)?.choice.kind === 'snapshot');
+  const isInKeptGroup = ({ namespace, group }: Taken): boolean =>
+    group !== undefined && kept.some((other) => other.group === group && other.namespace === namespace);
+  const copies = new Map<string, PointVolume | string>();
+  for (const { name, items } of assignedBy(choices))
+    for (const [claim, copy] of (await started.get(name)?.finish(items, { taken, isInKeptGroup }, signal)) ??
+      [])
+      copies.set(claim, copy);
+  const failed = problemsIn(copies);
+  if (failed.size > 0) return incomplete(failed);
+  // The trial showed that nothing can use these.
+  const needed = new Set(wantedOf(choices).map(({ claim }) => keyOfClaim(claim)));
+  const useless = [...taken.values()].filter(
+    (snapshot) => !needed.has(snapshot.claim) && !isInKeptGroup(snapshot),
+  );
+  const objects = useless.flatMap(({ claim }) => reached.get(claim) ?? []);
   if (objects.length > 0) await removeTheseSnapshots(objects, regions.source, trials.lateContents, signal);
+  return { kind: 'settled', data: describeVolumes(choices, copies) };
 }
 
 /** Whatever ends otherwise than well leaves nothing behind; only what bears another capture's name is let be. */

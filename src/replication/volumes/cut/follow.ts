@@ -32,6 +32,8 @@ export interface Following {
   /** Since when is waited, and for how long. */
   readonly since: Tick;
   readonly patience: Millis;
+  /** These may take longer to become ready, as long as they are taken and report no error. */
+  readonly slow?: { readonly keys: ReadonlySet<string>; readonly patience: Millis };
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
 }
 
@@ -44,13 +46,12 @@ export interface Followed {
 
 /** Returns when all have reached the milestone or cannot any more. @throws what `look` throws */
 export async function follow(following: Following, signal: AbortSignal): Promise<Followed> {
-  const { look, keys, since, patience, clock } = following;
+  const { look, keys, since, clock } = following;
   const failingSince = new Map<string, Tick>();
   const met = new Set<string>();
   for (let pause: Millis = FIRST_PAUSE; ; pause = millis(Math.min(pause * 1.5, LONGEST_PAUSE))) {
     const seen = await look(signal);
     const now = clock.tick();
-    const overdue = between(since, now) >= patience;
     const reached = new Map<string, KubeObject>();
     const problems = new Map<string, string>();
     for (const key of keys) {
@@ -61,6 +62,8 @@ export async function follow(following: Following, signal: AbortSignal): Promise
         continue;
       }
       const error = errorOf(object);
+      const patience = patienceFor(key, object, following);
+      const overdue = between(since, now) >= patience;
       if (error === undefined) failingSince.delete(key);
       else if (!failingSince.has(key)) failingSince.set(key, now);
       const lasts = between(failingSince.get(key) ?? now, now) >= ERROR_LASTS;
@@ -73,6 +76,11 @@ export async function follow(following: Following, signal: AbortSignal): Promise
     if (reached.size + problems.size >= keys.length) return { reached, problems };
     await clock.sleep(pause, signal);
   }
+}
+
+function patienceFor(key: string, object: KubeObject | undefined, { patience, slow }: Following): Millis {
+  const isUnderWay = object !== undefined && hasReached(object, 'cut') && errorOf(object) === undefined;
+  return isUnderWay && slow?.keys.has(key) === true ? millis(Math.max(patience, slow.patience)) : patience;
 }
 
 /** Whether the storage has done that part for a snapshot object. */

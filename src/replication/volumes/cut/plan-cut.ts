@@ -3,17 +3,26 @@
  * way that is chosen for each. It takes its time and may refuse the point, so
  * it is done before hooks freeze anything.
  */
-import type { KubeObject } from '../../../api/object.ts';
-import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
 import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import { chosenMethod } from '../../../domain/volumes/strategy.ts';
 import type { Log } from '../../../kube/log.ts';
-import type { Regions } from '../../engine.ts';
-import { type Choices, chooseAll, impossibilities, pairOf, synced, wantedOf } from '../choose/choose.ts';
-import { type VolumeFacts, volumeFacts } from '../choose/facts.ts';
+import {
+  assignmentsOf,
+  type Choices,
+  chooseAll,
+  impossibilities,
+  pairOf,
+  wantedOf,
+} from '../choose/choose.ts';
+import { type FactsRequest, type VolumeFacts, volumeFacts } from '../choose/facts.ts';
 import type { Maker } from '../kinds.ts';
-import { type ReadySyncs, readySyncs } from '../volsync/volsync.ts';
-import { keyOfClaim, type Wanted } from './snapshots.ts';
+import type { PreparedCopy } from '../methods/method.ts';
+import { byMethod } from '../methods/methods.ts';
+import type { Mover } from '../mover/access.ts';
+
+import type { Wanted } from './snapshots.ts';
 import type { Trials } from './trials.ts';
 
 export interface VolumeDeps {
@@ -21,17 +30,12 @@ export interface VolumeDeps {
   readonly log: Log;
   readonly trials: Trials;
   readonly maker: Maker;
+  readonly mover?: Mover | undefined;
 }
 
-export interface CutRequest {
+export interface CutRequest extends Omit<FactsRequest, 'maker' | 'mover'> {
   /** Name of the point to be. */
   readonly point: string;
-  /** Of the source, that belong to the point. */
-  readonly claims: readonly KubeObject[];
-  readonly spec: DRScenarioSpec;
-  readonly regions: Regions;
-  /** refKeys of the claims whose data the newest point has. */
-  readonly copiedBefore: ReadonlySet<string>;
 }
 
 /** Without the data of these claims there is no point. */
@@ -48,7 +52,7 @@ export interface PlannedCut extends CutRequest, VolumeDeps {
   readonly choices: Choices;
   readonly wanted: readonly Wanted[];
   readonly patience: Millis;
-  readonly ready: ReadySyncs | undefined;
+  readonly prepared: ReadonlyMap<MethodName, PreparedCopy>;
 }
 
 /** Does all that can be done before anything is cut. @throws KubeError */
@@ -57,26 +61,25 @@ export async function planCut(
   deps: VolumeDeps,
   signal: AbortSignal,
 ): Promise<PlannedCut | Incomplete> {
-  const { claims, spec, copiedBefore } = request;
-  const facts = await volumeFacts(claims, spec, request.regions, copiedBefore, signal);
+  const { spec } = request;
+  const facts = await volumeFacts({ ...request, ...deps }, signal);
   const regions = { ...request.regions, recovery: facts.recovery };
   const choices = chooseAll(facts, spec, pairOf(spec, regions), deps.trials);
-  const impossible = [...impossibilities(choices), ...outOfReach(choices, regions, spec)];
+  const impossible = impossibilities(choices);
   if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
   const patience = snapshotPatience(spec.replication.volumes);
-  const wanted = wantedOf(choices);
-  const plan = { ...request, ...deps, regions, facts, choices, wanted, patience };
-  const ready = await readySyncs({ ...plan, claims: synced(choices) }, signal);
-  if (ready !== undefined && ready.problems.size > 0) return incomplete(ready.problems);
-  return { kind: 'planned', ...plan, ready };
+  const plan = { ...request, ...deps, regions, facts, choices, wanted: wantedOf(choices), patience };
+  const prepared = new Map<MethodName, PreparedCopy>();
+  for (const { name, method, items } of assignedBy(choices)) {
+    const copy = await method.prepare(items, plan, signal);
+    if (copy.problems.size > 0) return incomplete(copy.problems);
+    prepared.set(name, copy);
+  }
+  return { kind: 'planned', ...plan, prepared };
 }
 
-/** VolSync copies into the recovery region: without it the point would be made without their data. */
-function outOfReach(choices: Choices, { recovery }: Regions, spec: DRScenarioSpec): readonly string[] {
-  if (recovery !== undefined) return [];
-  const why = `${spec.recovery.region} cannot be reached, and VolSync copies it there`;
-  return synced(choices).map(({ claim }) => `${keyOfClaim(claim)}: ${why}`);
-}
+export const assignedBy = (choices: Choices) =>
+  byMethod(assignmentsOf(choices), ({ choice }) => chosenMethod(choice));
 
 export const incomplete = (problems: ReadonlyMap<string, string>): Incomplete => ({
   kind: 'incomplete',

@@ -6,7 +6,8 @@
  */
 import { numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { type Instant, instant } from '../../../domain/time.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
@@ -17,6 +18,7 @@ import {
   listOf,
   type Maker,
   marksOf,
+  modeOf,
   SNAPSHOT,
   SNAPSHOT_API,
   selectorOf,
@@ -175,4 +177,35 @@ export async function protect(
   await inParallel(taken, PARALLEL, ({ content }) =>
     cluster.mergePatch(type, { name: content }, patch, signal),
   );
+}
+
+/** A snapshot as the copy of a PVC. @param isSampled the recovery region has provisioned a volume from this driver's snapshots */
+export function snapshotVolume(
+  claim: KubeObject,
+  {
+    driver,
+    reason,
+    location,
+  }: { readonly driver: string; readonly reason: string; readonly location?: string },
+  isSampled: boolean,
+  taken: Taken,
+): PointVolume {
+  const { namespace, name, handle, cutAt, restoreSize, group, groupHandle } = taken;
+  return {
+    claim: taken.claim,
+    strategy: 'SnapshotHandle',
+    reason,
+    instant: toRfc3339(cutAt),
+    snapshot: {
+      driver,
+      handle,
+      name: `${namespace}/${name}`,
+      ...(restoreSize === undefined ? {} : { restoreSize }),
+      sourceVolumeMode: modeOf(claim),
+      ...(group === undefined ? {} : { group: `${namespace}/${group}` }),
+      ...(groupHandle === undefined ? {} : { groupHandle }),
+      ...(isSampled && { sampled: true }),
+      ...(location !== undefined && { location }),
+    },
+  };
 }

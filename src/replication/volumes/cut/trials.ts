@@ -9,6 +9,7 @@
 import { between, type Clock, minutes, type Tick } from '../../../domain/time.ts';
 import type { HandlesRead } from '../../../domain/volumes/strategy.ts';
 import { type LateContents, lateContents } from '../clean/late-contents.ts';
+import { createSamples, type Samples } from '../prove/samples.ts';
 
 /** What is frozen for a capture is so for as long as a group is waited for. */
 const ASK_FOR_GROUPS_AGAIN = minutes(60);
@@ -26,6 +27,7 @@ export interface Trials {
   cutsGroups(source: string, driver: string): boolean;
   learnNoGroups(source: string, driver: string): void;
   readonly lateContents: LateContents;
+  readonly samples: Samples;
   of(pair: Pair, driver: string): HandlesRead;
   learn(pair: Pair, driver: string, found: Exclude<HandlesRead, { kind: 'untried' }>): void;
   /** Whether claims without data are to be looked at again although nothing else has changed; notes that they are. */
@@ -47,13 +49,14 @@ export function createTrials(clock: Pick<Clock, 'tick'>): Trials {
     of: (pair, driver) => {
       const trial = known.get(keyOf(pair, driver));
       if (trial === undefined) return { kind: 'untried' };
-      const isOld = trial.found.kind === 'no' && between(trial.since, clock.tick()) >= TRY_AGAIN;
+      const isOld = trial.found.kind !== 'yes' && between(trial.since, clock.tick()) >= TRY_AGAIN;
       return isOld ? { kind: 'untried' } : trial.found;
     },
     learn: (pair, driver, found) => {
       known.set(keyOf(pair, driver), { found, since: clock.tick() });
     },
     lateContents: lateContents(clock),
+    samples: createSamples(clock),
     cutsGroups: (source, driver) => {
       const since = withoutGroups.get(JSON.stringify([source, driver]));
       return since === undefined || between(since, clock.tick()) >= ASK_FOR_GROUPS_AGAIN;

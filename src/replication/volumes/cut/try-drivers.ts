@@ -1,9 +1,16 @@
-/** Finds out whether the recovery region reads the snapshots of a driver, with the first that are taken. */
-import { type Clock, type Millis } from '../../../domain/time.ts';
+/**
+ * Finds out whether the recovery region reads the snapshots of a driver, with the first that are taken. A driver
+ * without LIST_SNAPSHOTS reports every handle as ready, so only a provisioned volume counts as yes.
+ */
+import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
+import { type Clock, type Millis, seconds } from '../../../domain/time.ts';
+import type { HandlesRead } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { classesIn, unreadable } from '../fill/import.ts';
 import { contentName, type Maker, marksOf, modeOf, selectorOf, snapshotName } from '../kinds.ts';
-import { keyOfClaim, type Taken, type Wanted } from './snapshots.ts';
+import { sampleClaim } from '../prove/sample.ts';
+import { sampleKey } from '../prove/samples.ts';
+import { keyOfClaim, snapshotVolume, type Taken, type Wanted } from './snapshots.ts';
 import type { Pair, Trials } from './trials.ts';
 
 export interface Trial {
@@ -15,7 +22,11 @@ export interface Trial {
   /** How long the recovery region may take to answer. */
   readonly patience: Millis;
   readonly clock: Clock;
+  readonly transforms: readonly TransformSpec[];
 }
+
+/** The provisioner retries within this time, so a refusal that is still there is not a passing one. */
+const REFUSAL_LASTS = seconds(15);
 
 /**
  * Has the recovery region read one snapshot of each driver of which it is not known.
@@ -42,6 +53,7 @@ export async function tryDrivers(
     const id = { namespace: claim.metadata.namespace ?? '', name: claim.metadata.name };
     const { handle, name } = snapshot;
     return {
+      claim,
       driver,
       snapshot: { driver, handle, name, sourceVolumeMode: modeOf(claim) },
       content: contentName('check', point, id),
@@ -52,9 +64,23 @@ export async function tryDrivers(
   });
   const labelSelector = selectorOf(maker, 'check', point);
   const problems = await unreadable(imports, recovery, { labelSelector, patience, clock }, signal);
-  for (const { driver, content } of imports) {
+  const volumes = wanted.flatMap(({ claim, driver }) => {
+    const snapshot = taken.get(keyOfClaim(claim));
+    return snapshot === undefined ? [] : [snapshotVolume(claim, { driver, reason: '' }, false, snapshot)];
+  });
+  const provision = async (claim: Wanted['claim']): Promise<Exclude<HandlesRead, { kind: 'untried' }>> => {
+    const volume = volumes.find((one) => one.claim === keyOfClaim(claim));
+    if (volume === undefined) return { kind: 'unconfirmed' };
+    const manifest = { name: point, volumes };
+    const sample = { ...trial, manifest, volume, claim, recovery, classes, refusalAfter: REFUSAL_LASTS };
+    const sampled = await sampleClaim(sample, signal);
+    if (sampled.kind === 'failed') return { kind: 'no', message: sampled.message };
+    trials.samples.ended(sampleKey(maker.owner, recovery.name, volume), sampled);
+    return { kind: sampled.kind === 'filled' ? 'yes' : 'unconfirmed' };
+  };
+  for (const { driver, content, claim } of imports) {
     const message = problems.get(content);
-    trials.learn(pair, driver, message === undefined ? { kind: 'yes' } : { kind: 'no', message });
+    trials.learn(pair, driver, message === undefined ? await provision(claim) : { kind: 'no', message });
   }
   return undefined;
 }

@@ -82,7 +82,11 @@ function restoreImport(
 }
 
 /** @param source name of a VolumeSnapshot in the claim's namespace */
-export function fill(claim: KubeObject, source: string, { snapshot }: PointVolume): KubeObject {
+export function fill(
+  claim: KubeObject,
+  source: string,
+  { snapshot }: Pick<PointVolume, 'snapshot'>,
+): KubeObject {
   const from = { apiGroup: SNAPSHOT_GROUP, kind: SNAPSHOT.kind, name: source };
   const spec: Fields = fieldsAt(claim, 'spec') ?? {};
   const storage = largest(textAt(spec, 'resources', 'requests', 'storage'), snapshot?.restoreSize);

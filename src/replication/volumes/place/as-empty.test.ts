@@ -53,7 +53,14 @@ async function restored(point: OpenPoint, existing?: KubeObject) {
   const data = claimData(point.manifest, { owner: shop, store: 'points' }, cluster);
   const replay = {
     target: new Target({ ...cluster, typeFor }, point),
-    volumes: placedClaims({ point, scenario: shop, target: cluster, lists, data }),
+    volumes: placedClaims({
+      point,
+      maker: { owner: shop, store: 'memory' },
+      scenario: shop,
+      target: cluster,
+      lists,
+      data,
+    }),
     recreating: new Map<string, string>(),
     point,
     scenario: shop,

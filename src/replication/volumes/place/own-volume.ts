@@ -13,6 +13,7 @@ import { isReservedFor } from '../../../domain/volumes/placement.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createOrFind, type Occupied, occupiedBy } from '../fill/occupied.ts';
 import type { Marks } from '../kinds.ts';
+import type { PlacedClaim } from '../methods/method.ts';
 
 const NAME_LIMIT = 253;
 const LABEL_LIMIT = 63;
@@ -90,3 +91,14 @@ export async function provideVolume(
   const there = await createOrFind(volume, target, signal);
   return isReservedFor(there, claim) ? undefined : occupiedBy(there, target);
 }
+
+export const givenAnotherVolume = (object: KubeObject, volume: string, { name }: Cluster): PlacedClaim => ({
+  object,
+  provide: async () => describeGiven(volume, name),
+});
+
+/** @param region that has the free volume */
+export const describeGiven = (volume: string, region: string): Occupied => ({
+  cause: `${region} would give it the free PersistentVolume ${volume}, with whatever is in that, instead of a new one`,
+  remedy: `reserve ${volume} for the claim that it is meant for by spec.claimRef, or delete it there`,
+});

@@ -6,32 +6,15 @@
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
-import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { isCopied } from '../../../domain/volumes/shared.ts';
-import type { Cluster } from '../../../kube/cluster.ts';
-import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
-import type { ClaimData } from '../fill/claim-data.ts';
-import type { Occupied } from '../fill/occupied.ts';
 import type { Marks } from '../kinds.ts';
-import type { SharedLists } from '../prove/shared-lists.ts';
+import type { PlacedClaim, ProvideContext } from '../methods/method.ts';
+import { methodOf } from '../methods/methods.ts';
 import { asEmpty } from './as-empty.ts';
-import { asBound, boundTo, provideVolume, volumeFor, waitingFor } from './own-volume.ts';
+import { asBound, boundTo, givenAnotherVolume, provideVolume, volumeFor, waitingFor } from './own-volume.ts';
 import { placeClaim } from './place-claim.ts';
-
-export interface PlacedClaim {
-  readonly object: KubeObject;
-  /** People should know this of it. */
-  readonly note?: string;
-  /**
-   * Makes what has to be there before it; that is harmless when it is there.
-   * @returns what stands in the way.
-   * @throws KubeError
-   */
-  readonly provide?: (signal: AbortSignal) => Promise<Occupied | undefined>;
-}
 
 export interface PlacedClaims {
   /**
@@ -47,16 +30,8 @@ export interface PlacedClaims {
   ): Promise<PlacedClaim | undefined>;
 }
 
-export interface PlacingDeps {
-  readonly point: OpenPoint;
+export interface PlacingDeps extends ProvideContext {
   readonly scenario: { readonly namespace: string; readonly name: string };
-  readonly target: Cluster;
-  /** They are lists of the target. */
-  readonly lists: SharedLists;
-  /** Claims whose data is in the point are filled from this. */
-  readonly data: ClaimData;
-  /** The user asks for this now. Default: what was asked for when the point was made. */
-  readonly request?: VolumesSpec | undefined;
 }
 
 export function placedClaims(deps: PlacingDeps): PlacedClaims {
@@ -65,27 +40,14 @@ export function placedClaims(deps: PlacingDeps): PlacedClaims {
     placed: async (key, object, existing, signal) => {
       if (kindOf(object) !== 'PersistentVolumeClaim') return undefined;
       const volume = volumes.get(key);
-      if (volume !== undefined && isCopied(volume)) return filled(deps, volume, object, existing, signal);
+      const method = methodOf(volume);
+      if (volume !== undefined && method !== undefined)
+        return method.provide(volume, object, existing, deps, signal);
       return existing === undefined
         ? created(deps, key, volume, object, signal)
         : changed(deps, volume, object, existing, signal);
     },
   };
-}
-
-/** What a data mover puts back is not ours to fill. */
-async function filled(
-  { data, lists, target, request }: PlacingDeps,
-  volume: PointVolume,
-  claim: KubeObject,
-  existing: KubeObject | undefined,
-  signal: AbortSignal,
-): Promise<PlacedClaim> {
-  const object = data.filled(volume.claim, claim);
-  if (volume.strategy === 'VeleroDataMover' || existing !== undefined) return { object };
-  const { placement } = await placeClaim({ claim, volume, request }, lists, signal);
-  if (placement.kind === 'given-another') return inTheWay(object, placement.volume, target);
-  return { object, provide: (providing) => data.provide(volume.claim, providing) };
 }
 
 async function created(
@@ -107,7 +69,7 @@ async function created(
       return { object: waitingFor(withoutSource(claim), name) };
     }
     case 'given-another':
-      return inTheWay(claim, placement.volume, target);
+      return givenAnotherVolume(claim, placement.volume, target);
     case 'new':
       break;
   }
@@ -161,15 +123,4 @@ function restored(
 const withoutSource = (claim: KubeObject): KubeObject => ({
   ...claim,
   spec: omit(fieldsAt(claim, 'spec') ?? {}, ['dataSource', 'dataSourceRef']),
-});
-
-const inTheWay = (object: KubeObject, volume: string, { name }: Cluster): PlacedClaim => ({
-  object,
-  provide: async () => describeGiven(volume, name),
-});
-
-/** @param region that has the free volume */
-export const describeGiven = (volume: string, region: string): Occupied => ({
-  cause: `${region} would give it the free PersistentVolume ${volume}, with whatever is in that, instead of a new one`,
-  remedy: `reserve ${volume} for the claim that it is meant for by spec.claimRef, or delete it there`,
 });

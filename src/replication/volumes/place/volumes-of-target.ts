@@ -9,8 +9,8 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
 import { type SharedLists, sharedLists } from '../prove/shared-lists.ts';
+import { describeGiven } from './own-volume.ts';
 import { placeClaim } from './place-claim.ts';
-import { describeGiven } from './placed-claims.ts';
 
 export interface VolumeLook {
   /** Whether its class has to make it a volume. */

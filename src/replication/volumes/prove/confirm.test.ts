@@ -12,8 +12,9 @@ import { anObject } from '../../../testing/objects.ts';
 import { partialCluster } from '../../../testing/region.ts';
 import { CHECK_NAMESPACE } from '../clean/checks.ts';
 import { CLAIM, CONTENT, marksOf, SNAPSHOT, SNAPSHOT_API } from '../kinds.ts';
+import type { Confirmation } from '../methods/method.ts';
 import { SERVED } from '../testing/served.ts';
-import { type Confirmation, confirmData } from './confirm.ts';
+import { confirmData } from './confirm.ts';
 import { createSamples, type Samples } from './samples.ts';
 
 const signal = new AbortController().signal;
@@ -106,7 +107,7 @@ const nothingIsLeft = (): void => {
 };
 
 test('a point counts when a volume was made of one of its snapshots, and nothing of it is left', async () => {
-  expect(await confirmed()).toEqual({ problems: [], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
   expect(told).toMatchObject([
     [{ claim: KEY, cluster: 'eu-north' }, expect.stringContaining('was restored')],
   ]);
@@ -127,7 +128,11 @@ test('snapshots of claims whose namespaces and names join to the same text are e
   ];
   const problem =
     'PersistentVolumeClaim/shop-cache/data: eu-north does not read its snapshot: no such snapshot';
-  expect(await confirmed({ ...manifest, volumes: both })).toEqual({ problems: [problem], warnings: [] });
+  expect(await confirmed({ ...manifest, volumes: both })).toEqual({
+    problems: [problem],
+    warnings: [],
+    restored: [],
+  });
 });
 
 test.each([
@@ -147,6 +152,7 @@ test.each([
   expect(await confirmed({ ...manifest, volumes: [volume] })).toEqual({
     problems: counts ? [] : [gone],
     warnings: [],
+    restored: counts ? [KEY] : [],
   });
 });
 
@@ -155,32 +161,32 @@ test('no point counts after a volume could not be made, until one is', async () 
   const problem = expect.stringMatching(
     /^PersistentVolumeClaim\/shop\/db: .*failed: the key of the snapshot/,
   );
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [] });
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
+  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
   nothingIsLeft();
   volumes = 'made';
-  expect(await confirmed()).toEqual({ problems: [], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
   volumes = 'refused';
-  expect(await confirmed()).toEqual({ problems: [], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
 });
 
 test('a region without the place to try it in is warned of with every point, until it could be tried', async () => {
   recovery = memoryCluster('eu-north', SERVED, settle);
   const warning = expect.stringContaining(`eu-north has no namespace ${CHECK_NAMESPACE}`);
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning] });
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
   recovery.put(anObject('Namespace', CHECK_NAMESPACE), anObject('StorageClass', 'fast'));
   await clock.advance(minutes(10));
-  expect(await confirmed()).toEqual({ problems: [], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
 });
 
 test('storage that takes longer than it may is warned of, and not waited for by every capture', async () => {
   volumes = 'never made';
   const warning = expect.stringContaining('was not ready after 5m');
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
   nothingIsLeft();
   const since = clock.tick();
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning] });
+  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
   expect(clock.tick() - since).toBeLessThanOrEqual(minutes(1));
 });
 
@@ -193,5 +199,5 @@ test('a recovery region that does not answer is said to be out of reach, and the
   const problem = expect.stringContaining(
     'eu-north cannot be reached (eu-north: no answer), so it is not confirmed',
   );
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [] });
+  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
 });

@@ -13,7 +13,7 @@ import { classifyEvidence } from '../../../domain/volumes/evidence.ts';
 import { refusalAmong } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
+import { claimInRecovery } from '../choose/recovery-storage.ts';
 import { CHECK_NAMESPACE, letGo } from '../clean/checks.ts';
 import { fill } from '../fill/claim-data.ts';
 import { groupOf, type Import } from '../fill/import.ts';
@@ -43,7 +43,7 @@ export type Sampled =
   | { readonly kind: 'unknown'; readonly message: string };
 
 export interface Sample {
-  readonly manifest: PointManifest;
+  readonly manifest: Pick<PointManifest, 'name' | 'volumes'>;
   readonly volume: PointVolume;
   /** The claim as it is in the source. */
   readonly claim: KubeObject;
@@ -52,6 +52,8 @@ export interface Sample {
   readonly classes: ReadonlyMap<string, string>;
   readonly maker: Maker;
   readonly patience: Millis;
+  /** A refusal of the driver ends the wait after this. Default: after `patience`. */
+  readonly refusalAfter?: Millis;
   readonly clock: Clock;
 }
 
@@ -71,7 +73,7 @@ export async function sampleClaim(sample: Sample, signal: AbortSignal): Promise<
   );
   const one = importFor(sample, name);
   if (one === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
-  const wanted = asInRecovery(sample);
+  const wanted = claimInRecovery(sample.claim, sample.transforms);
   const place = await placeFor(wanted, recovery, signal);
   if (place.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${place.message}` };
   await removeSample(name, one, recovery, signal);
@@ -103,11 +105,6 @@ function importFor({ manifest, volume, maker, classes }: Sample, name: string): 
   };
 }
 
-function asInRecovery({ claim, volume, transforms }: Sample): KubeObject {
-  const outcome = transformForRecovery([claim], compiledTransforms(transforms)).outcomes.get(volume.claim);
-  return outcome?.kind === 'transformed' ? outcome.object : claim;
-}
-
 /** @param node where its volume is to be made; undefined where its class does not wait for that */
 function claimFor(
   { volume, manifest, maker }: Sample,
@@ -133,7 +130,7 @@ function claimFor(
 }
 
 async function untilFilled(
-  { recovery, volume, patience, clock }: Sample,
+  { recovery, volume, patience, refusalAfter = patience, clock }: Sample,
   created: KubeObject,
   one: Import,
   signal: AbortSignal,
@@ -150,10 +147,13 @@ async function untilFilled(
     const what = `${volume.claim}: a volume made of its snapshot in ${recovery.name}, to see that it can be,`;
     if (evidence.kind === 'refuted')
       return { kind: 'failed', message: `${what} failed: ${evidence.message}` };
-    if (between(since, clock.tick()) >= patience) {
+    const waited = between(since, clock.tick());
+    if (waited >= Math.min(refusalAfter, patience)) {
       const refusal = refusalAmong(await warningsAbout(claim, recovery, signal));
       if (refusal !== undefined)
         return { kind: 'failed', message: `${what} failed: ${refusal.slice(0, SAID_LIMIT)}` };
+    }
+    if (waited >= patience) {
       const late = `was not ready after ${formatDuration(patience)}`;
       return { kind: 'unknown', message: `${what} ${late}: ${evidence.message}` };
     }
@@ -204,7 +204,10 @@ async function untilGone(
 }
 
 /** A snapshot of the point that is to be tried, another one with each `turn`. */
-export function sampleOf({ volumes = [] }: PointManifest, turn: number): PointVolume | undefined {
+export function sampleOf(
+  { volumes = [] }: Pick<PointManifest, 'volumes'>,
+  turn: number,
+): PointVolume | undefined {
   const candidates = volumes.filter(
     ({ claim, snapshot }) => snapshot !== undefined && parseRefKey(claim) !== undefined,
   );

@@ -2,7 +2,7 @@
  * This file has VolSync listen in the recovery region for one sync of a claim. It does what
  * takes its time before a sync can begin, and needs nothing of the claim to stand still.
  */
-import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { type KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
@@ -10,11 +10,11 @@ import { hasPrivilegedMovers, PRIVILEGED_MOVERS } from '../../../domain/volumes/
 import { type Connection, connectionOf, destinationOf } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createUnlessThere } from '../../../kube/create-unless-there.ts';
-import { KubeError } from '../../../kube/errors.ts';
 import type { Regions } from '../../engine.ts';
-import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
 import { classesOf } from '../choose/driver-class.ts';
+import { claimInRecovery } from '../choose/recovery-storage.ts';
 import { getOne, listOf, type Maker, marksOf, NAMESPACE, SNAPSHOT_CLASS, typeOf } from '../kinds.ts';
+import { orRefusal } from '../methods/method.ts';
 import { type Ends, untilFree } from './former.ts';
 import { type Key, originKey, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
 import { type Mover, moverOf } from './mover-of.ts';
@@ -63,7 +63,7 @@ export function listen(
 ): Promise<Listening | string> {
   const { point, spec, maker, regions } = request;
   const here = originKey(claim);
-  const wanted = asInRecovery(claim, spec);
+  const wanted = claimInRecovery(claim, spec.replication.transforms);
   const there = { ...here, namespace: wanted.metadata.namespace ?? here.namespace };
   const ends: Ends = [
     { cluster: regions.source, kind: REPLICATION_SOURCE, key: here },
@@ -78,29 +78,20 @@ export function listen(
     const metadata = marksOf(maker, 'volsync', point);
     const snapshotClass = await snapshotClassIn(recovery, drivers.recovery, spec, signal);
     const options = { user: mover.user, snapshotClass };
-    const destination = destinationOf({ ...there, claim: wanted, trigger: point, metadata, options });
+    const service = spec.replication.volumes.volSync;
+    const destination = destinationOf({
+      ...there,
+      claim: wanted,
+      trigger: point,
+      metadata,
+      options,
+      service,
+    });
     await recovery.apply(destination, APPLY, signal);
     const connection = await untilListening(there, recovery, request, since, signal);
     if (connection !== undefined) return { there, connection, user: mover.user };
     return `VolSync in ${recovery.name} gives no address for it: see whether it runs, and the Service of ReplicationDestination ${there.namespace}/${there.name}`;
   });
-}
-
-/** What is refused for good is told, the claim can be named with it. */
-export async function orRefusal<T>(work: () => Promise<T | string>): Promise<T | string> {
-  try {
-    return await work();
-  } catch (error) {
-    if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
-    return error.message;
-  }
-}
-
-function asInRecovery(claim: KubeObject, { replication: { transforms } }: DRScenarioSpec): KubeObject {
-  const outcome = transformForRecovery([claim], compiledTransforms(transforms)).outcomes.get(
-    objectKey(claim),
-  );
-  return outcome?.kind === 'transformed' ? outcome.object : claim;
 }
 
 /**

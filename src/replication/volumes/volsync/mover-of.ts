@@ -3,10 +3,8 @@ import { type Fields, fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { hasPrivilegedMovers, userOf } from '../../../domain/volumes/mover-user.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { getOne, listOf, NAMESPACE } from '../kinds.ts';
+import { getOne, listOf, NAMESPACE, POD } from '../kinds.ts';
 import { originKey, REPLICATION_SOURCE } from './kinds.ts';
-
-const POD = { group: '', kind: 'Pod' } as const;
 
 export interface Mover {
   readonly isPrivileged: boolean;

@@ -3,10 +3,9 @@ import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { conditionOf } from '../../../domain/graph/readiness/verdict.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { listOf } from '../kinds.ts';
+import { listOf, POD } from '../kinds.ts';
 
 const JOB = { group: 'batch', kind: 'Job' } as const;
-const POD = { group: '', kind: 'Pod' } as const;
 
 /** @throws KubeError */
 export async function moverRuns(origin: KubeObject, source: Cluster, signal: AbortSignal): Promise<boolean> {

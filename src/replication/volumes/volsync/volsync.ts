@@ -10,18 +10,11 @@ import { originOf } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { getOne, marksOf, SECRET } from '../kinds.ts';
+import { orRefusal } from '../methods/method.ts';
 import { cutsOf, untilCut } from './cut.ts';
 import { imageVolume, keepImage } from './image.ts';
 import { type Key, originKey } from './kinds.ts';
-import {
-  APPLY,
-  type Listening,
-  listen,
-  orRefusal,
-  type SyncRequest,
-  snapshotClassIn,
-  type ToSync,
-} from './listen.ts';
+import { APPLY, type Listening, listen, type SyncRequest, snapshotClassIn, type ToSync } from './listen.ts';
 import { type SyncEnds, untilSynced } from './synced.ts';
 
 const PARALLEL = 8;

@@ -1,0 +1,82 @@
+{{- if include "antipode.hasMover" . }}
+{{- $name := printf "%s-mover" (include "antipode.fullname" .) }}
+# Mover Pods, their credentials and the pre-filled volumes. Tenants must have no access to this namespace.
+apiVersion: v1
+kind: Namespace
+metadata:
+  name: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+    pod-security.kubernetes.io/enforce: baseline
+---
+# The operator reads this before it starts a Pod.
+apiVersion: v1
+kind: ConfigMap
+metadata:
+  name: antipode-mover
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+data:
+  image: {{ include "antipode.image" . | quote }}
+  imagePullPolicy: {{ .Values.image.pullPolicy | quote }}
+  {{- range $key := list "maxPods" "bandwidth" "memory" "cacheSize" }}
+  {{ $key }}: {{ get $.Values.mover $key | quote }}
+  {{- end }}
+---
+# It has no RBAC permissions.
+apiVersion: v1
+kind: ServiceAccount
+metadata:
+  name: antipode-mover
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+  {{- with (.Values.mover.serviceAccount).annotations }}
+  annotations:
+    {{- toYaml . | nindent 4 }}
+  {{- end }}
+automountServiceAccountToken: false
+{{- with .Values.imagePullSecrets }}
+imagePullSecrets:
+  {{- toYaml . | nindent 2 }}
+{{- end }}
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: Role
+metadata:
+  name: {{ $name }}
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+rules:
+  - apiGroups: [""]
+    resources: [pods]
+    verbs: [create, delete]
+  # Progress is read from the log.
+  - apiGroups: [""]
+    resources: [pods/log]
+    verbs: [get]
+  - apiGroups: [""]
+    resources: [secrets]
+    verbs: [create]
+  - apiGroups: [""]
+    resources: [persistentvolumeclaims]
+    verbs: [create, patch, delete]
+---
+apiVersion: rbac.authorization.k8s.io/v1
+kind: RoleBinding
+metadata:
+  name: {{ $name }}
+  namespace: antipode-data
+  labels:
+    {{- include "antipode.labels" . | nindent 4 }}
+roleRef:
+  apiGroup: rbac.authorization.k8s.io
+  kind: Role
+  name: {{ $name }}
+subjects:
+  - kind: ServiceAccount
+    name: {{ include "antipode.serviceAccount" . }}
+    namespace: {{ .Release.Namespace }}
+{{- end }}

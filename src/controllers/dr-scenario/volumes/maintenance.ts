@@ -1,0 +1,140 @@
+/** The background job that pre-fills a scenario's volumes after each recovery point, and prunes their repositories. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import {
+  between,
+  type Clock,
+  type Millis,
+  minutes,
+  parseDuration,
+  seconds,
+  type Tick,
+  tick,
+} from '../../../domain/time.ts';
+import type { Clusters } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import type { WorkQueue } from '../../../kube/work-queue.ts';
+import { type Engine, type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
+import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
+import type { Maintained, RestoreResults } from '../../../replication/volumes/methods/method.ts';
+import { StoreError } from '../../../store/store.ts';
+import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import type { Decision } from '../decide.ts';
+import { identityOf, type ScenarioWorld } from '../world.ts';
+
+interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'> {
+  /** Instant of the recovery point (RFC 3339). */
+  readonly asOf: string;
+}
+
+export interface MaintenanceResult {
+  readonly point: string;
+  readonly asOf: string;
+  readonly region: string;
+  readonly restores: RestoreResults;
+  /** Why the last attempt had no result for any PVC. */
+  readonly problem: string | undefined;
+  readonly attemptedAt: Tick;
+  /** When data was last restored without a problem. */
+  readonly restoredAt: Tick | undefined;
+  readonly pruneAt: Tick;
+}
+
+export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
+
+export interface MaintenanceDeps {
+  readonly volumes: Pick<WorkQueue, 'add'>;
+  readonly scenarios: Pick<WorkQueue, 'add'>;
+  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'maintainVolumes'>;
+  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clock: Pick<Clock, 'tick'>;
+  readonly log: Log;
+}
+
+const RETRY = seconds(30);
+/** Without pre-filling, one PVC is restored this often as a check. */
+const CHECK_EVERY = minutes(24 * 60);
+/** After a start of the operator, so that one that restarts often still prunes. */
+const FIRST_PRUNE = minutes(10);
+
+/** @returns undefined while an execution runs or the scenario is not replicated, which cancels the job */
+export function maintenanceRequestOf(
+  world: ScenarioWorld,
+  { inForce, capture }: Decision,
+): Request | undefined {
+  const { recoveryPoint: point } = world.parsed.status;
+  if (inForce === undefined || capture.kind === 'held' || point === undefined) return undefined;
+  // Without a bucket no method has work between captures, and a point in an earlier store is not in this engine.
+  if (inForce.replication.store.s3 === undefined || point.store !== undefined) return undefined;
+  const listed = new Set([...world.points.offered, ...world.points.missing].map(({ name }) => name));
+  return { scenario: identityOf(world), spec: inForce, point: point.name, asOf: point.capturedAt, listed };
+}
+
+export function createMaintenance(deps: MaintenanceDeps): Maintenance {
+  return createBackgroundJobs({
+    queue: deps.volumes,
+    callers: deps.scenarios,
+    work: (request, last, signal) =>
+      work(request, last?.region === request.spec.recovery.region ? last : undefined, deps, signal),
+  });
+}
+
+const pruneInterval = ({ replication }: DRScenarioSpec): Millis =>
+  parseDuration(replication.volumes.mover?.pruneInterval ?? '') ?? minutes(60);
+
+async function work(
+  request: Request,
+  last: MaintenanceResult | undefined,
+  deps: MaintenanceDeps,
+  signal: AbortSignal,
+): Promise<MaintenanceResult | undefined> {
+  const { spec, point, asOf } = request;
+  const now = deps.clock.tick();
+  if (last !== undefined && now >= last.pruneAt) {
+    const pruned = await attempt({ ...request, task: 'Prune', isCheckDue: false }, deps, signal);
+    for (const problem of typeof pruned === 'string' ? [pruned] : pruned.warnings)
+      deps.log.warn({ scenario: keyText(request.scenario), problem }, 'volume data is pruned later');
+    return work(request, { ...last, pruneAt: tick(deps.clock.tick() + pruneInterval(spec)) }, deps, signal);
+  }
+  const hasFailed = last !== undefined && (last.problem !== undefined || hasProblem(last.restores));
+  if (last?.point === point && !(hasFailed && between(last.attemptedAt, now) >= RETRY)) return last;
+  const isCheckDue =
+    hasFailed || last?.restoredAt === undefined || between(last.restoredAt, now) >= CHECK_EVERY;
+  const result = await attempt({ ...request, task: 'Restore', isCheckDue }, deps, signal);
+  const restores: RestoreResults = typeof result === 'string' ? new Map() : result.restores;
+  const attemptedAt = deps.clock.tick();
+  return {
+    point,
+    asOf,
+    region: spec.recovery.region,
+    restores,
+    problem: typeof result === 'string' ? result : undefined,
+    attemptedAt,
+    restoredAt: restores.size > 0 && !hasProblem(restores) ? attemptedAt : last?.restoredAt,
+    pruneAt: last?.pruneAt ?? tick(attemptedAt + Math.min(FIRST_PRUNE, pruneInterval(spec))),
+  };
+}
+
+const hasProblem = (restores: RestoreResults): boolean =>
+  [...restores.values()].some(({ problem }) => problem !== undefined);
+
+const EXPECTED = [KubeError, StoreError, PointDamagedError, InvalidTransformsError, InvalidRulesError];
+
+/** @returns the message of an expected error */
+async function attempt(
+  request: MaintenanceRequest,
+  deps: MaintenanceDeps,
+  signal: AbortSignal,
+): Promise<Maintained | string> {
+  const access = deps.clusters.region(request.spec.recovery.region);
+  if (access.kind === 'unavailable') return access.message;
+  try {
+    return await deps.engine(request.spec).maintainVolumes(request, access.cluster, signal);
+  } catch (error) {
+    signal.throwIfAborted();
+    if (error instanceof Error && EXPECTED.some((type) => error instanceof type)) return error.message;
+    throw error;
+  }
+}

@@ -1,0 +1,52 @@
+import { expect, test } from 'vitest';
+import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { VolumeStatus } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { instant, tick } from '../../../domain/time.ts';
+import { unprotectedOf } from '../../../domain/volumes/unprotected.ts';
+import { volumeStatuses } from './volume-status.ts';
+
+const claim = 'PersistentVolumeClaim/shop/db';
+const specTo = (region: string) =>
+  drScenarioSpec.parse({
+    source: { region: 'west' },
+    recovery: { region },
+    objectives: { rpo: '1m', rto: '5m' },
+    resources: { namespaces: ['shop'] },
+  });
+const copied: VolumeStatus[] = [{ claim, strategy: 'Mover', reason: '', consistency: 'Crash' }];
+
+/** @param problem of a pre-fill in north; null if there was none */
+function after(before: VolumeStatus[], problem: string | undefined | null, region = 'north') {
+  const times = { attemptedAt: tick(0), restoredAt: undefined, pruneAt: tick(0) };
+  const maintenance =
+    problem === null
+      ? undefined
+      : {
+          ...times,
+          point: 'p',
+          asOf: '2026-03-01T12:00:00Z',
+          region: 'north',
+          problem: undefined,
+          restores: new Map([[claim, { problem, isPrefilled: true }]]),
+        };
+  const news = { seen: undefined, sampled: undefined, maintenance, executions: [] };
+  const volumes = volumeStatuses(before, news, specTo(region), instant(0)) ?? [];
+  return { volumes, reasons: unprotectedOf(volumes, specTo(region)).map(({ reason }) => reason) };
+}
+
+test('a copy is protected from its first restore on, also after a restart of the operator', () => {
+  expect(after(copied, null).reasons).toEqual(['RestoreNotVerified']);
+  const { volumes, reasons } = after(copied, undefined);
+  expect(reasons).toEqual([]);
+  expect(after(volumes, null)).toEqual({ volumes, reasons: [] });
+});
+
+test('a failed refresh ends the protection until one succeeds', () => {
+  const failed = after(after(copied, undefined).volumes, 'the volume is full');
+  expect(failed.reasons).toEqual(['RestoreFailed']);
+  expect(after(failed.volumes, undefined).reasons).toEqual([]);
+});
+
+test('a restore in one region is no evidence for another', () => {
+  expect(after(after(copied, undefined).volumes, undefined, 'south').reasons).toEqual(['RestoreNotVerified']);
+});

@@ -1,0 +1,104 @@
+/** status.volumes: how each PVC is copied, and the evidence that the recovery region can restore it. Pure. */
+import { textAt } from '../../../api/fields.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import {
+  MAX_VOLUME_STATUSES,
+  type PrefillStatus,
+  type VolumeStatus,
+} from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { type Instant, toRfc3339 } from '../../../domain/time.ts';
+import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
+import { isCopied } from '../../../domain/volumes/shared.ts';
+import type { ExecutionView } from '../../executions.ts';
+import type { Seen } from '../look/look.ts';
+import type { MaintenanceResult } from './maintenance.ts';
+
+export interface VolumeNews {
+  /** From a capture that just succeeded, or a preview. */
+  readonly seen: Seen | undefined;
+  /** Keys of the PVCs for which its verification restored a sample. Undefined without a capture. */
+  readonly sampled: readonly string[] | undefined;
+  readonly maintenance: MaintenanceResult | undefined;
+  readonly executions: readonly ExecutionView[];
+}
+
+export function volumeStatuses(
+  before: readonly VolumeStatus[] | undefined,
+  news: VolumeNews,
+  spec: DRScenarioSpec | undefined,
+  now: Instant,
+): VolumeStatus[] | undefined {
+  const earlier = new Map(before?.map((volume) => [volume.claim, volume]));
+  const region = spec?.recovery.region ?? '';
+  const wasTested = news.executions.some((execution) => hasRestoredData(execution, region));
+  return (news.seen === undefined ? before : describeAll(news.seen))?.map((listed) => {
+    const { restored: _, prefill: __, ...volume } = listed;
+    const known = earlier.get(volume.claim);
+    const isSame = known?.strategy === volume.strategy && isCopied(volume);
+    const prefill = prefillOf(volume, isSame ? known.prefill : undefined, news.maintenance, spec);
+    const result =
+      news.maintenance?.region === region ? news.maintenance.restores.get(volume.claim) : undefined;
+    const isRestored =
+      news.sampled?.includes(volume.claim) === true ||
+      (result !== undefined && result.problem === undefined && traitsOf(volume)?.isMaintained === true) ||
+      (wasTested && isRestoredByVelero(volume));
+    const fresh = isRestored ? { region, at: toRfc3339(now) } : undefined;
+    const restored = isSame && known.restored?.region === region ? known.restored : fresh;
+    return { ...volume, ...(restored && { restored }), ...(prefill && { prefill }) };
+  });
+}
+
+/** With the velero engine all PVCs have one method, so any restored PVC is evidence for it. */
+const hasRestoredData = ({ status }: ExecutionView, region: string): boolean =>
+  status.plan?.recoveryRegion === region &&
+  (status.report?.claims ?? []).some(({ state, lost }) => state === 'HasData' && lost !== undefined) &&
+  status.report?.claims?.every(({ state }) => state === 'HasData' || state === 'Empty') === true;
+
+function prefillOf(
+  volume: VolumeStatus,
+  known: PrefillStatus | undefined,
+  maintenance: MaintenanceResult | undefined,
+  spec: DRScenarioSpec | undefined,
+): PrefillStatus | undefined {
+  if (traitsOf(volume)?.isMaintained !== true) return undefined;
+  if (maintenance === undefined || maintenance.region !== spec?.recovery.region) return known;
+  const result = maintenance.restores.get(volume.claim);
+  const message = maintenance.problem ?? result?.problem;
+  if (message !== undefined) return { state: 'Failed', message };
+  return result?.isPrefilled === true ? { state: 'Ready', asOf: maintenance.asOf } : undefined;
+}
+
+/** Those without a copy come first, since the list is limited. */
+function describeAll({ volumes, record: { volumesWithoutData } }: Seen): readonly VolumeStatus[] {
+  const missing = new Set(volumesWithoutData);
+  const rank = ({ claim, consistency }: PointVolume): number =>
+    missing.has(claim) ? 0 : consistency === 'None' ? 1 : 2;
+  return volumes
+    .toSorted((a, b) => rank(a) - rank(b))
+    .slice(0, MAX_VOLUME_STATUSES)
+    .map((volume) => describe(volume, missing.has(volume.claim)));
+}
+
+function describe(volume: PointVolume, isMissing: boolean): VolumeStatus {
+  const { claim, strategy, reason, instant, restic } = volume;
+  const isCaptured = isCopied(volume) && (instant !== undefined || volume.volume !== undefined);
+  const usesSnapshot = isCaptured && (restic === undefined || restic.sourceSnapshot !== undefined);
+  const snapshotDriver = usesSnapshot ? textAt(volume.volume?.spec, 'csi', 'driver') : undefined;
+  return {
+    claim,
+    strategy,
+    reason,
+    ...(strategy === 'Exclude' && !isMissing && { hasData: false }),
+    ...(instant !== undefined && { instant }),
+    ...(isCaptured && { consistency: volume.consistency ?? 'Crash' }),
+    ...(snapshotDriver !== undefined && { snapshotDriver }),
+    ...(volume.snapshot?.location !== undefined && { snapshotLocation: volume.snapshot.location }),
+    ...(restic && {
+      bytes: restic.bytes,
+      bytesUploaded: restic.bytesUploaded,
+      repository: restic.repository,
+      snapshot: restic.snapshot,
+    }),
+  };
+}

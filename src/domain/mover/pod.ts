@@ -1,0 +1,158 @@
+/** The manifest of a mover Pod, and what its status means. Pure. */
+import { arrayAt, type Fields, parseJson, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { conditionOf } from '../graph/readiness/verdict.ts';
+import { MOVER_NAME, MOVER_NAMESPACE, type MoverSettings } from './settings.ts';
+import {
+  type FailureReason,
+  failure,
+  type MoverFailure,
+  type MoverResult,
+  moverResult,
+  PATHS,
+  WORK_DIRECTORY,
+} from './task.ts';
+
+/** The chart's admission policy allows only this command. */
+const COMMAND = ['/usr/local/bin/node', '/app/dist/mover/main.js'];
+/** To read any file, and to restore owners, modes, file capabilities and devices. All are within Pod Security `baseline`. */
+const CAPABILITIES = ['CHOWN', 'DAC_OVERRIDE', 'FOWNER', 'FSETID', 'MKNOD', 'SETFCAP'];
+
+export interface PodRequest {
+  readonly name: string;
+  readonly marks: Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
+  /** Names of PVCs in the mover's namespace. */
+  readonly volume?: { readonly claim: string; readonly readOnly: boolean };
+  readonly seed?: string | undefined;
+  /** Fields of the Pod spec that choose its node. */
+  readonly scheduling?: Fields;
+  /** Never has fsGroup: the kubelet would change the owners of the application's files. */
+  readonly securityContext?: Fields;
+  /** restic writes it into its locks. */
+  readonly hostname?: string;
+}
+
+export function moverPod(request: PodRequest, settings: MoverSettings, taskSecret: string): KubeObject {
+  const { name, marks, volume, seed, hostname } = request;
+  const mounts = [
+    { name: PATHS.task, readOnly: true, source: { secret: { secretName: taskSecret } } },
+    { name: PATHS.scratch, readOnly: false, source: { emptyDir: { sizeLimit: settings.cacheSize } } },
+    ...(volume === undefined ? [] : [claimMount(PATHS.volume, volume.claim, volume.readOnly)]),
+    ...(seed === undefined ? [] : [claimMount(PATHS.seed, seed, true)]),
+  ];
+  const container = {
+    name: 'mover',
+    image: settings.image,
+    imagePullPolicy: settings.imagePullPolicy,
+    command: COMMAND,
+    workingDir: WORK_DIRECTORY,
+    terminationMessagePath: `${WORK_DIRECTORY}/${PATHS.result}`,
+    terminationMessagePolicy: 'FallbackToLogsOnError',
+    resources: { requests: { cpu: '100m', memory: '128Mi' }, limits: { memory: settings.memory } },
+    securityContext: {
+      allowPrivilegeEscalation: false,
+      readOnlyRootFilesystem: true,
+      capabilities: { drop: ['ALL'], add: CAPABILITIES },
+    },
+    volumeMounts: mounts.map((mount) => ({
+      name: mount.name,
+      mountPath: `${WORK_DIRECTORY}/${mount.name}`,
+      readOnly: mount.readOnly,
+    })),
+  };
+  return {
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: MOVER_NAMESPACE, name, ...marks },
+    spec: {
+      ...request.scheduling,
+      ...(hostname !== undefined && { hostname }),
+      restartPolicy: 'Never',
+      serviceAccountName: MOVER_NAME,
+      automountServiceAccountToken: false,
+      enableServiceLinks: false,
+      terminationGracePeriodSeconds: 15,
+      securityContext: {
+        ...request.securityContext,
+        runAsUser: 0,
+        runAsGroup: 0,
+        seccompProfile: { type: 'RuntimeDefault' },
+      },
+      containers: [container],
+      volumes: mounts.map((mount) => ({ name: mount.name, ...mount.source })),
+    },
+  };
+}
+
+/** Only the mount is read-only: the file system of a clone may have to replay its journal. */
+const claimMount = (name: string, claimName: string, readOnly: boolean) => ({
+  name,
+  readOnly,
+  source: { persistentVolumeClaim: { claimName } },
+});
+
+export const taskSecretOf = (pod: KubeObject): string =>
+  textAt(
+    arrayAt(pod, 'spec', 'volumes').find((volume) => textAt(volume, 'name') === PATHS.task),
+    'secret',
+    'secretName',
+  ) ?? '';
+
+export type PodState =
+  | { readonly kind: 'starting'; readonly detail: string | undefined }
+  | { readonly kind: 'running' }
+  | { readonly kind: 'ended'; readonly result: MoverResult };
+
+export function podState(pod: KubeObject): PodState {
+  const [container] = arrayAt(pod, 'status', 'containerStatuses');
+  const state = (...path: string[]): string | undefined => textAt(container, 'state', ...path);
+  const phase = textAt(pod, 'status', 'phase');
+  // The container's state is reported seconds before the Pod's phase.
+  const exitReason = state('terminated', 'reason');
+  if (exitReason === 'OOMKilled')
+    return { kind: 'ended', result: failure('OutOfMemory', 'the Pod was OOMKilled') };
+  if (exitReason !== undefined || phase === 'Succeeded' || phase === 'Failed') {
+    const message = state('terminated', 'message');
+    const detail = textAt(pod, 'status', 'message') ?? message ?? 'the Pod was killed';
+    const result = moverResult.safeParse(parseJson(message ?? '')).data ?? failure('Interrupted', detail);
+    return { kind: 'ended', result };
+  }
+  if (phase === 'Running') return { kind: 'running' };
+  const scheduled = conditionOf(pod, 'PodScheduled');
+  const waiting =
+    state('waiting', 'reason') === 'ContainerCreating' ? undefined : state('waiting', 'message');
+  return { kind: 'starting', detail: scheduled?.status === 'False' ? scheduled.message : waiting };
+}
+
+const EXPLANATIONS: Readonly<Record<FailureReason, readonly [cause: string, fix: string]>> = {
+  WrongKey: [
+    'the recovery key does not open its repository',
+    'Install the original key with kubectl dr key install',
+  ],
+  NoRepository: ['its repository is not in the bucket', 'Restore the folder antipode/volumes/ of the bucket'],
+  Locked: [
+    'its repository is locked by another mover',
+    'It is retried, and an abandoned lock expires after 30 minutes',
+  ],
+  Unreadable: [
+    'files cannot be read',
+    'Repair or delete them. An NFS export must allow root (no_root_squash)',
+  ],
+  VolumeFull: ['the volume is too small for the data', 'Request more storage in the PVC, or in a transform'],
+  VolumeNotEmpty: [
+    'the volume is not new',
+    'Reserve or delete the unused PersistentVolumes of its StorageClass',
+  ],
+  Stalled: ['the copy stalled', 'Check that the region reaches the bucket'],
+  Interrupted: ['the mover Pod ended early', 'It is retried'],
+  InvalidTask: ['the mover image does not match the operator', 'Upgrade the chart in the region'],
+  OutOfMemory: ['the mover ran out of memory', 'Raise the chart value mover.memory in the region'],
+  NotStarted: ['the mover Pod did not start', `See kubectl -n ${MOVER_NAMESPACE} get events in the region`],
+  ResticFailed: ['restic failed', 'Check the bucket and its credentials'],
+};
+
+/** The cause and the fix, without a final full stop. */
+export function explainFailure({ reason, detail }: MoverFailure, region: string): string {
+  const [cause, fix] = EXPLANATIONS[reason];
+  return `in ${region}, ${cause} (${detail}). ${fix}`;
+}

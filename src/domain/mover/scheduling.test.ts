@@ -1,0 +1,59 @@
+import { expect, test } from 'vitest';
+import { arrayAt } from '../../api/fields.ts';
+import { anObject } from '../../testing/objects.ts';
+import { firstPodScheduling, isMisplaced, workloadOf } from './scheduling.ts';
+
+const HOST = 'kubernetes.io/hostname';
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+const nodes = ['a', 'b'].map((name) => anObject('Node', name, { metadata: { labels: { [HOST]: name } } }));
+const on = (operator: string, node: string) => ({
+  matchExpressions: [{ key: HOST, operator, values: [node] }],
+});
+const volumeOn = (node: string) =>
+  anObject('PersistentVolume', node, {
+    spec: { nodeAffinity: { required: { nodeSelectorTerms: [on('In', node)] } } },
+  });
+const CLAIMS = ['data-db-0', 'data-db-1', 'log-db-0', 'log-db-1'];
+
+function workloadWith(spec: object) {
+  const template = { metadata: { labels: { app: 'db' } }, spec: { containers: [], ...spec } };
+  const volumeClaimTemplates = ['data', 'log'].map((name) => ({ metadata: { name } }));
+  const set = anObject('StatefulSet', 'shop/db', {
+    apiVersion: 'apps/v1',
+    spec: { template, volumeClaimTemplates },
+  });
+  return workloadOf('data-db-1', [set], CLAIMS);
+}
+const termsOf = (scheduling: object) =>
+  arrayAt(scheduling, 'affinity', 'nodeAffinity', REQUIRED, 'nodeSelectorTerms');
+const apart = {
+  affinity: {
+    podAntiAffinity: { [REQUIRED]: [{ topologyKey: HOST, labelSelector: { matchLabels: { app: 'db' } } }] },
+  },
+};
+
+test('a volume is created beside the other volumes of its Pod', () => {
+  const workload = workloadWith({});
+
+  expect(workload).toMatchObject({ siblings: ['log-db-1'], replicas: [] });
+  expect(termsOf(firstPodScheduling(workload, { siblings: [volumeOn('b')], replicas: [] }, nodes))).toEqual([
+    on('In', 'b'),
+  ]);
+});
+
+test('replicas that must not share a node get volumes on different nodes', () => {
+  const workload = workloadWith(apart);
+
+  expect(workload.replicas).toEqual(['data-db-0']);
+  expect(termsOf(firstPodScheduling(workload, { siblings: [], replicas: [volumeOn('a')] }, nodes))).toEqual([
+    on('NotIn', 'a'),
+  ]);
+});
+
+test('a volume is misplaced if its workload can run elsewhere only', () => {
+  const workload = workloadWith({ nodeSelector: { [HOST]: 'b' } });
+
+  expect(isMisplaced(volumeOn('a'), workload, nodes)).toBe(true);
+  expect(isMisplaced(volumeOn('b'), workload, nodes)).toBe(false);
+  expect(isMisplaced(volumeOn('a'), workloadWith({ nodeSelector: { [HOST]: 'none' } }), nodes)).toBe(false);
+});

@@ -1,0 +1,177 @@
+/**
+ * Where the volume of a PVC must be created so that its workload can use it later. With WaitForFirstConsumer
+ * the first mover Pod decides that, so it is scheduled as the workload's Pod would be. Pure.
+ */
+import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { matches, selectorAt } from '../graph/labels.ts';
+import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
+import { exclusion, taintsOf } from '../protection/capacity-nodes.ts';
+
+export interface Workload {
+  /** Undefined if no workload of the recovery point mounts the PVC. */
+  readonly template: PodTemplate | undefined;
+  /** Names of the other PVCs of the same Pod. */
+  readonly siblings: readonly string[];
+  /** Names of the same PVC of the StatefulSet's other replicas, if they are to be spread. */
+  readonly replicas: readonly string[];
+}
+
+export const claimNamesOf = (podSpec: unknown): readonly string[] =>
+  arrayAt(podSpec, 'volumes').flatMap((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') ?? []);
+
+/**
+ * @param objects those of the PVC's namespace that run Pods
+ * @param claims names of all PVCs there
+ */
+export function workloadOf(
+  claim: string,
+  objects: readonly KubeObject[],
+  claims: readonly string[],
+): Workload {
+  const [, stem, ordinal] = /^(.*)-(\d+)$/.exec(claim) ?? [];
+  for (const object of objects) {
+    const stems = arrayAt(object, 'spec', 'volumeClaimTemplates').map(
+      (template) => `${textAt(template, 'metadata', 'name')}-${object.metadata.name}`,
+    );
+    const isOfReplica = stem !== undefined && stems.includes(stem);
+    const template = podTemplatesOf(object).find(
+      ({ spec }) => isOfReplica || claimNamesOf(spec).includes(claim),
+    );
+    if (template === undefined) continue;
+    const ofReplica = isOfReplica ? stems.map((one) => `${one}-${ordinal}`) : [];
+    const isSpread = isOfReplica && spreadOf(template).length > 0;
+    return {
+      template,
+      siblings: [...claimNamesOf(template.spec), ...ofReplica].filter((name) => name !== claim),
+      replicas: claims.filter((name) => isSpread && name !== claim && name.replace(/-\d+$/, '') === stem),
+    };
+  }
+  return { template: undefined, siblings: [], replicas: [] };
+}
+
+const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
+const PREFERRED = 'preferredDuringSchedulingIgnoredDuringExecution';
+
+/** The topology keys over which a workload spreads its own Pods. */
+function spreadOf({ spec, labels }: PodTemplate): readonly { key: string; isRequired: boolean }[] {
+  const anti = fieldsAt(spec, 'affinity', 'podAntiAffinity');
+  const ofOwnPods = (terms: readonly unknown[], isRequired: boolean) =>
+    terms.flatMap((term) => {
+      const [selector, key] = [selectorAt(term, 'labelSelector'), textAt(term, 'topologyKey')];
+      return selector !== undefined && key !== undefined && matches(selector, labels)
+        ? [{ key, isRequired }]
+        : [];
+    });
+  return [
+    ...ofOwnPods(arrayAt(anti, REQUIRED), true),
+    ...ofOwnPods(
+      arrayAt(anti, PREFERRED).map((term) => fieldsAt(term, 'podAffinityTerm')),
+      false,
+    ),
+    ...ofOwnPods(arrayAt(spec, 'topologySpreadConstraints'), false),
+  ];
+}
+
+/** The fields of a Pod spec that restrict its nodes. */
+export function nodeConstraints(podSpec: unknown): Fields {
+  const nodeAffinity = fieldsAt(podSpec, 'affinity', 'nodeAffinity');
+  return {
+    nodeSelector: fieldsAt(podSpec, 'nodeSelector') ?? {},
+    tolerations: arrayAt(podSpec, 'tolerations'),
+    ...(nodeAffinity !== undefined && { affinity: { nodeAffinity } }),
+  };
+}
+
+function allows(pod: Fields, node: KubeObject, taints: readonly unknown[]): boolean {
+  const { name, labels = {} } = node.metadata;
+  return exclusion({ pod, pods: 1 }, { name, labels, taints }) === undefined;
+}
+
+/** Taints that Kubernetes sets for a node's condition come and go, and say nothing about where a workload belongs. */
+const lastingTaints = (node: KubeObject): readonly unknown[] =>
+  taintsOf(node).filter((taint) => textAt(taint, 'key')?.startsWith('node.kubernetes.io/') !== true);
+
+const nodesFor = (pod: Fields, nodes: readonly KubeObject[]): readonly KubeObject[] =>
+  nodes.filter((node) => allows(pod, node, lastingTaints(node)));
+
+const termsOf = (volume: KubeObject): readonly unknown[] =>
+  arrayAt(volume, 'spec', 'nodeAffinity', 'required', 'nodeSelectorTerms');
+
+function nodesReaching(volume: KubeObject, nodes: readonly KubeObject[]): readonly KubeObject[] {
+  const nodeSelectorTerms = termsOf(volume);
+  const pod = { affinity: { nodeAffinity: { [REQUIRED]: { nodeSelectorTerms } } } };
+  return nodeSelectorTerms.length === 0 ? nodes : nodes.filter((node) => allows(pod, node, []));
+}
+
+export const isTiedToNodes = (volume: KubeObject): boolean => termsOf(volume).length > 0;
+
+/** Whether the workload has nodes, but none of them reaches the volume. */
+export function isMisplaced(
+  volume: KubeObject,
+  { template }: Workload,
+  nodes: readonly KubeObject[],
+): boolean {
+  const usable = nodesFor(nodeConstraints(template?.spec), nodes);
+  return usable.length > 0 && nodesReaching(volume, usable).length === 0;
+}
+
+/** For a volume that no Pod uses: tolerations that let a mover reach it, if all its nodes are tainted. */
+export function tolerationsFor(volume: KubeObject, nodes: readonly KubeObject[]): readonly Fields[] {
+  const taints = nodesReaching(volume, nodes).map(lastingTaints);
+  const [fewest = []] = taints.toSorted((a, b) => a.length - b.length);
+  return fewest.map((taint) => ({ key: textAt(taint, 'key'), operator: 'Exists' }));
+}
+
+/** PersistentVolumes that already exist for the workload's other PVCs. */
+export interface Relatives {
+  readonly siblings: readonly KubeObject[];
+  readonly replicas: readonly KubeObject[];
+}
+
+/** Scheduling fields for the Pod that creates a volume: beside its siblings, and away from the other replicas. */
+export function firstPodScheduling(
+  workload: Workload,
+  relatives: Relatives,
+  nodes: readonly KubeObject[],
+): Fields {
+  const { template } = workload;
+  const constraints = nodeConstraints(template?.spec);
+  const own = fieldsAt(constraints, 'affinity', 'nodeAffinity');
+  const anchors = relatives.siblings.filter(
+    (volume) => isTiedToNodes(volume) && !isMisplaced(volume, workload, nodes),
+  );
+  const avoided = (template === undefined || anchors.length > 0 ? [] : spreadOf(template)).flatMap(
+    ({ key, isRequired }) => {
+      const values = relatives.replicas.flatMap((volume) => domainOf(volume, key, nodes) ?? []);
+      const term = { matchExpressions: [{ key, operator: 'NotIn', values }] };
+      return values.length === 0 ? [] : [{ term, isRequired }];
+    },
+  );
+  const required = [
+    arrayAt(own, REQUIRED, 'nodeSelectorTerms'),
+    ...anchors.map(termsOf),
+    ...avoided.filter(({ isRequired }) => isRequired).map(({ term }) => [term]),
+  ].filter((terms) => terms.length > 0);
+  const preferred = avoided.map(({ term }) => ({ weight: 100, preference: term }));
+  const nodeAffinity = {
+    ...(required.length > 0 && { [REQUIRED]: { nodeSelectorTerms: required.reduce(intersect) } }),
+    [PREFERRED]: [...arrayAt(own, PREFERRED), ...preferred],
+  };
+  return { ...constraints, affinity: { nodeAffinity } };
+}
+
+/** The one value of a topology key to which a volume is tied, if there is one. */
+function domainOf(volume: KubeObject, key: string, nodes: readonly KubeObject[]): string | undefined {
+  const values = new Set(nodesReaching(volume, nodes).map(({ metadata }) => metadata.labels?.[key]));
+  return isTiedToNodes(volume) && values.size === 1 ? [...values][0] : undefined;
+}
+
+/** Node selector terms are alternatives, so each of one list is combined with each of the other. */
+const intersect = (left: readonly unknown[], right: readonly unknown[]): readonly unknown[] =>
+  left.flatMap((a) =>
+    right.map((b) => ({
+      matchExpressions: [...arrayAt(a, 'matchExpressions'), ...arrayAt(b, 'matchExpressions')],
+      matchFields: [...arrayAt(a, 'matchFields'), ...arrayAt(b, 'matchFields')],
+    })),
+  );

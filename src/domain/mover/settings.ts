@@ -1,0 +1,37 @@
+/** The mover settings of one region. The chart writes them to a ConfigMap there. Pure. */
+import { textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { parseQuantity } from '../protection/capacity-quantity.ts';
+
+/** Mover Pods, their credentials and pre-filled volumes are here, out of the reach of tenants. */
+export const MOVER_NAMESPACE = 'antipode-data';
+/** Name of the ConfigMap and of the Pods' ServiceAccount. */
+export const MOVER_NAME = 'antipode-mover';
+
+export interface MoverSettings {
+  readonly image: string;
+  readonly imagePullPolicy: string;
+  readonly maxPods: number;
+  /** For all Pods together. */
+  readonly bytesPerSecond: number | undefined;
+  readonly memory: string;
+  readonly cacheSize: string;
+}
+
+/** @returns undefined if the ConfigMap is missing or names no image */
+export function parseSettings(configMap: KubeObject | undefined): MoverSettings | undefined {
+  const value = (name: string): string | undefined => textAt(configMap, 'data', name) || undefined;
+  const image = value('image');
+  if (image === undefined) return undefined;
+  return {
+    image,
+    imagePullPolicy: value('imagePullPolicy') ?? 'IfNotPresent',
+    maxPods: Math.max(1, Number(value('maxPods')) || 4),
+    bytesPerSecond: parseQuantity(value('bandwidth')),
+    memory: value('memory') ?? '1Gi',
+    cacheSize: value('cacheSize') ?? '4Gi',
+  };
+}
+
+export const notEnabledIn = (region: string): string =>
+  `the mover is not enabled in ${region}: install the chart there with mover.enabled=true`;

@@ -1,0 +1,134 @@
+/** The contract between the operator and a mover Pod: a task file, progress lines, and a termination message. */
+import { z } from 'zod';
+
+/** The Pod's working directory. Its mounts have these names below it. */
+export const WORK_DIRECTORY = '/mover';
+export const PATHS = {
+  task: 'task',
+  volume: 'volume',
+  seed: 'seed',
+  scratch: 'scratch',
+  result: 'result',
+} as const;
+export const TASK_FILE = 'task.json';
+
+/** restic does not restore the owner and mode of the top directory, so the recovery point stores them. */
+export const rootDirectory = z.object({ uid: z.int(), gid: z.int(), mode: z.int() });
+
+const snapshotId = z.string().regex(/^[0-9a-f]{64}$/);
+
+const connection = z.object({
+  url: z.string(),
+  password: z.string(),
+  region: z.string().optional(),
+  isPathStyle: z.boolean().optional(),
+  /** Absent: the identity of the Pod's ServiceAccount. */
+  credentials: z
+    .object({ accessKeyId: z.string(), secretAccessKey: z.string(), sessionToken: z.string().optional() })
+    .optional(),
+  caCertificate: z.string().optional(),
+});
+export type Connection = z.infer<typeof connection>;
+
+const backup = z.object({
+  kind: z.literal('Backup'),
+  point: z.string(),
+  /** UID of the scenario. */
+  owner: z.string(),
+  /** Absent: every file is read. */
+  parent: z
+    .object({
+      snapshot: snapshotId,
+      /** Files modified after this (epoch milliseconds) are read even if they look unchanged. */
+      rereadSince: z.number(),
+    })
+    .optional(),
+  /** Host names of prune Pods that are known to have ended. Their locks may be removed. */
+  endedHosts: z.array(z.string()),
+});
+export type BackupOperation = z.infer<typeof backup>;
+
+const restore = z.object({
+  kind: z.literal('Restore'),
+  snapshot: snapshotId,
+  root: rootDirectory,
+  /** The snapshot that the volume holds exactly. Absent: its content is unknown. */
+  base: snapshotId.optional(),
+  /** Refuse a volume that has files, because it may be somebody else's. */
+  mustBeEmpty: z.boolean(),
+  /** An older volume of the same PVC is mounted. Its files are copied first, to download less. */
+  hasSeed: z.boolean(),
+});
+export type RestoreOperation = z.infer<typeof restore>;
+
+const prune = z.object({
+  kind: z.literal('Prune'),
+  /** Names of the recovery points whose snapshots stay. */
+  keep: z.array(z.string()),
+  owner: z.string(),
+  endedHosts: z.array(z.string()),
+});
+export type PruneOperation = z.infer<typeof prune>;
+
+export const moverTask = z.object({
+  version: z.literal(1),
+  connection,
+  operation: z.discriminatedUnion('kind', [backup, restore, prune]),
+  /** restic is stopped when it makes no progress for this long. */
+  stallMillis: z.number(),
+  bytesPerSecond: z.number().optional(),
+  memoryBytes: z.number().optional(),
+});
+export type MoverTask = z.infer<typeof moverTask>;
+
+const failureReason = z.enum([
+  'WrongKey',
+  'NoRepository',
+  'Locked',
+  'Unreadable',
+  'VolumeFull',
+  'VolumeNotEmpty',
+  'Stalled',
+  'Interrupted',
+  'InvalidTask',
+  'OutOfMemory',
+  'NotStarted',
+  'ResticFailed',
+]);
+export type FailureReason = z.infer<typeof failureReason>;
+
+/** Incomplete or temporary snapshots, which the operator deletes. */
+const discard = z.array(snapshotId).optional();
+
+export const moverResult = z.discriminatedUnion('kind', [
+  z.object({
+    kind: z.literal('BackedUp'),
+    snapshot: snapshotId,
+    root: rootDirectory,
+    bytes: z.int(),
+    bytesUploaded: z.int(),
+    wasFullRead: z.boolean(),
+    discard,
+  }),
+  z.object({ kind: z.literal('Restored'), snapshot: snapshotId, bytesWritten: z.int() }),
+  z.object({ kind: z.literal('Pruned'), forgotten: z.int(), remaining: z.int() }),
+  z.object({ kind: z.literal('Failed'), reason: failureReason, detail: z.string(), discard }),
+]);
+export type MoverResult = z.infer<typeof moverResult>;
+export type MoverFailure = Extract<MoverResult, { kind: 'Failed' }>;
+
+/** A termination message holds 4 KiB, and JSON may need six bytes for a character. */
+const DETAIL_LIMIT = 600;
+
+export const failure = (reason: FailureReason, detail: string): MoverFailure => ({
+  kind: 'Failed',
+  reason,
+  detail: detail.slice(0, DETAIL_LIMIT),
+});
+
+export const moverProgress = z.object({
+  bytesDone: z.int(),
+  bytesTotal: z.int(),
+  bytesPerSecond: z.int(),
+});
+export type MoverProgress = z.infer<typeof moverProgress>;

@@ -1,0 +1,29 @@
+/** The PVCs of a scenario as the CLI and the console show them. Pure. */
+import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { oriented } from '../placement/reverse.ts';
+import { type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
+import type { ScenarioObject } from './facts.ts';
+
+export interface VolumeLine extends Partial<VolumeStatus> {
+  readonly claim: string;
+  readonly unprotected?: Pick<Unprotected, 'reason' | 'message'>;
+  readonly transfers: readonly Transfer[];
+}
+
+/** During its first copy a PVC has a transfer and no status yet. */
+export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLine[] {
+  const { volumes = [], transfers = [], placement } = status;
+  const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
+  const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
+  const inForce = oriented(spec, placement);
+  return [...claims].map((claim) => {
+    const volume = byClaim.get(claim);
+    const unprotected = volume && whyUnprotected(volume, inForce);
+    return {
+      ...volume,
+      claim,
+      ...(unprotected && { unprotected: { reason: unprotected.reason, message: unprotected.message } }),
+      transfers: transfers.filter((transfer) => transfer.claim === claim),
+    };
+  });
+}

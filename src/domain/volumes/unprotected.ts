@@ -1,0 +1,53 @@
+/** Finds the PVCs that have a copy in the recovery point and still do not count as protected. Pure. */
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { fits } from '../wildcard.ts';
+import { traitsOf } from './methods.ts';
+
+export interface Unprotected {
+  /** `namespace/name`. */
+  readonly claim: string;
+  readonly reason: 'RestoreFailed' | 'LiveCopyNotAllowed' | 'RestoreNotVerified';
+  /** The cause and the fix. */
+  readonly message: string;
+}
+
+const ORDER: readonly Unprotected['reason'][] = ['RestoreFailed', 'LiveCopyNotAllowed', 'RestoreNotVerified'];
+
+type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery'>;
+
+/** `namespace/name`, from `PersistentVolumeClaim/namespace/name`. */
+export const claimName = (key: string): string => key.slice(key.indexOf('/') + 1);
+
+/** Most urgent first. */
+export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): readonly Unprotected[] =>
+  volumes
+    .flatMap((volume) => whyUnprotected(volume, spec) ?? [])
+    .toSorted((a, b) => ORDER.indexOf(a.reason) - ORDER.indexOf(b.reason));
+
+export function whyUnprotected(
+  volume: VolumeStatus,
+  { replication, recovery }: Spec,
+): Unprotected | undefined {
+  const { prefill, restored, consistency, strategy } = volume;
+  const traits = traitsOf(volume);
+  const claim = claimName(volume.claim);
+  if (traits === undefined) return undefined;
+  if (prefill?.state === 'Failed') return { claim, reason: 'RestoreFailed', message: prefill.message ?? '' };
+  const allowed = replication.volumes.mover?.allowLiveCopy ?? [];
+  if (consistency === 'None' && !allowed.some((pattern) => fits(pattern, claim)))
+    return {
+      claim,
+      reason: 'LiveCopyNotAllowed',
+      message:
+        'it is copied while in use, so a database on it may not recover. Add hooks or a VolumeSnapshotClass, or list it in spec.replication.volumes.mover.allowLiveCopy',
+    };
+  if (restored?.region === recovery.region) return undefined;
+  const next = traits.isMaintained
+    ? 'The first restore is running; see status.transfers'
+    : traits.restoredBy === 'velero'
+      ? 'Run kubectl dr test'
+      : 'See status.graph.warnings for why it could not be tried';
+  const message = `${recovery.region} has not yet restored data that was copied by ${strategy}. ${next}`;
+  return { claim, reason: 'RestoreNotVerified', message };
+}

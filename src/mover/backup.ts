@@ -1,0 +1,132 @@
+/** Copies a volume into its repository. */
+import { statSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { numberAt, textAt } from '../api/fields.ts';
+import { firstFew } from '../domain/first-few.ts';
+import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
+import { LOST_AND_FOUND, walk } from './files.ts';
+import { withUnlock } from './locks.ts';
+import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
+
+export const POINT_TAG = 'point=';
+export const OWNER_TAG = 'owner=';
+
+/** Up to this size, reading everything is faster than working out what to read. */
+const SMALL = { bytes: 128 * 2 ** 20, files: 5_000 };
+/** restic tests every pattern against every file. */
+const PATTERN_LIMIT = 200;
+
+export interface BackupPlace {
+  readonly restic: Restic;
+  readonly volume: string;
+  readonly scratch: string;
+}
+
+export async function backUp(operation: BackupOperation, place: BackupPlace): Promise<MoverResult> {
+  const { restic, volume } = place;
+  const { bytes, files, recent } = survey(volume, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
+  const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
+  const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
+  const args = [
+    'backup',
+    '.',
+    '--json',
+    '--no-scan',
+    '--host=antipode',
+    `--tag=${POINT_TAG}${operation.point}`,
+    `--tag=${OWNER_TAG}${operation.owner}`,
+    `--exclude=${join(volume, LOST_AND_FOUND)}`,
+    parent === undefined ? '--force' : `--parent=${parent}`,
+  ];
+  const copy = (): Promise<ResticRun> =>
+    withUnlock(restic, operation.endedHosts, () =>
+      restic(args, { cwd: volume, progress: { bytesTotal: bytes } }),
+    );
+  let run = await copy();
+  if (run.code === EXIT.noRepository) {
+    run = await restic(['init']);
+    if (run.code === EXIT.ok) run = await copy();
+  }
+  const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
+  return resultOf(run, volume, parent === undefined, temporary);
+}
+
+function resultOf(run: ResticRun, volume: string, wasFullRead: boolean, discard: string[]): MoverResult {
+  const snapshot = textAt(run.summary, 'snapshot_id');
+  const hasEnded = run.code === EXIT.ok || run.code === EXIT.incomplete;
+  if (!hasEnded || snapshot === undefined) return { ...failureOf(run), discard };
+  // restic stores a snapshot even if it could not read some files. Only files deleted meanwhile may be missing.
+  const unreadable = run.fileErrors.filter(({ message }) => !message.includes('no such file or directory'));
+  if (unreadable.length > 0 || (run.code === EXIT.incomplete && run.fileErrors.length === 0)) {
+    const detail = firstFew(
+      unreadable.map(({ message }) => message.replace(volume, '')),
+      3,
+      '; ',
+    );
+    return { ...failure('Unreadable', detail || run.output), discard: [...discard, snapshot] };
+  }
+  const { uid, gid, mode } = statSync(volume);
+  return {
+    kind: 'BackedUp',
+    snapshot,
+    root: { uid, gid, mode: mode & 0o7777 },
+    bytes: numberAt(run.summary, 'total_bytes_processed') ?? 0,
+    bytesUploaded: numberAt(run.summary, 'data_added_packed') ?? 0,
+    wasFullRead,
+    discard,
+  };
+}
+
+function survey(volume: string, rereadSince: number) {
+  const found = { bytes: 0, files: 0, recent: new Set<string>() };
+  for (const { path, stats } of walk(volume)) {
+    if (!stats.isFile()) continue;
+    found.bytes += stats.size;
+    found.files += 1;
+    if (stats.mtimeMs >= rereadSince) found.recent.add(patternFor(path));
+  }
+  return found;
+}
+
+/** Special characters become `*` instead of being escaped: matching too many files only costs time. */
+const patternFor = (path: Buffer): string => path.toString('latin1').replaceAll(/[^\w./-]+/g, '*');
+
+/**
+ * A second write through mmap changes no timestamp, so restic would miss it. Files that were modified around
+ * the last copy are therefore removed from the parent snapshot, which makes restic read them.
+ *
+ * @returns the snapshot to compare with, or undefined if every file must be read
+ */
+async function parentWithout(
+  recent: ReadonlySet<string>,
+  { parent }: BackupOperation,
+  { restic, scratch }: BackupPlace,
+): Promise<string | undefined> {
+  let patterns = recent;
+  while (patterns.size > PATTERN_LIMIT) patterns = new Set([...patterns].map((path) => dirname(path)));
+  if (parent === undefined || patterns.has('/')) return undefined;
+  // The parent may have been pruned.
+  if (patterns.size === 0)
+    return (await restic(['cat', 'snapshot', parent.snapshot, '--no-lock'])).code === EXIT.ok
+      ? parent.snapshot
+      : undefined;
+  const file = join(scratch, 'reread');
+  writeFileSync(file, [...patterns].join('\n'));
+  return rewritten(restic, parent.snapshot, file);
+}
+
+async function rewritten(restic: Restic, parent: string, patternFile: string): Promise<string | undefined> {
+  let saved: string | undefined;
+  let wasFound = false;
+  const onLine = (line: string): void => {
+    wasFound ||= line.startsWith(`snapshot ${parent.slice(0, 8)}`);
+    saved ??= /^saved new snapshot ([0-9a-f]+)/.exec(line)?.[1];
+  };
+  const { code } = await restic(['rewrite', parent, `--exclude-file=${patternFile}`], { onLine });
+  if (code !== EXIT.ok || !wasFound) return undefined;
+  if (saved === undefined) return parent;
+  // restic prints only the beginning of the ID.
+  const ids: string[] = [];
+  await restic(['list', 'snapshots', '--no-lock', '--quiet'], { onLine: (id) => ids.push(id) });
+  return ids.find((id) => saved !== undefined && id.startsWith(saved));
+}

@@ -1,0 +1,58 @@
+/** Direct access to the files of a volume. Paths are bytes, because a file name need not be valid UTF-8. */
+import { lstatSync, readdirSync, rmSync, type Stats } from 'node:fs';
+
+/** Created by mkfs in every ext4 volume. It is neither copied nor deleted. */
+export const LOST_AND_FOUND = 'lost+found';
+
+const SLASH = Buffer.from('/');
+
+export const joined = (root: string, path: Buffer): Buffer => Buffer.concat([Buffer.from(root), path]);
+
+export const hasCode = (error: unknown, ...codes: readonly string[]): boolean =>
+  error instanceof Error && 'code' in error && codes.includes(String(error.code));
+
+export interface Entry {
+  /** Below the root, with a leading slash. */
+  readonly path: Buffer;
+  readonly stats: Stats;
+}
+
+/**
+ * Yields all entries in restic's order, without following links. Entries that vanish or cannot be read are
+ * skipped: restic reports those.
+ */
+export function* walk(root: string, directory: Buffer = Buffer.alloc(0)): Generator<Entry> {
+  const names = ifAccessible(() => readdirSync(joined(root, directory), 'buffer')) ?? [];
+  for (const name of names.toSorted((a, b) => a.compare(b))) {
+    if (directory.length === 0 && name.toString() === LOST_AND_FOUND) continue;
+    const path = Buffer.concat([directory, SLASH, name]);
+    const stats = ifAccessible(() => lstatSync(joined(root, path)));
+    if (stats === undefined) continue;
+    yield { path, stats };
+    if (stats.isDirectory()) yield* walk(root, path);
+  }
+}
+
+function ifAccessible<T>(read: () => T): T | undefined {
+  try {
+    return read();
+  } catch (error) {
+    if (hasCode(error, 'ENOENT', 'ENOTDIR', 'EACCES', 'ESTALE', 'ENAMETOOLONG')) return undefined;
+    throw error;
+  }
+}
+
+/** Returns a test that is true for the second and later names of a hard-linked file. */
+export function repeatedLinks(): (stats: Stats) => boolean {
+  const seen = new Set<number>();
+  return (stats) => stats.isFile() && stats.nlink > 1 && seen.size === seen.add(stats.ino).size;
+}
+
+const topLevel = (root: string): readonly Buffer[] =>
+  readdirSync(root, 'buffer').filter((name) => name.toString() !== LOST_AND_FOUND);
+
+export const isEmpty = (root: string): boolean => topLevel(root).length === 0;
+
+export function removeAll(root: string): void {
+  for (const name of topLevel(root)) rmSync(joined(`${root}/`, name), { recursive: true, force: true });
+}

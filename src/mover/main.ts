@@ -1,0 +1,21 @@
+/** The entry point of a mover Pod. Progress goes to the log, and the result to the termination message. */
+import { writeFileSync } from 'node:fs';
+import { systemClock } from '../clock.ts';
+import { failure, PATHS } from '../domain/mover/task.ts';
+import { runTask } from './run-task.ts';
+
+const stop = new AbortController();
+process.once('SIGTERM', () => stop.abort());
+
+const result = await runTask({
+  directory: process.cwd(),
+  environment: process.env,
+  clock: systemClock,
+  onProgress: (progress) => process.stdout.write(`${JSON.stringify(progress)}\n`),
+  onWarning: (message) => process.stderr.write(`${message}\n`),
+  signal: stop.signal,
+}).catch((error: unknown) => failure('ResticFailed', String(error)));
+
+writeFileSync(PATHS.result, JSON.stringify(result));
+process.stderr.write(`${JSON.stringify(result)}\n`);
+process.exitCode = result.kind === 'Failed' ? 1 : 0;

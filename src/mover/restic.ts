@@ -1,0 +1,193 @@
+/** Runs restic as a child process, reports its progress, and stops it when it stalls. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { createInterface } from 'node:readline';
+import { type Fields, isFields, numberAt, parseJson, textAt } from '../api/fields.ts';
+import { failure, type MoverFailure, type MoverProgress, type MoverTask } from '../domain/mover/task.ts';
+import { between, type Clock, formatDuration, millis, minutes, seconds } from '../domain/time.ts';
+
+export const EXIT = { ok: 0, incomplete: 3, noRepository: 10, locked: 11, wrongPassword: 12 } as const;
+
+export interface MoverContext {
+  /** Has the directories of `PATHS`. */
+  readonly directory: string;
+  readonly environment: NodeJS.ProcessEnv;
+  readonly clock: Clock;
+  readonly onProgress: (progress: MoverProgress) => void;
+  readonly onWarning: (message: string) => void;
+  /** Aborts when the Pod is deleted. */
+  readonly signal: AbortSignal;
+}
+
+export interface FileError {
+  readonly path: string;
+  readonly message: string;
+}
+
+export interface ResticRun {
+  readonly code: number | null;
+  readonly summary: Fields | undefined;
+  readonly fileErrors: readonly FileError[];
+  /** The last lines of standard error. */
+  readonly output: string;
+  /** Set when it was stopped from here. */
+  readonly stopped: MoverFailure | undefined;
+}
+
+export interface RunOptions {
+  readonly cwd?: string;
+  readonly onLine?: (line: string) => void;
+  /** For a command that reports progress. `bytesTotal` is used if restic does not know it. */
+  readonly progress?: { readonly bytesTotal?: number };
+}
+
+export type Restic = (args: readonly string[], options?: RunOptions) => Promise<ResticRun>;
+
+/** Commands without progress output cannot be seen to stall, so their whole duration is limited. */
+const QUIET_LIMIT = minutes(60);
+const KILL_AFTER = seconds(10);
+const FILE_ERROR_LIMIT = 10_000;
+const RATE_WINDOW = seconds(10);
+
+export function createRestic(task: MoverTask, scratch: string, context: MoverContext): Restic {
+  const env = environmentOf(task, scratch, context.environment);
+  const flags = flagsOf(task, scratch);
+  return async (args, options = {}) => {
+    const { clock, signal } = context;
+    const child = spawn('restic', [...args, ...flags], { cwd: options.cwd ?? scratch, env, stdio: 'pipe' });
+    const output = outputReader(options, context);
+    createInterface({ input: child.stdout }).on('line', output.stdout);
+    createInterface({ input: child.stderr }).on('line', output.stderr);
+    const limit = options.progress === undefined ? QUIET_LIMIT : millis(task.stallMillis);
+    let stopped: MoverFailure | undefined;
+    let stoppedAt = clock.tick();
+    const watchdog = setInterval(() => {
+      if (stopped !== undefined) {
+        if (between(stoppedAt, clock.tick()) > KILL_AFTER) child.kill('SIGKILL');
+        return;
+      }
+      if (signal.aborted) stopped = failure('Interrupted', 'the Pod was stopped');
+      else if (output.idleFor() > limit)
+        stopped = failure(
+          'Stalled',
+          `no progress for ${formatDuration(limit)} ${output.read().output}`.trim(),
+        );
+      else return;
+      stoppedAt = clock.tick();
+      // restic removes its lock on SIGINT.
+      child.kill('SIGINT');
+    }, 100);
+    try {
+      await once(child, 'close');
+    } finally {
+      clearInterval(watchdog);
+    }
+    return { ...output.read(), code: child.exitCode, stopped };
+  };
+}
+
+function outputReader({ onLine, progress }: RunOptions, { clock, onProgress }: MoverContext) {
+  let summary: Fields | undefined;
+  const fileErrors: FileError[] = [];
+  let lastLines: readonly string[] = [];
+  let position = '';
+  let movedAt = clock.tick();
+  let samples = [{ at: clock.tick(), bytes: 0 }];
+  const status = (message: Fields): void => {
+    const sum = (...fields: string[]): number =>
+      fields.reduce((total, field) => total + (numberAt(message, field) ?? 0), 0);
+    const bytesDone = sum('bytes_done', 'bytes_restored', 'bytes_skipped');
+    const files = sum('files_done', 'files_restored', 'files_skipped', 'files_deleted', 'total_files');
+    const now = clock.tick();
+    if (position !== `${bytesDone} ${files}`) [position, movedAt] = [`${bytesDone} ${files}`, now];
+    const latest = { at: now, bytes: bytesDone };
+    const [oldest = latest] = samples;
+    samples = [...samples.filter(({ at }) => between(at, now) < RATE_WINDOW), latest];
+    onProgress({
+      bytesDone,
+      bytesTotal: Math.max(bytesDone, progress?.bytesTotal ?? sum('total_bytes')),
+      bytesPerSecond: Math.round(((bytesDone - oldest.bytes) * 1000) / Math.max(1, between(oldest.at, now))),
+    });
+  };
+  return {
+    stdout: (line: string): void => {
+      onLine?.(line);
+      const message = progress === undefined ? undefined : parseJson(line);
+      if (!isFields(message)) return;
+      if (message['message_type'] === 'summary') summary = message;
+      if (message['message_type'] === 'status') status(message);
+    },
+    stderr: (line: string): void => {
+      const message = parseJson(line);
+      const error = textAt(message, 'error', 'message');
+      if (error !== undefined && fileErrors.length < FILE_ERROR_LIMIT)
+        fileErrors.push({ path: textAt(message, 'item') ?? '', message: error });
+      const text = (error ?? textAt(message, 'message') ?? line).trim();
+      if (text !== '') lastLines = [...lastLines.slice(-2), text.replaceAll('\n', ' ')];
+    },
+    idleFor: () => between(movedAt, clock.tick()),
+    read: () => ({ summary, fileErrors, output: lastLines.join('; ') }),
+  };
+}
+
+function environmentOf(
+  { connection, memoryBytes }: MoverTask,
+  scratch: string,
+  inherited: NodeJS.ProcessEnv,
+): NodeJS.ProcessEnv {
+  const { url, password, region, credentials } = connection;
+  return {
+    ...inherited,
+    HOME: scratch,
+    TMPDIR: scratch,
+    RESTIC_CACHE_DIR: join(scratch, 'cache'),
+    RESTIC_REPOSITORY: url,
+    RESTIC_PASSWORD: password,
+    RESTIC_PROGRESS_FPS: '1',
+    // Each clone has another device ID, which would otherwise upload every directory again.
+    RESTIC_FEATURES: 'device-id-for-hardlinks',
+    // The rest of the limit is for this wrapper and for memory that Go does not count.
+    ...(memoryBytes !== undefined && { GOMEMLIMIT: String(Math.floor(memoryBytes * 0.6)) }),
+    ...(region !== undefined && { AWS_DEFAULT_REGION: region }),
+    ...(credentials !== undefined && {
+      AWS_ACCESS_KEY_ID: credentials.accessKeyId,
+      AWS_SECRET_ACCESS_KEY: credentials.secretAccessKey,
+      AWS_SESSION_TOKEN: credentials.sessionToken ?? '',
+    }),
+  };
+}
+
+function flagsOf({ connection, bytesPerSecond }: MoverTask, scratch: string): readonly string[] {
+  const { isPathStyle, caCertificate } = connection;
+  const flags = isPathStyle === true ? ['--option=s3.bucket-lookup=path'] : [];
+  if (caCertificate !== undefined) {
+    writeFileSync(join(scratch, 'ca.crt'), caCertificate);
+    flags.push(`--cacert=${join(scratch, 'ca.crt')}`);
+  }
+  if (bytesPerSecond !== undefined) {
+    const kibibytes = Math.max(1, Math.floor(bytesPerSecond / 1024));
+    flags.push(`--limit-upload=${kibibytes}`, `--limit-download=${kibibytes}`);
+  }
+  return flags;
+}
+
+/** Explains a run that did not succeed. */
+export function failureOf({ code, output, stopped }: ResticRun): MoverFailure {
+  if (stopped !== undefined) return stopped;
+  if (code === EXIT.wrongPassword) return failure('WrongKey', output);
+  if (code === EXIT.noRepository) return failure('NoRepository', output);
+  if (code === EXIT.locked) return failure('Locked', output);
+  return code === null ? failure('Interrupted', 'restic was killed') : failure('ResticFailed', output);
+}
+
+/** Runs a command that prints one JSON value, and returns that value. */
+export async function query(
+  restic: Restic,
+  args: readonly string[],
+): Promise<{ readonly run: ResticRun; readonly value: unknown }> {
+  const lines: string[] = [];
+  const run = await restic([...args, '--no-lock', '--json'], { onLine: (line) => lines.push(line) });
+  return { run, value: parseJson(lines.join('\n')) };
+}

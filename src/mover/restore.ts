@@ -1,0 +1,112 @@
+/** Makes a volume equal to a snapshot, downloading only what differs. */
+import { execFile } from 'node:child_process';
+import { chmodSync, chownSync, lutimesSync, realpathSync, rmSync, unlinkSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { promisify } from 'node:util';
+import { numberAt, parseJson, textAt } from '../api/fields.ts';
+import { failure, type MoverResult, type RestoreOperation } from '../domain/mover/task.ts';
+import { hasCode, isEmpty, joined, LOST_AND_FOUND, removeAll, repeatedLinks, walk } from './files.ts';
+import { EXIT, type FileError, failureOf, type Restic, type ResticRun } from './restic.ts';
+
+export interface RestorePlace {
+  readonly restic: Restic;
+  readonly volume: string;
+  /** Copies the files of an older volume into this one. */
+  readonly seed: () => Promise<void>;
+}
+
+export async function restore(operation: RestoreOperation, place: RestorePlace): Promise<MoverResult> {
+  const { restic, volume } = place;
+  const { snapshot, root } = operation;
+  if (operation.mustBeEmpty && !isEmpty(volume)) return failure('VolumeNotEmpty', 'the new volume has files');
+  if (operation.hasSeed) await place.seed();
+  const canTrustTimestamps = await applyDiff(operation, place);
+  unlinkRepeatedLinks(volume);
+  const download = (overwrite: 'always' | 'if-changed'): Promise<ResticRun> =>
+    restic(
+      [
+        'restore',
+        snapshot,
+        `--target=${volume}`,
+        `--overwrite=${overwrite}`,
+        '--delete',
+        '--sparse',
+        `--exclude=/${LOST_AND_FOUND}`,
+        '--exclude-xattr=security.selinux',
+        '--no-lock',
+        '--json',
+      ],
+      { progress: {} },
+    );
+  let run = await download(canTrustTimestamps ? 'if-changed' : 'always');
+  if (run.code !== EXIT.ok && run.stopped === undefined && removeObstacles(run.fileErrors, volume))
+    run = await download('always');
+  const full = run.fileErrors.find(isDiskFull);
+  if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
+  if (run.code !== EXIT.ok) return failureOf(run);
+  chownSync(volume, root.uid, root.gid);
+  chmodSync(volume, root.mode);
+  // restic never calls fsync. Without this, a node crash could damage a volume that is marked as filled.
+  await promisify(execFile)('sync', ['--file-system', volume]);
+  return { kind: 'Restored', snapshot, bytesWritten: numberAt(run.summary, 'bytes_restored') ?? 0 };
+}
+
+/**
+ * `--overwrite=if-changed` skips a file whose size and mtime are equal, even if its content is not. So the
+ * mtime of every changed file is reset first. Deleted files are removed first too, to free their space.
+ *
+ * @returns false if the content of every file has to be compared
+ */
+async function applyDiff(
+  { base, snapshot }: RestoreOperation,
+  { restic, volume }: RestorePlace,
+): Promise<boolean> {
+  if (base === undefined) return false;
+  let isComplete = true;
+  const onLine = (line: string): void => {
+    const change = parseJson(line);
+    const [name, modifier = '+'] = [textAt(change, 'path'), textAt(change, 'modifier')];
+    if (name === undefined || modifier === '+') return;
+    const path = join(volume, name.replace(/\/$/, ''));
+    try {
+      // JSON replaces bytes that are not valid UTF-8, so such a path cannot be found.
+      if (name.includes('\uFFFD')) isComplete = false;
+      else if (/[-T]/.test(modifier)) rmSync(path, { recursive: true, force: true });
+      else lutimesSync(path, 1.234_567, 1.234_567);
+    } catch (error) {
+      if (!hasCode(error, 'ENOENT', 'ENOTDIR')) throw error;
+      isComplete = false;
+    }
+  };
+  const { code } = await restic(['diff', base, snapshot, '--no-lock', '--json'], { onLine });
+  return code === EXIT.ok && isComplete;
+}
+
+/** restic recreates hard links, but does not separate files that are no longer linked in the snapshot. */
+function unlinkRepeatedLinks(volume: string): void {
+  const isRepeated = repeatedLinks();
+  // Collected first: unlinking lowers the link count by which later names are recognised.
+  const repeated: Buffer[] = [];
+  for (const { path, stats } of walk(volume)) if (isRepeated(stats)) repeated.push(path);
+  for (const path of repeated) unlinkSync(joined(volume, path));
+}
+
+const isDiskFull = ({ message }: FileError): boolean =>
+  /no space left on device|disk quota exceeded/.test(message);
+
+/**
+ * restic writes new files before it deletes old ones, and does not replace a directory by a link.
+ * @returns whether anything was removed, so that another attempt can succeed
+ */
+function removeObstacles(errors: readonly FileError[], volume: string): boolean {
+  if (errors.some(isDiskFull)) {
+    removeAll(volume);
+    return true;
+  }
+  const directories = errors
+    .filter(({ message }) => message.includes('directory not empty'))
+    .map(({ path }) => join(volume, path))
+    .filter((path) => `${realpathSync(dirname(path))}/`.startsWith(`${volume}/`));
+  for (const path of directories) rmSync(path, { recursive: true, force: true });
+  return directories.length > 0;
+}

@@ -1,0 +1,29 @@
+/** Reads the task of a mover Pod and carries it out. */
+import { readFileSync, realpathSync } from 'node:fs';
+import { join } from 'node:path';
+import { parseJson } from '../api/fields.ts';
+import { failure, type MoverResult, moverTask, PATHS, TASK_FILE } from '../domain/mover/task.ts';
+import { backUp } from './backup.ts';
+import { prune } from './prune.ts';
+import { createRestic, type MoverContext } from './restic.ts';
+import { restore } from './restore.ts';
+import { copySeed } from './seed.ts';
+
+/** @throws file system errors */
+export async function runTask(context: MoverContext): Promise<MoverResult> {
+  const pathOf = (name: keyof typeof PATHS): string => realpathSync(join(context.directory, PATHS[name]));
+  const parsed = moverTask.safeParse(parseJson(readFileSync(join(pathOf('task'), TASK_FILE), 'utf8')));
+  if (!parsed.success)
+    return failure('InvalidTask', parsed.error.issues.map(({ path }) => path.join('.')).join(', '));
+  const { operation } = parsed.data;
+  const scratch = pathOf('scratch');
+  const restic = createRestic(parsed.data, scratch, context);
+  if (operation.kind === 'Prune') return prune(operation, restic, context.clock.now());
+  const volume = pathOf('volume');
+  if (operation.kind === 'Backup') return backUp(operation, { restic, volume, scratch });
+  const seed = (): Promise<void> =>
+    copySeed(pathOf('seed'), volume, context.signal).catch((error: unknown) =>
+      context.onWarning(`the old volume was not copied completely, so more is downloaded: ${String(error)}`),
+    );
+  return restore(operation, { restic, volume, seed });
+}

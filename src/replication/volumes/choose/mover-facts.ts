@@ -1,0 +1,42 @@
+/** What decides whether the mover can copy a PVC. */
+import { at } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { notEnabledIn } from '../../../domain/mover/settings.ts';
+import { NO_PROVISIONER } from '../../../domain/volumes/placement.ts';
+import type { Regions } from '../../engine.ts';
+import { modeOf } from '../kinds.ts';
+import { type Mover, moverAccess, settingsIn } from '../mover/access.ts';
+
+/** @returns why it cannot be used at all, with the fix. @throws KubeError, StoreError */
+export async function moverProblem(
+  mover: Mover | undefined,
+  { replication }: DRScenarioSpec,
+  { source, recovery }: Regions,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  if (replication.engine !== 'native') return 'it needs spec.replication.engine: native';
+  const access = await moverAccess(mover, source, replication.volumes, signal);
+  if (typeof access === 'string') return access;
+  return recovery === undefined || (await settingsIn(recovery, signal)) !== undefined
+    ? undefined
+    : notEnabledIn(recovery.name);
+}
+
+/**
+ * @param claim as it is to be in the recovery region
+ * @param provisioner of its class there, if that is known
+ */
+export function moverObstacle(
+  claim: KubeObject,
+  provisioner: string | undefined,
+  recovery: string,
+): string | undefined {
+  if (modeOf(claim) === 'Block')
+    return 'it copies files and the PVC has volumeMode Block, so use SnapshotHandle or VolSync';
+  const isStatic = storageClassOf(claim)?.name === '' || at(claim, 'spec', 'selector') !== undefined;
+  return isStatic || provisioner === NO_PROVISIONER
+    ? `${recovery} would not provision a volume for the PVC, so give it a StorageClass with a provisioner and no selector in spec.replication.transforms`
+    : undefined;
+}

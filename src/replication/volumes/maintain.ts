@@ -1,0 +1,15 @@
+/** Has each replication method do its work between captures. */
+import { methodNameOf } from '../../domain/volumes/methods.ts';
+import type { MaintainContext, Maintained } from './methods/method.ts';
+import { byMethod } from './methods/methods.ts';
+
+/** A method without PVCs is called too, since it may have some left to remove. @throws KubeError, StoreError */
+export async function maintainVolumes(context: MaintainContext, signal: AbortSignal): Promise<Maintained> {
+  const done: Maintained[] = [];
+  for (const { method, items } of byMethod(context.manifest.volumes ?? [], methodNameOf))
+    if (method.maintain !== undefined) done.push(await method.maintain(items, context, signal));
+  return {
+    restores: new Map(done.flatMap(({ restores }) => [...restores])),
+    warnings: done.flatMap(({ warnings }) => warnings),
+  };
+}

@@ -1,0 +1,212 @@
+/**
+ * A replication method gets the data of a PVC into a recovery point and out of it again. Shared code knows only
+ * this interface, and the pure parts in domain/volumes (methods.ts, strategy.ts). Every call may be repeated.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
+import type { Clock, Instant, Millis } from '../../../domain/time.ts';
+import type { Evidence } from '../../../domain/volumes/evidence.ts';
+import type { Choice } from '../../../domain/volumes/strategy.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { OpenPoint, Regions } from '../../engine.ts';
+import type { Surveyed } from '../choose/facts.ts';
+import type { Taken } from '../cut/snapshots.ts';
+import type { Trials } from '../cut/trials.ts';
+import type { ClaimData } from '../fill/claim-data.ts';
+import type { Occupied } from '../fill/occupied.ts';
+import type { Maker } from '../kinds.ts';
+import type { Mover } from '../mover/access.ts';
+import type { Samples } from '../prove/samples.ts';
+import type { ProofTarget } from '../prove/shared-lists.ts';
+
+/** All methods throw KubeError and StoreError. */
+export interface ReplicationMethod {
+  /** Does the slow part of a capture that needs no frozen application. It is called even without PVCs. */
+  prepare(claims: readonly Assignment[], context: CopyContext, signal: AbortSignal): Promise<PreparedCopy>;
+  /** Checks that the copies of a published recovery point exist. */
+  verify(volumes: readonly PointVolume[], context: VerifyContext, signal: AbortSignal): Promise<Confirmation>;
+  /** Work in the recovery region between captures, such as pre-filling. */
+  maintain?(
+    volumes: readonly PointVolume[],
+    context: MaintainContext,
+    signal: AbortSignal,
+  ): Promise<Maintained>;
+  /**
+   * The PVC as it must be written to get its data.
+   * @param existing the PVC of that name, if the region has one
+   */
+  provide(
+    volume: PointVolume,
+    claim: KubeObject,
+    existing: KubeObject | undefined,
+    context: ProvideContext,
+    signal: AbortSignal,
+  ): Promise<PlacedClaim>;
+  /** Whether the restored PVC has the data of this recovery point. Being bound is not enough. */
+  prove(
+    volume: PointVolume,
+    manifest: PointManifest,
+    target: ProofTarget,
+    signal: AbortSignal,
+  ): Promise<Evidence>;
+  /** Removes what deleted recovery points and killed captures left in a region. @returns what failed */
+  clean?(context: CleanContext, region: Cluster, signal: AbortSignal): Promise<readonly KubeError[]>;
+}
+
+/** A PVC with the method that was chosen for it. */
+export interface Assignment {
+  readonly surveyed: Surveyed;
+  readonly choice: Exclude<Choice, { kind: 'impossible' }>;
+}
+
+export interface CopyContext {
+  /** Name of the recovery point to be. */
+  readonly point: string;
+  readonly spec: DRScenarioSpec;
+  readonly regions: Regions;
+  readonly maker: Maker;
+  readonly patience: Millis;
+  readonly clock: Clock;
+  readonly trials: Trials;
+  /** The volumes of the scenario's newest recovery point, in either direction. */
+  readonly previous?: readonly PointVolume[] | undefined;
+  readonly mover?: Mover | undefined;
+}
+
+/** By key of the PVC. */
+export type Problems = ReadonlyMap<string, string>;
+/** By key of the PVC: its copy, or why there is none. */
+export type Copies = ReadonlyMap<string, PointVolume | string>;
+
+export const problemsIn = (copies: Copies): Problems =>
+  new Map([...copies].flatMap(([claim, copy]) => (typeof copy === 'string' ? [[claim, copy]] : [])));
+
+export interface PreparedCopy {
+  readonly problems: Problems;
+  /** Called after the BeforeCapture hooks. */
+  start(signal: AbortSignal): Promise<StartedCopy>;
+}
+
+/** The CSI snapshots that a capture took in the source. They are taken together for all methods. */
+export interface Snapshots {
+  readonly taken: ReadonlyMap<string, Taken>;
+  /** Whether it is in a group with a snapshot that is itself the copy, and so must stay. */
+  isInKeptGroup(snapshot: Taken): boolean;
+}
+
+export interface StartedCopy {
+  /** No later than the instant of any copy that is not made from {@link Snapshots}. */
+  readonly at?: Instant | undefined;
+  /** Resolves when the AfterCapture hooks may run. Called only if there are hooks. */
+  untilConsistent?(signal: AbortSignal): Promise<Problems>;
+  /** @param claims may have more than were prepared: those whose snapshots the recovery region cannot read */
+  finish(claims: readonly Assignment[], snapshots: Snapshots, signal: AbortSignal): Promise<Copies>;
+}
+
+/** For a method that has nothing to do before it finishes. */
+export const finishingWith = (finish: StartedCopy['finish']): PreparedCopy => ({
+  problems: new Map(),
+  start: async () => ({ finish }),
+});
+
+export interface VerifyContext {
+  readonly manifest: PointManifest;
+  readonly spec: DRScenarioSpec;
+  /** Undefined while it is known to be unreachable. */
+  readonly recovery: Cluster | undefined;
+  readonly clock: Clock;
+  readonly maker: Maker;
+  readonly samples: Samples;
+  readonly log: Log;
+  readonly mover?: Mover | undefined;
+  /** The PVC as the source has it now. */
+  readonly claim: (key: string) => KubeObject | undefined;
+}
+
+export interface Confirmation {
+  /** Any of these makes the recovery point unusable. */
+  readonly problems: readonly string[];
+  readonly warnings: readonly string[];
+  /** Keys of the PVCs for whose method and driver the recovery region has restored a volume. */
+  readonly restored: readonly string[];
+}
+
+export const confirmation = (problems: readonly string[] = []): Confirmation => ({
+  problems,
+  warnings: [],
+  restored: [],
+});
+
+export interface MaintainContext {
+  readonly task: 'Restore' | 'Prune';
+  /** Of the newest verified recovery point. */
+  readonly manifest: PointManifest;
+  /** That point, as it is to be in the region. */
+  readonly open: (signal: AbortSignal) => Promise<OpenPoint>;
+  readonly spec: DRScenarioSpec;
+  readonly maker: Maker;
+  readonly region: Cluster;
+  readonly mover: Mover | undefined;
+  /** Whether data that is not pre-filled is to be restored as a check. */
+  readonly isCheckDue: boolean;
+  /** Names of the recovery points that exist or are being captured. */
+  readonly pointsInUse: (signal: AbortSignal) => Promise<ReadonlySet<string>>;
+}
+
+/** By key of the PVC in the source. */
+export type RestoreResults = ReadonlyMap<
+  string,
+  { readonly problem: string | undefined; readonly isPrefilled: boolean }
+>;
+
+export interface Maintained {
+  readonly restores: RestoreResults;
+  /** Housekeeping that failed. It does not endanger the data. */
+  readonly warnings: readonly string[];
+}
+
+export interface ProvideContext extends ProofTarget {
+  readonly point: OpenPoint;
+  readonly maker: Maker;
+  /** Imports the snapshots of the recovery point. */
+  readonly data: ClaimData;
+  readonly mover?: Mover | undefined;
+  /** The current spec. Default: as when the recovery point was made. */
+  readonly request?: VolumesSpec | undefined;
+}
+
+/** Why a PVC cannot be created yet. */
+export type NotProvided =
+  | Occupied
+  | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
+  | { readonly kind: 'failed'; readonly message: string };
+
+export interface PlacedClaim {
+  readonly object: KubeObject;
+  /** For the report. */
+  readonly note?: string;
+  /** Creates what must exist before the PVC. @returns undefined when the PVC may be created. @throws KubeError */
+  readonly provide?: (signal: AbortSignal) => Promise<NotProvided | undefined>;
+}
+
+export interface CleanContext {
+  readonly maker: Maker;
+  /** Whether an object that was made for a recovery point must stay. */
+  readonly isNeeded: (point: string, object: KubeObject) => boolean;
+  /** Whether that recovery point is being captured right now. */
+  readonly isBusy: (point: string) => boolean;
+}
+
+/** Turns a permanent refusal of the API server into a message, so that the PVC can be named with it. */
+export async function orRefusal<T>(work: () => Promise<T | string>): Promise<T | string> {
+  try {
+    return await work();
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
+    return error.message;
+  }
+}

@@ -1,0 +1,86 @@
+/** Mover: Pods in the regions run restic against the bucket. The parts are in ../mover. */
+import { fieldsAt } from '../../../api/fields.ts';
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { snapshotKey } from '../../../domain/mover/repository.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import { omit } from '../../objects/editing.ts';
+import { tryEach } from '../clean/try-each.ts';
+import { CLAIM, getOne, pointOf, selectorOf } from '../kinds.ts';
+import { moverAccess, NEEDS_BUCKET, settingsIn } from '../mover/access.ts';
+import { prepareCopies } from '../mover/copy.ts';
+import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
+import { prefill } from '../mover/prefill.ts';
+import { pruneRepositories } from '../mover/prune.ts';
+import { removeMoverObjects } from '../mover/remove.ts';
+import { asBound, boundTo } from '../place/own-volume.ts';
+import { confirmation, type NotProvided, type PlacedClaim, type ReplicationMethod } from './method.ts';
+
+const PARALLEL = 16;
+
+export const moverMethod: ReplicationMethod = {
+  prepare: prepareCopies,
+
+  // That the recovery region can restore it is shown by `maintain`, which may take hours the first time.
+  verify: async (volumes, { mover }, signal) => {
+    const missing = await inParallel(volumes, PARALLEL, async ({ claim, restic }) => {
+      const file =
+        restic && (await mover?.store.get(snapshotKey(restic.repository, restic.snapshot), signal));
+      return file === undefined ? [`${claim}: its restic snapshot is not in the store`] : [];
+    });
+    return confirmation(missing.flat());
+  },
+
+  maintain: async (volumes, context, signal) => {
+    const access = await moverAccess(context.mover, context.region, context.spec.replication.volumes, signal);
+    if (typeof access === 'string')
+      return {
+        restores: new Map(volumes.map(({ claim }) => [claim, { problem: access, isPrefilled: false }])),
+        warnings: [],
+      };
+    return context.task === 'Restore'
+      ? { restores: await prefill(volumes, access, context, signal), warnings: [] }
+      : { restores: new Map(), warnings: await pruneRepositories(access, context, signal) };
+  },
+
+  provide: async ({ restic }, captured, existing, { mover, maker, target, point, request }, signal) => {
+    const spec = omit(fieldsAt(captured, 'spec') ?? {}, ['dataSource', 'dataSourceRef', 'selector']);
+    const claim = { ...captured, spec };
+    if (existing !== undefined) return { object: asBound(claim, existing) };
+    if (restic === undefined || mover === undefined)
+      return notYet(claim, { kind: 'failed', message: NEEDS_BUCKET });
+    const staging = {
+      mover,
+      maker,
+      region: target,
+      point,
+      claim,
+      restic,
+      volumes: request,
+      operation: 'Restore',
+    } as const;
+    const state = await handOverStep(staging, signal);
+    return state.kind === 'reserved' ? { object: boundTo(claim, state.volume) } : notYet(claim, state);
+  },
+
+  prove: async ({ claim: key, restic }, _manifest, { target }, signal) => {
+    const { namespace = '', name = '' } = parseRefKey(key) ?? {};
+    const claim = await getOne(target, CLAIM, { namespace, name }, signal);
+    return claim === undefined || restic === undefined
+      ? { kind: 'pending', message: 'the PVC does not exist' }
+      : proveHandOver(claim, restic, target, signal);
+  },
+
+  clean: ({ maker, isBusy }, region, signal) => {
+    const isLeftOver = (object: KubeObject): boolean => {
+      const point = pointOf(object, maker);
+      return point !== undefined && !isBusy(point);
+    };
+    const removeLeftOvers = async (): Promise<void> => {
+      if ((await settingsIn(region, signal)) !== undefined)
+        await removeMoverObjects(region, selectorOf(maker, 'backup'), signal, isLeftOver);
+    };
+    return tryEach([removeLeftOvers], signal);
+  },
+};
+
+const notYet = (object: KubeObject, why: NotProvided): PlacedClaim => ({ object, provide: async () => why });

@@ -1,0 +1,37 @@
+/** SnapshotHandle: the CSI snapshot is the copy, and the recovery region provisions a volume from its handle. */
+import { objectKey } from '../../../api/object.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { pairOf } from '../choose/choose.ts';
+import { snapshotVolume } from '../cut/snapshots.ts';
+import { givenAnotherVolume } from '../place/own-volume.ts';
+import { placeClaim } from '../place/place-claim.ts';
+import { confirmSnapshots } from '../prove/confirm-snapshots.ts';
+import { proveSnapshot } from '../prove/prove-snapshot.ts';
+import { finishingWith, type ReplicationMethod } from './method.ts';
+
+export const snapshotHandleMethod: ReplicationMethod = {
+  prepare: async (_claims, { spec, regions, trials }) =>
+    finishingWith(
+      async (claims, { taken }) =>
+        new Map(
+          claims.map(({ surveyed: { claim, isQuiesced }, choice }): [string, PointVolume | string] => {
+            const key = objectKey(claim);
+            const snapshot = taken.get(key);
+            if (snapshot === undefined || choice.kind !== 'snapshot')
+              return [key, 'no snapshot was taken of it'];
+            const isSampled = trials.of(pairOf(spec, regions), choice.driver).kind === 'yes';
+            const volume = snapshotVolume(claim, choice, isSampled, snapshot);
+            return [key, isQuiesced ? { ...volume, consistency: 'Application' } : volume];
+          }),
+        ),
+    ),
+  verify: confirmSnapshots,
+  provide: async (volume, claim, existing, { data, lists, target, request }, signal) => {
+    const object = data.filled(volume.claim, claim);
+    if (existing !== undefined) return { object };
+    const { placement } = await placeClaim({ claim, volume, request }, lists, signal);
+    if (placement.kind === 'given-another') return givenAnotherVolume(object, placement.volume, target);
+    return { object, provide: (providing) => data.provide(volume.claim, providing) };
+  },
+  prove: proveSnapshot,
+};

@@ -1,0 +1,22 @@
+/** VeleroDataMover: the data moves as part of a Velero Backup and Restore, which the velero engine runs. */
+import { objectKey, parseRefKey } from '../../../api/object.ts';
+import { classifyMoved } from '../../../domain/volumes/moved.ts';
+import { CLAIM, getOne } from '../kinds.ts';
+import { confirmation, finishingWith, type ReplicationMethod } from './method.ts';
+
+export const veleroDataMoverMethod: ReplicationMethod = {
+  prepare: async () =>
+    finishingWith(
+      async (claims) =>
+        new Map(
+          claims.map(({ surveyed }) => [objectKey(surveyed.claim), 'only a Velero Backup can copy it']),
+        ),
+    ),
+  // Velero's repository cannot be read from here. A DR test is the evidence that it restores.
+  verify: async () => confirmation(),
+  provide: async (_volume, claim) => ({ object: claim }),
+  prove: async (volume, manifest, { target }, signal) => {
+    const { namespace = '', name = '' } = parseRefKey(volume.claim) ?? {};
+    return classifyMoved(await getOne(target, CLAIM, { namespace, name }, signal), manifest.name);
+  },
+};

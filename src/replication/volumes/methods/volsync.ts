@@ -1,0 +1,68 @@
+/** VolSync: each sync ends with a CSI snapshot in the recovery region, which is restored like any other. */
+import { objectKey } from '../../../api/object.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { tryEach } from '../clean/try-each.ts';
+import { type KindName, listOf, pointOf, removeOne, selectorOf } from '../kinds.ts';
+import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../volsync/kinds.ts';
+import type { ToSync } from '../volsync/listen.ts';
+import { readySyncs } from '../volsync/volsync.ts';
+import type { Assignment, CleanContext, Copies, ReplicationMethod } from './method.ts';
+import { snapshotHandleMethod } from './snapshot-handle.ts';
+
+export const volSyncMethod: ReplicationMethod = {
+  ...snapshotHandleMethod,
+  prepare: async (claims, context, signal) => {
+    const ready = await readySyncs({ ...context, claims: claims.map(toSync) }, signal);
+    const unreachable = `${context.spec.recovery.region} cannot be reached, and VolSync copies it there`;
+    return {
+      problems:
+        ready?.problems ?? new Map(claims.map(({ surveyed }) => [objectKey(surveyed.claim), unreachable])),
+      start: async (starting) => {
+        const syncs = await ready?.start(starting);
+        return {
+          at: syncs?.at,
+          untilConsistent: async (frozen) => (await syncs?.untilCut(frozen)) ?? new Map(),
+          finish: async (assigned, _snapshots, finishing) =>
+            copiesOf(assigned, await syncs?.finish(finishing)),
+        };
+      },
+    };
+  },
+  clean: (context, region, signal) =>
+    tryEach(
+      [REPLICATION_SOURCE, REPLICATION_DESTINATION].map(
+        (kind) => () => removeEnds(kind, context, region, signal),
+      ),
+      signal,
+    ),
+};
+
+function toSync({ surveyed: { claim, facts }, choice }: Assignment): ToSync {
+  const { volume, recoveryClass } = facts;
+  const source = volume.kind === 'csi' ? volume.driver : undefined;
+  return { claim, reason: choice.reason, drivers: { source, recovery: recoveryClass?.driver } };
+}
+
+/** VolSync takes its own snapshot, so it cannot take over a PVC in the middle of a capture. */
+const copiesOf = (claims: readonly Assignment[], synced: Copies | undefined): Copies =>
+  new Map(
+    claims.map(({ surveyed: { claim, isQuiesced }, choice }): [string, PointVolume | string] => {
+      const key = objectKey(claim);
+      const copy = synced?.get(key) ?? `${choice.reason}; it is copied so from the next capture on`;
+      return [key, typeof copy !== 'string' && isQuiesced ? { ...copy, consistency: 'Application' } : copy];
+    }),
+  );
+
+/** Both ends are marked with the newest recovery point that they were used for. */
+async function removeEnds(
+  kind: KindName,
+  { maker, isNeeded }: CleanContext,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  for (const object of await listOf(region, kind, { labelSelector: selectorOf(maker, 'volsync') }, signal)) {
+    const point = pointOf(object, maker);
+    if (point !== undefined && !isNeeded(point, object)) await removeOne(region, object, signal);
+  }
+}

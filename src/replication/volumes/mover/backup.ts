@@ -1,0 +1,138 @@
+/** Copies one PVC into its repository with a mover Pod in the source region. */
+import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { explainFailure, type PodRequest } from '../../../domain/mover/pod.ts';
+import { REPOSITORY_MARKERS, snapshotKey } from '../../../domain/mover/repository.ts';
+import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/mover/scheduling.ts';
+import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
+import type { ResticCopy } from '../../../domain/protection/point.ts';
+import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
+import { usersOf } from '../../../domain/volumes/claim-users.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { listOf, NODE, POD } from '../kinds.ts';
+import type { CopyContext } from '../methods/method.ts';
+import type { MoverAccess } from './access.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
+import { runPod, type Watching } from './pods.ts';
+import { withCleanup } from './remove.ts';
+import { endedPruneHosts, exclusively } from './repository-lock.ts';
+import { type CloneSource, createAlias, createClone } from './source-volumes.ts';
+
+export interface EarlierCopy {
+  readonly restic: ResticCopy;
+  readonly instant: Instant;
+}
+
+export interface BackupRequest {
+  readonly claim: KubeObject;
+  readonly volume: KubeObject;
+  /** Pods that use the PVC. */
+  readonly users: readonly KubeObject[];
+  readonly repository: string;
+  /** Undefined: the volume itself is read. */
+  readonly clone: CloneSource | undefined;
+  /** Only files that changed since are read. Undefined: all are. */
+  readonly parent: EarlierCopy | undefined;
+  readonly bytesPerSecond: number | undefined;
+}
+
+/** The kernel updates the mtime of a mapped file again after writeback (30 s); the rest allows for clock skew. */
+const MMAP_WINDOW = minutes(2);
+const FULL_READ_EVERY = minutes(24 * 60);
+
+/** @returns the copy, or the cause and the fix. @throws KubeError, StoreError */
+export function backUp(
+  request: BackupRequest,
+  access: MoverAccess,
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<ResticCopy | string> {
+  const { mover, region, keyId } = access;
+  const { repository, parent } = request;
+  const selector = moverSelector(context.maker, 'backup', repository);
+  return exclusively(mover, repository, signal, async () => {
+    await mover.store.put(`${REPOSITORY_MARKERS}${repository}`, new Uint8Array(), signal);
+    const startedAt = toRfc3339(mover.clock.now());
+    const result = await withCleanup(access, selector, signal, () => run(request, access, context, signal));
+    if (typeof result === 'string') return result;
+    // Deleting its file is all that `restic forget` does, and needs no exclusive lock this way.
+    for (const snapshot of 'discard' in result ? (result.discard ?? []) : [])
+      await mover.store.remove(snapshotKey(repository, snapshot), signal);
+    if (result.kind === 'Failed') return explainFailure(result, region.name);
+    if (result.kind !== 'BackedUp') return `the mover answered ${result.kind} to a backup`;
+    const { snapshot, root, bytes, bytesUploaded } = result;
+    const fullReadAt = result.wasFullRead || parent === undefined ? startedAt : parent.restic.fullReadAt;
+    return { repository, snapshot, key: keyId, root, bytes, bytesUploaded, fullReadAt };
+  });
+}
+
+async function run(
+  request: BackupRequest,
+  access: MoverAccess,
+  { maker, point, patience, regions }: CopyContext,
+  signal: AbortSignal,
+): Promise<MoverResult | string> {
+  const { mover, region } = access;
+  const { claim, volume, repository, clone, bytesPerSecond } = request;
+  const name = uniqueName(mover, moverId(maker, repository));
+  const marks = moverMarks(maker, 'backup', point, repository);
+  if (clone === undefined) await createAlias(volume, { region, name, marks }, mover.clock, signal);
+  else {
+    const occupied = await createClone(clone, { region, name, marks }, signal);
+    if (occupied !== undefined) return `${occupied.cause}: ${occupied.remedy}`;
+  }
+  const reachable = regions.recovery === undefined ? [region] : [region, regions.recovery];
+  const operation: BackupOperation = {
+    kind: 'Backup',
+    point,
+    owner: maker.owner.uid,
+    parent: parentOf(request, mover.clock.now()),
+    endedHosts: await endedPruneHosts(maker, repository, reachable, signal),
+  };
+  const { guard, ...placement } = await placementOf(request, region, signal);
+  const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };
+  const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
+  const watching = { reporting: { scenario: maker.owner, transfer }, guard };
+  return runPod(access, { pod, repository, operation, patience, bytesPerSecond }, watching, signal);
+}
+
+function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['parent'] {
+  const fullReadAt = parent && fromRfc3339(parent.restic.fullReadAt);
+  if (parent === undefined || fullReadAt === undefined || elapsed(fullReadAt, now) > FULL_READ_EVERY)
+    return undefined;
+  return { snapshot: parent.restic.snapshot, rereadSince: parent.instant - MMAP_WINDOW };
+}
+
+type Placement = Pick<PodRequest, 'scheduling' | 'securityContext'> & Pick<Watching, 'guard'>;
+
+async function placementOf(
+  { claim, volume, users: [user], clone }: BackupRequest,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<Placement> {
+  const spec = at(user, 'spec');
+  if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
+  const { namespace = '', name } = claim.metadata;
+  const usersNow = async (asking: AbortSignal) =>
+    usersOf(name, await listOf(region, POD, { namespace }, asking));
+  if (user === undefined) {
+    const nodes = isTiedToNodes(volume) ? await listOf(region, NODE, {}, signal) : [];
+    return {
+      scheduling: { tolerations: tolerationsFor(volume, nodes) },
+      guard: async (asking) =>
+        (await usersNow(asking)).length === 0 ? undefined : 'a Pod began to use the PVC',
+    };
+  }
+  const nodeName = textAt(spec, 'nodeName');
+  const seLinuxOptions = fieldsAt(spec, 'securityContext', 'seLinuxOptions');
+  return {
+    scheduling: { nodeName, tolerations: arrayAt(spec, 'tolerations') },
+    // With another SELinux level the container runtime would relabel the files and lock the application out.
+    securityContext: seLinuxOptions === undefined ? {} : { seLinuxOptions },
+    // The mover must not keep a volume attached to the node that its application has left.
+    guard: async (asking) =>
+      (await usersNow(asking)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
+        ? undefined
+        : `Pod ${user.metadata.name} has left node ${nodeName}`,
+  };
+}

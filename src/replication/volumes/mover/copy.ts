@@ -1,0 +1,183 @@
+/** The mover's part of a capture: which PVCs are read when, from what, and how consistent that makes them. */
+import { objectKey } from '../../../api/object.ts';
+import type { Consistency } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointVolume, ResticCopy } from '../../../domain/protection/point.ts';
+import {
+  fromRfc3339,
+  type Instant,
+  laterBy,
+  millis,
+  parseDuration,
+  toRfc3339,
+} from '../../../domain/time.ts';
+import { snapshotFor } from '../../../domain/volumes/strategy.ts';
+import { parseBandwidth } from '../../../store/rate-limit.ts';
+import { removeTheseSnapshots } from '../clean/remove-snapshots.ts';
+import type { Taken } from '../cut/snapshots.ts';
+import { getOne, SNAPSHOT } from '../kinds.ts';
+import {
+  type Assignment,
+  type Copies,
+  type CopyContext,
+  orRefusal,
+  type PreparedCopy,
+  problemsIn,
+  type Snapshots,
+} from '../methods/method.ts';
+import { moverAccess } from './access.ts';
+import { backUp, type EarlierCopy } from './backup.ts';
+import { repositoryFor } from './marks.ts';
+import { bandwidthShare } from './pods.ts';
+
+/** @throws KubeError, StoreError */
+export async function prepareCopies(
+  claims: readonly Assignment[],
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<PreparedCopy> {
+  const { clock } = context;
+  const direct = claims.filter(({ choice }) => snapshotFor(choice) === undefined);
+  // Without a snapshot, hooks must hold for the whole copy. A pass before them keeps that short.
+  const quiesced = direct.filter(({ surveyed }) => surveyed.isQuiesced);
+  const firstPassAt = clock.now();
+  const firstPass = await copyAll(quiesced, { at: firstPassAt }, context, signal);
+  return {
+    problems: problemsIn(firstPass),
+    start: async () => {
+      const at = clock.now();
+      let secondPass: Copies = new Map();
+      return {
+        at: direct.length === 0 ? undefined : at,
+        untilConsistent: async (frozen) => {
+          secondPass = await copyAll(quiesced, { at, firstPass }, context, frozen);
+          return problemsIn(secondPass);
+        },
+        finish: async (assigned, snapshots, finishing) => {
+          const rest = assigned.filter(({ surveyed }) => !secondPass.has(objectKey(surveyed.claim)));
+          const copies = new Map([
+            ...secondPass,
+            ...(await copyAll(rest, { at, snapshots }, context, finishing)),
+          ]);
+          if (problemsIn(copies).size === 0) await removeEarlierSnapshots(assigned, context, finishing);
+          return copies;
+        },
+      };
+    },
+  };
+}
+
+interface Pass {
+  /** No later than the start of any copy without a snapshot. */
+  readonly at: Instant;
+  readonly snapshots?: Snapshots;
+  /** Set for the pass during which the application is frozen. */
+  readonly firstPass?: Copies;
+}
+
+async function copyAll(
+  claims: readonly Assignment[],
+  pass: Pass,
+  context: CopyContext,
+  signal: AbortSignal,
+): Promise<Copies> {
+  if (claims.length === 0) return new Map();
+  const { mover, regions, spec } = context;
+  const access = await moverAccess(mover, regions.source, spec.replication.volumes, signal);
+  const keyOf = ({ surveyed }: Assignment): string => objectKey(surveyed.claim);
+  if (typeof access === 'string') return new Map(claims.map((one) => [keyOf(one), access]));
+  const { maxPods } = access.settings;
+  // A frozen or stopped application must not wait for the copies of other scenarios.
+  const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
+  const ofScenario = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
+  const limits = [bandwidthShare(access), ofScenario && ofScenario / Math.min(claims.length, maxPods)];
+  const known = limits.filter((limit) => limit !== undefined);
+  const bytesPerSecond = isUrgent || known.length === 0 ? undefined : Math.min(...known);
+  // The last copy of a planned move must lose nothing, so it trusts no timestamp.
+  const isFullRead =
+    regions.isSourceFenced === true && spec.replication.volumes.mover?.fullReadOnMove !== false;
+  const copy = async (assignment: Assignment): Promise<PointVolume | string> => {
+    const { claim, volume, users } = assignment.surveyed;
+    if (volume === undefined) return 'its PersistentVolume is gone';
+    const repository = repositoryFor(context.maker, claim, volume);
+    const earlier = earlierCopy(repository, pass, context);
+    const [wanted, taken] = [snapshotFor(assignment.choice), pass.snapshots?.taken.get(keyOf(assignment))];
+    const clone = wanted &&
+      taken && { ...wanted, claim, taken, all: [...(pass.snapshots?.taken.values() ?? [])] };
+    const parent = isFullRead ? undefined : earlier;
+    const slot = {
+      key: isUrgent ? `urgent ${access.region.name} ${context.point}` : `region ${access.region.name}`,
+      // First copies can take hours, and leave one Pod for the others.
+      limit: earlier === undefined && !isUrgent ? Math.max(1, maxPods - 1) : maxPods,
+      deadline: laterBy(earlier?.instant ?? pass.at, parseDuration(spec.objectives.rpo) ?? millis(0)),
+    };
+    const request = { claim, volume, users, repository, clone, parent, bytesPerSecond };
+    const restic = await access.mover.slots.run(slot, signal, () =>
+      orRefusal(() => backUp(request, access, context, signal)),
+    );
+    return typeof restic === 'string' ? restic : describe(assignment, restic, clone?.taken, pass);
+  };
+  // Every copy has cleaned up before an error of one is thrown.
+  const ended = await Promise.allSettled(claims.map(async (one) => [keyOf(one), await copy(one)] as const));
+  return new Map(
+    ended.map((end) => {
+      if (end.status === 'rejected') throw end.reason;
+      return end.value;
+    }),
+  );
+}
+
+function earlierCopy(
+  repository: string,
+  { firstPass }: Pass,
+  { previous = [] }: CopyContext,
+): EarlierCopy | undefined {
+  const candidates = [...(firstPass?.values() ?? []), ...previous].filter(
+    (volume) => typeof volume !== 'string',
+  );
+  const { restic, instant: time = '' } =
+    candidates.find((volume) => volume.restic?.repository === repository) ?? {};
+  const instant = fromRfc3339(time);
+  return restic === undefined || instant === undefined ? undefined : { restic, instant };
+}
+
+function describe(
+  { surveyed, choice }: Assignment,
+  restic: ResticCopy,
+  taken: Taken | undefined,
+  pass: Pass,
+): PointVolume {
+  const consistency = (): Consistency => {
+    if (taken !== undefined) return surveyed.isQuiesced ? 'Application' : 'Crash';
+    if (surveyed.users.length === 0) return 'Stopped';
+    return pass.firstPass === undefined ? 'None' : 'Application';
+  };
+  // A group is deleted as a whole, so one that another method needs stays with its recovery point.
+  const isRemovable = taken !== undefined && pass.snapshots?.isInKeptGroup(taken) !== true;
+  return {
+    claim: objectKey(surveyed.claim),
+    strategy: 'Mover',
+    reason: choice.reason,
+    instant: toRfc3339(taken?.cutAt ?? pass.at),
+    consistency: consistency(),
+    restic: isRemovable ? { ...restic, sourceSnapshot: taken.name } : restic,
+  };
+}
+
+/** Cloud snapshots are incremental only while an earlier one exists, so each stays until the next is copied. */
+async function removeEarlierSnapshots(
+  claims: readonly Assignment[],
+  { previous = [], regions, trials }: CopyContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const names = new Map(previous.map(({ claim, restic }) => [claim, restic?.sourceSnapshot]));
+  const found = await Promise.all(
+    claims.map(async ({ surveyed: { claim } }) => {
+      const name = names.get(objectKey(claim));
+      const { namespace = '' } = claim.metadata;
+      return name === undefined ? undefined : getOne(regions.source, SNAPSHOT, { namespace, name }, signal);
+    }),
+  );
+  const snapshots = found.filter((snapshot) => snapshot !== undefined);
+  if (snapshots.length > 0)
+    await removeTheseSnapshots(snapshots, regions.source, trials.lateContents, signal);
+}

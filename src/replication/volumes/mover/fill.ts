@@ -1,0 +1,145 @@
+/** Brings a staging volume to a snapshot. Each call does the next step and returns, so it can resume anywhere. */
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import { explainFailure, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
+import { describeProgress } from '../../../domain/mover/progress.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { failure, type MoverResult } from '../../../domain/mover/task.ts';
+import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
+import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import { CLAIM, getOne, POD, patchOne, removeOne, SECRET } from '../kinds.ts';
+import { REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
+import { removeMoverObjects, volumeOfClaim } from './remove.ts';
+import {
+  createStagedClaim,
+  FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
+  type Staging,
+  type StagingProgress,
+  stagedClaims,
+  stagingSelector,
+  whyUnsuitable,
+} from './staging.ts';
+import { seedName, startFill } from './start-fill.ts';
+
+export type FillState =
+  | StagingProgress
+  | { readonly kind: 'filled'; readonly staged: KubeObject; readonly volume: KubeObject };
+
+/** A Pod that is still terminating after this is on a lost node. */
+const STUCK_AFTER = minutes(2);
+
+/** A background refresh and an execution may work on the same volume, but never at the same time. */
+export const withStagingLock = <T>(
+  staging: Staging,
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> =>
+  staging.mover.slots.run(
+    { key: `staging ${staging.region.name} ${stagingSelector(staging)}`, limit: 1 },
+    signal,
+    work,
+  );
+
+/** Call it with the staging lock. @throws KubeError, StoreError */
+export async function fillStep(staging: Staging, signal: AbortSignal): Promise<FillState> {
+  const { region, restic, mover } = staging;
+  const [found] = await stagedClaims(region, stagingSelector(staging), signal);
+  const staged = found ?? (await createStagedClaim(staging, signal));
+  if (typeof staged === 'string') return { kind: 'failed', message: staged };
+  const pod = await getOne(region, POD, staged.metadata, signal);
+  if (pod !== undefined) return followPod(pod, staged, staging, signal);
+  const volume = await volumeOfClaim(staged, region, signal);
+  const unsuitable = await whyUnsuitable(staged, volume, staging, signal);
+  if (unsuitable !== undefined) {
+    mover.log.info(
+      { cluster: region.name, claim: objectKey(staging.claim), because: unsuitable },
+      'replacing a pre-filled volume',
+    );
+    await removeMoverObjects(region, stagingSelector(staging), signal);
+    return { kind: 'waiting', message: `a new volume is filled, because ${unsuitable}` };
+  }
+  if (volume !== undefined && staged.metadata.annotations?.[HOLDS_ANNOTATION] === restic.snapshot)
+    return { kind: 'filled', staged, volume };
+  return startFill(staged, staging, signal);
+}
+
+async function followPod(
+  pod: KubeObject,
+  staged: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<FillState> {
+  const { mover, region } = staging;
+  const since = (time = ''): Millis => elapsed(fromRfc3339(time) ?? mover.clock.now(), mover.clock.now());
+  const { creationTimestamp, deletionTimestamp } = pod.metadata;
+  if (deletionTimestamp !== undefined) {
+    if (since(deletionTimestamp) > STUCK_AFTER)
+      await removeMoverObjects(region, stagingSelector(staging), signal);
+    return { kind: 'waiting', message: 'waiting for the previous mover Pod to end' };
+  }
+  const state = podState(pod);
+  if (state.kind === 'ended') return recordResult(state.result, pod, staged, staging, signal);
+  const age = since(creationTimestamp);
+  if (state.kind === 'running') {
+    if (age < REPORT_EVERY) return { kind: 'waiting', message: 'restoring its data', isProgressing: true };
+    const progress = await reportProgress(pod, staging, reportingOf(staging), signal);
+    return {
+      kind: 'waiting',
+      message: `restoring its data: ${describeProgress(progress)}`,
+      isProgressing: true,
+    };
+  }
+  // The operator may have been killed between creating the Pod and its Secret.
+  if (
+    (await getOne(region, SECRET, { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod) }, signal)) ===
+    undefined
+  ) {
+    await removeOne(region, pod, signal);
+    return { kind: 'waiting', message: 'replacing a mover Pod that has no task' };
+  }
+  if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod' };
+  const why = await whyNotStarted(pod, region, signal);
+  if (age < snapshotPatience(staging.volumes))
+    return { kind: 'waiting', message: `starting a mover Pod: ${why}` };
+  return recordResult(failure('NotStarted', why), pod, staged, staging, signal);
+}
+
+const reportingOf = ({ point, claim, operation, region }: Staging): Reporting => ({
+  scenario: point.manifest.scenario,
+  transfer: { claim: objectKey(claim), operation, region: region.name },
+});
+
+async function recordResult(
+  result: MoverResult,
+  pod: KubeObject,
+  staged: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<FillState> {
+  const { mover, region } = staging;
+  const { scenario, transfer } = reportingOf(staging);
+  mover.transfers.end(scenario, transfer);
+  if (result.kind === 'Restored') {
+    const annotations = { [HOLDS_ANNOTATION]: result.snapshot, [FILLING_ANNOTATION]: null };
+    await patchOne(region, staged, { metadata: { annotations } }, signal);
+    const { snapshot, bytesWritten } = result;
+    mover.log.info(
+      { cluster: region.name, claim: transfer.claim, snapshot, bytesWritten },
+      'filled a volume',
+    );
+  }
+  // Nothing was written, so the next attempt must refuse those files too.
+  if (result.kind === 'Failed' && result.reason === 'VolumeNotEmpty')
+    await patchOne(region, staged, { metadata: { annotations: { [FILLING_ANNOTATION]: null } } }, signal);
+  const seed = await getOne(region, CLAIM, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
+  if (seed !== undefined)
+    await removeMoverObjects(
+      region,
+      stagingSelector(staging),
+      signal,
+      ({ metadata }) => metadata.name === seedName(staged),
+    );
+  await removeOne(region, pod, signal);
+  if (result.kind === 'Failed') return { kind: 'failed', message: explainFailure(result, region.name) };
+  return { kind: 'waiting', message: 'its data is restored', isProgressing: true };
+}

@@ -1,0 +1,187 @@
+/** Starts mover Pods, and follows them to their result. */
+import { parseJson, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { moverPod, type PodRequest, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import {
+  failure,
+  type MoverResult,
+  type MoverTask,
+  moverProgress,
+  TASK_FILE,
+} from '../../../domain/mover/task.ts';
+import { parseQuantity } from '../../../domain/protection/capacity-quantity.ts';
+import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { createUnlessThere } from '../../../kube/create-unless-there.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { ScenarioName } from '../../scenario.ts';
+import { CLAIM, getOne, listOf, POD, STORAGE_CLASS } from '../kinds.ts';
+import type { TransferId } from '../transfers.ts';
+import type { Mover, MoverAccess } from './access.ts';
+import { uniqueName } from './marks.ts';
+
+export interface MoverJob {
+  readonly pod: PodRequest;
+  readonly repository: string;
+  readonly operation: MoverTask['operation'];
+  /** For the start of the Pod, and for a copy that makes no progress. */
+  readonly patience: Millis;
+  readonly bytesPerSecond: number | undefined;
+}
+
+/** The region's bandwidth is split evenly, so that the limit holds however many of its Pods run. */
+export const bandwidthShare = ({ settings: { bytesPerSecond, maxPods } }: MoverAccess): number | undefined =>
+  bytesPerSecond === undefined ? undefined : bytesPerSecond / maxPods;
+
+const BIND_POLL = millis(100);
+const BIND_POLLS = 30;
+
+/**
+ * The scheduler can miss a binding that happens while it rejects the Pod, and then retries only after half a
+ * minute or more. So a PVC that binds without a Pod gets a moment to do so.
+ */
+async function letBind({ mover, region }: MoverAccess, name: string, signal: AbortSignal): Promise<void> {
+  const read = () => getOne(region, CLAIM, { namespace: MOVER_NAMESPACE, name }, signal);
+  let claim = await read();
+  const className = textAt(claim, 'spec', 'storageClassName') ?? '';
+  const itsClass =
+    className === '' ? undefined : await getOne(region, STORAGE_CLASS, { name: className }, signal);
+  if (textAt(itsClass, 'volumeBindingMode') === 'WaitForFirstConsumer') return;
+  for (let poll = 0; poll < BIND_POLLS && textAt(claim, 'status', 'phase') === 'Pending'; poll += 1) {
+    await mover.clock.sleep(BIND_POLL, signal);
+    claim = await read();
+  }
+}
+
+/** The Pod is created first and owns its Secret, so that no credentials are ever left behind. @throws KubeError */
+export async function startPod(access: MoverAccess, job: MoverJob, signal: AbortSignal): Promise<KubeObject> {
+  for (const claim of [job.pod.volume?.claim, job.pod.seed])
+    if (claim !== undefined) await letBind(access, claim, signal);
+  const manifest = moverPod(job.pod, access.settings, uniqueName(access.mover, job.pod.name));
+  const pod = await access.region.create(manifest, signal);
+  const task: MoverTask = {
+    version: 1,
+    connection: access.connection(job.repository),
+    operation: job.operation,
+    stallMillis: job.patience,
+    bytesPerSecond: job.bytesPerSecond,
+    memoryBytes: parseQuantity(access.settings.memory),
+  };
+  const { name, uid = '' } = pod.metadata;
+  const ownerReferences = [{ apiVersion: 'v1', kind: 'Pod', name, uid }];
+  const secret = {
+    apiVersion: 'v1',
+    kind: 'Secret',
+    metadata: { namespace: MOVER_NAMESPACE, name: taskSecretOf(pod), ownerReferences },
+    immutable: true,
+    stringData: { [TASK_FILE]: JSON.stringify(task) },
+  };
+  await createUnlessThere(secret, access.region, signal);
+  return pod;
+}
+
+const EVENT = { group: '', kind: 'Event' } as const;
+
+/** Why a volume is not provisioned or mounted is reported only in Events. @throws KubeError */
+export async function whyNotStarted(pod: KubeObject, region: Cluster, signal: AbortSignal): Promise<string> {
+  const state = podState(pod);
+  // The Pod's PVC has the same name.
+  const fieldSelector = `type=Warning,involvedObject.name=${pod.metadata.name}`;
+  const events = await listOf(region, EVENT, { namespace: MOVER_NAMESPACE, fieldSelector }, signal);
+  const detail = state.kind === 'starting' ? state.detail : undefined;
+  return (
+    detail ?? textAt(events.at(-1), 'message') ?? `Pod ${MOVER_NAMESPACE}/${pod.metadata.name} is starting`
+  );
+}
+
+const LOG_DEADLINE = seconds(2);
+
+/** The last progress line of a running Pod. A kubelet that cannot be asked only costs the figures. */
+async function progressOf(pod: KubeObject, region: Cluster, clock: Clock, signal: AbortSignal) {
+  const path = `/api/v1/namespaces/${MOVER_NAMESPACE}/pods/${pod.metadata.name}/log?tailLines=1`;
+  try {
+    const line = await withinDeadline(clock, LOG_DEADLINE, signal, (bounded) =>
+      region.raw(path, bounded, { attempts: 1 }),
+    );
+    return moverProgress.safeParse(parseJson(line)).data;
+  } catch (error) {
+    if (signal.aborted || !(error instanceof KubeError || error instanceof DeadlineExceededError))
+      throw error;
+    return undefined;
+  }
+}
+
+export interface Reporting {
+  readonly scenario: ScenarioName;
+  readonly transfer: TransferId;
+}
+
+/** Publishes the progress of a running Pod. */
+export async function reportProgress(
+  pod: KubeObject,
+  { mover, region }: { readonly mover: Mover; readonly region: Cluster },
+  { scenario, transfer }: Reporting,
+  signal: AbortSignal,
+): Promise<Transfer> {
+  const progress = await progressOf(pod, region, mover.clock, signal);
+  const remaining =
+    progress === undefined || progress.bytesPerSecond <= 0
+      ? {}
+      : { secondsRemaining: Math.ceil((progress.bytesTotal - progress.bytesDone) / progress.bytesPerSecond) };
+  const reported = { ...transfer, ...progress, ...remaining };
+  mover.transfers.report(scenario, reported);
+  return reported;
+}
+
+/** Short copies end before their first report, and so cause no status writes. */
+export const REPORT_EVERY = seconds(3);
+
+/** Polls often at first, when most incremental copies end. */
+export const pauseAfter = (age: Millis): Millis => millis(Math.min(1000, 200 + age / 50));
+
+export interface Watching {
+  readonly reporting?: Reporting;
+  /** Asked every few seconds and at the end. @returns why the copy must not go on or count */
+  readonly guard?: ((signal: AbortSignal) => Promise<string | undefined>) | undefined;
+}
+
+/** Runs a Pod to its end. The caller removes it. @throws KubeError */
+export async function runPod(
+  access: MoverAccess,
+  job: MoverJob,
+  { reporting, guard }: Watching,
+  signal: AbortSignal,
+): Promise<MoverResult> {
+  const { mover, region } = access;
+  const { clock } = mover;
+  const { metadata } = await startPod(access, job, signal);
+  const since = clock.tick();
+  let checkedAt = since;
+  try {
+    for (;;) {
+      const age = between(since, clock.tick());
+      await clock.sleep(pauseAfter(age), signal);
+      const pod = await getOne(region, POD, metadata, signal);
+      if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
+        return failure('Interrupted', 'the Pod was deleted');
+      const state = podState(pod);
+      if (state.kind === 'starting' && age > job.patience)
+        return failure(
+          'NotStarted',
+          `after ${formatDuration(job.patience)}: ${await whyNotStarted(pod, region, signal)}`,
+        );
+      if (state.kind !== 'ended' && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
+      checkedAt = clock.tick();
+      const objection = await guard?.(signal);
+      if (objection !== undefined) return failure('Interrupted', objection);
+      if (state.kind === 'ended') return state.result;
+      if (state.kind === 'running' && reporting !== undefined)
+        await reportProgress(pod, access, reporting, signal);
+    }
+  } finally {
+    if (reporting !== undefined) mover.transfers.end(reporting.scenario, reporting.transfer);
+  }
+}

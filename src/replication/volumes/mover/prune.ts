@@ -1,0 +1,64 @@
+/** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
+import { explainFailure } from '../../../domain/mover/pod.ts';
+import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../domain/mover/repository.ts';
+import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import { type MaintainContext, orRefusal } from '../methods/method.ts';
+import type { MoverAccess } from './access.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
+import { bandwidthShare, runPod } from './pods.ts';
+import { withCleanup } from './remove.ts';
+import { endedPruneHosts, exclusively, pruneHost } from './repository-lock.ts';
+
+/** @returns why some repositories were not pruned. @throws KubeError, StoreError */
+export async function pruneRepositories(
+  access: MoverAccess,
+  context: MaintainContext,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { mover, region, settings } = access;
+  const markers = await mover.store.list(
+    `${REPOSITORY_MARKERS}${repositoryPrefix(context.maker.owner)}`,
+    signal,
+  );
+  const problems: string[] = [];
+  for (const repository of markers.map((key) => key.slice(REPOSITORY_MARKERS.length))) {
+    const slot = { key: `region ${region.name}`, limit: settings.maxPods, deadline: Number.MAX_SAFE_INTEGER };
+    const problem = await mover.slots.run(slot, signal, () =>
+      exclusively(mover, repository, signal, () =>
+        orRefusal(() => pruneOne(repository, access, context, signal)),
+      ),
+    );
+    if (problem !== undefined) problems.push(`repository ${repository}: ${problem}`);
+  }
+  return problems;
+}
+
+async function pruneOne(
+  repository: string,
+  access: MoverAccess,
+  { maker, manifest, spec, pointsInUse }: MaintainContext,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { mover, region } = access;
+  const endedHosts = await endedPruneHosts(maker, repository, [region], signal);
+  // Read under the lock: a capture that starts later cannot add a snapshot before this has ended.
+  const keep = [...(await pointsInUse(signal))];
+  const job = {
+    pod: {
+      name: uniqueName(mover, moverId(maker, repository)),
+      marks: moverMarks(maker, 'prune', manifest.name, repository),
+      hostname: pruneHost(maker, region),
+    },
+    repository,
+    operation: { kind: 'Prune', keep, owner: maker.owner.uid, endedHosts } as const,
+    patience: snapshotPatience(spec.replication.volumes),
+    bytesPerSecond: bandwidthShare(access),
+  };
+  const selector = moverSelector(maker, 'prune', repository);
+  const result = await withCleanup(access, selector, signal, () => runPod(access, job, {}, signal));
+  if (result.kind === 'Failed') return explainFailure(result, region.name);
+  mover.log.info({ repository, ...result }, 'pruned a repository');
+  if (result.kind === 'Pruned' && result.remaining === 0)
+    await mover.store.remove(`${REPOSITORY_MARKERS}${repository}`, signal);
+  return undefined;
+}

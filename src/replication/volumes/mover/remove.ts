@@ -1,0 +1,98 @@
+/** Removes the objects of the mover. It never deletes the data of a volume that the mover did not create. */
+import { textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { seconds } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { withinDeadline } from '../../../kube/deadline.ts';
+import { describeError } from '../../../kube/log.ts';
+import {
+  CLAIM,
+  CONTENT,
+  GROUP_CONTENT,
+  getOne,
+  listOf,
+  POD,
+  patchOne,
+  removeOne,
+  SNAPSHOT,
+  VOLUME,
+  volumeNameOf,
+} from '../kinds.ts';
+import type { Mover } from './access.ts';
+import { ALIAS_LABEL } from './source-volumes.ts';
+
+/** Whether a StorageClass provisioned the volume for this PVC, so that it has nobody else's data. */
+export const isProvisionedFor = ({ metadata }: KubeObject, claim: KubeObject): boolean =>
+  metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined &&
+  (metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? '');
+
+/** @throws KubeError */
+export async function volumeOfClaim(
+  claim: KubeObject,
+  region: Cluster,
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const name = volumeNameOf(claim);
+  return name === undefined ? undefined : getOne(region, VOLUME, { name }, signal);
+}
+
+/** Deletes a PVC of the mover, and its volume too if a class that retains volumes provisioned it. @throws KubeError */
+export async function removeClaim(claim: KubeObject, region: Cluster, signal: AbortSignal): Promise<void> {
+  if (claim.metadata.deletionTimestamp !== undefined) return;
+  const volume = await volumeOfClaim(claim, region, signal);
+  const isRetained = textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
+  if (volume !== undefined && isRetained && isProvisionedFor(volume, claim))
+    await patchOne(region, volume, { spec: { persistentVolumeReclaimPolicy: 'Delete' } }, signal);
+  await removeOne(region, claim, signal);
+}
+
+/**
+ * Deletes the Pods, PVCs, aliases and imported snapshots that match. It does not wait until they are gone.
+ * @throws KubeError
+ */
+export async function removeMoverObjects(
+  region: Cluster,
+  labelSelector: string,
+  signal: AbortSignal,
+  isMeant: (object: KubeObject) => boolean = () => true,
+): Promise<void> {
+  const inside = { namespace: MOVER_NAMESPACE, labelSelector };
+  const found = await Promise.all([
+    listOf(region, POD, inside, signal),
+    listOf(region, CLAIM, inside, signal),
+    listOf(region, VOLUME, { labelSelector: `${labelSelector},${ALIAS_LABEL}=true` }, signal),
+    listOf(region, SNAPSHOT, inside, signal),
+    listOf(region, CONTENT, { labelSelector }, signal),
+    listOf(region, GROUP_CONTENT, { labelSelector }, signal),
+  ]);
+  for (const object of found.flat().filter(isMeant))
+    await (object.kind === CLAIM.kind
+      ? removeClaim(object, region, signal)
+      : removeOne(region, object, signal));
+}
+
+const CLEANUP_DEADLINE = seconds(10);
+
+/** Runs `work` with no matching objects left from earlier attempts, and removes its own however it ends. */
+export async function withCleanup<T>(
+  { mover, region }: { readonly mover: Mover; readonly region: Cluster },
+  labelSelector: string,
+  signal: AbortSignal,
+  work: () => Promise<T>,
+): Promise<T> {
+  await removeMoverObjects(region, labelSelector, signal);
+  try {
+    return await work();
+  } finally {
+    // With a signal of its own: a Pod of cancelled work would keep its lock and its volume.
+    await withinDeadline(mover.clock, CLEANUP_DEADLINE, new AbortController().signal, (bounded) =>
+      removeMoverObjects(region, labelSelector, bounded),
+    ).catch((error: unknown) =>
+      mover.log.warn(
+        { cluster: region.name, error: describeError(error) },
+        'mover objects are removed later',
+      ),
+    );
+  }
+}

@@ -1,0 +1,108 @@
+/**
+ * Makes the data of a tenant's PVC readable in the mover's namespace: as a clone of a snapshot, or as a second
+ * PersistentVolume for the same storage. No mover Pod and no credential ever enters the tenant's namespace.
+ */
+import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { type Clock, millis } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { omit } from '../../objects/editing.ts';
+import type { Taken } from '../cut/snapshots.ts';
+import { fill } from '../fill/claim-data.ts';
+import type { Occupied } from '../fill/occupied.ts';
+import { provideImport } from '../fill/provide-import.ts';
+import { getOne, type Marks, VOLUME } from '../kinds.ts';
+
+/** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
+export const ALIAS_LABEL = 'antipode.dev/alias';
+
+export interface Workspace {
+  readonly region: Cluster;
+  /** Of all objects that are created. */
+  readonly name: string;
+  readonly marks: Marks;
+}
+
+/** A PVC in the mover's namespace. */
+export const moverClaim = ({ name, marks }: Omit<Workspace, 'region'>, spec: object): KubeObject => ({
+  apiVersion: 'v1',
+  kind: 'PersistentVolumeClaim',
+  metadata: { namespace: MOVER_NAMESPACE, name, ...marks },
+  spec,
+});
+
+const POLL = millis(50);
+const POLLS = 40;
+
+/**
+ * The alias is always retained and names no provisioner, so deleting it never touches the data.
+ * @throws KubeError
+ */
+export async function createAlias(
+  volume: KubeObject,
+  workspace: Workspace,
+  clock: Clock,
+  signal: AbortSignal,
+): Promise<void> {
+  const { region, name, marks } = workspace;
+  const spec = omit(fieldsAt(volume, 'spec') ?? {}, ['volumeAttributesClassName']);
+  const alias = {
+    apiVersion: 'v1',
+    kind: 'PersistentVolume',
+    metadata: { name, labels: { ...marks.labels, [ALIAS_LABEL]: 'true' }, annotations: marks.annotations },
+    spec: {
+      ...spec,
+      storageClassName: '',
+      persistentVolumeReclaimPolicy: 'Retain',
+      claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace: MOVER_NAMESPACE, name },
+    },
+  };
+  await region.create(alias, signal);
+  // If the volume controller meets the PVC before it knows the volume, it binds them only 15 seconds later.
+  for (let poll = 0; poll < POLLS; poll += 1) {
+    await clock.sleep(POLL, signal);
+    if (textAt(await getOne(region, VOLUME, { name }, signal), 'status', 'phase') === 'Available') break;
+  }
+  const claim = moverClaim(workspace, {
+    storageClassName: '',
+    // The reservation binds them, and the selector keeps other volumes away. With volumeName, the volume
+    // controller's two workers can conflict, which also costs 15 seconds.
+    selector: { matchLabels: { [ALIAS_LABEL]: 'true' } },
+    accessModes: arrayAt(volume, 'spec', 'accessModes'),
+    resources: { requests: fieldsAt(volume, 'spec', 'capacity') },
+  });
+  await region.create(claim, signal);
+}
+
+export interface CloneSource {
+  readonly claim: KubeObject;
+  readonly driver: string;
+  readonly snapshotClass: string;
+  readonly taken: Taken;
+  /** All snapshots of the capture, to find the members of its group. */
+  readonly all: readonly Taken[];
+}
+
+/** @returns what has one of the names already. @throws KubeError */
+export async function createClone(
+  { claim, driver, snapshotClass, taken, all }: CloneSource,
+  workspace: Workspace,
+  signal: AbortSignal,
+): Promise<Occupied | undefined> {
+  const { region, name, marks } = workspace;
+  const { handle, restoreSize, groupHandle } = taken;
+  const snapshot = { driver, handle, name, restoreSize };
+  const members = all.filter((other) => other.groupHandle === groupHandle).map((other) => other.handle);
+  const group = groupHandle === undefined ? undefined : { handle: groupHandle, members };
+  const ref = { namespace: MOVER_NAMESPACE, name };
+  const occupied = await provideImport(
+    { snapshot, content: name, ref, marks, snapshotClass, group },
+    region,
+    signal,
+  );
+  if (occupied !== undefined) return occupied;
+  const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']);
+  await region.create(fill(moverClaim(workspace, spec), name, { snapshot }), signal);
+  return undefined;
+}

@@ -1,0 +1,117 @@
+/**
+ * A staging volume is a PVC in the mover's namespace that is filled from the repository and later handed over
+ * to the application. Pre-filling, failover, DR tests and Restore all use one.
+ *
+ * Its annotations are its journal. `holds` names a snapshot only while the volume has exactly that content: it
+ * is removed before a Pod may write, and set again after the Pod has flushed everything.
+ */
+import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
+import { type KubeObject, objectKey } from '../../../api/object.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { storageClassOf } from '../../../domain/graph/storage-class.ts';
+import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { takesPods } from '../../../domain/protection/capacity-nodes.ts';
+import { parseQuantity } from '../../../domain/protection/capacity-quantity.ts';
+import type { ResticCopy } from '../../../domain/protection/point.ts';
+import { placementOf } from '../../../domain/volumes/placement.ts';
+import { classFor } from '../../../domain/volumes/sample-place.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { OpenPoint } from '../../engine.ts';
+import { omit } from '../../objects/editing.ts';
+import { CLAIM, listOf, type Maker, NODE, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import type { Mover } from './access.ts';
+import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
+import { isProvisionedFor } from './remove.ts';
+import { moverClaim } from './source-volumes.ts';
+import { workloadIn } from './workloads.ts';
+
+export const HOLDS_ANNOTATION = 'antipode.dev/holds';
+export const FILLING_ANNOTATION = 'antipode.dev/filling';
+
+export interface Staging {
+  readonly mover: Mover;
+  readonly maker: Maker;
+  readonly region: Cluster;
+  /** As it is to be in the region. */
+  readonly point: OpenPoint;
+  readonly claim: KubeObject;
+  readonly restic: ResticCopy;
+  readonly volumes: VolumesSpec | undefined;
+  /** Prefill runs in the background and within the region's limits. For Restore, somebody is waiting. */
+  readonly operation: 'Prefill' | 'Restore';
+}
+
+export type StagingProgress =
+  /** `isProgressing`: a mover is copying, and will stop by itself if it stalls. */
+  | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
+  /** The cause and the fix. Calling again starts another attempt. */
+  | { readonly kind: 'failed'; readonly message: string };
+
+export const stagingSelector = ({ maker, restic }: Pick<Staging, 'maker' | 'restic'>): string =>
+  moverSelector(maker, 'staging', restic.repository);
+
+/** The staging PVCs that match, without those being deleted. @throws KubeError */
+export async function stagedClaims(
+  region: Cluster,
+  labelSelector: string,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const claims = await listOf(region, CLAIM, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  // The alias of a seed has the same labels, and no class.
+  return claims.filter(
+    (claim) => claim.metadata.deletionTimestamp === undefined && storageClassOf(claim)?.name !== '',
+  );
+}
+
+/** @returns why no new volume can be provisioned for it. @throws KubeError */
+export async function createStagedClaim(staging: Staging, signal: AbortSignal): Promise<KubeObject | string> {
+  const { mover, maker, region, point, claim, restic } = staging;
+  const [classes, volumes] = await Promise.all([
+    listOf(region, STORAGE_CLASS, {}, signal),
+    listOf(region, VOLUME, {}, signal),
+  ]);
+  const found = classFor(claim, classes, region.name);
+  if (found.kind === 'missing') return found.message;
+  const workspace = {
+    name: uniqueName(mover, moverId(maker, restic.repository)),
+    marks: moverMarks(maker, 'staging', point.manifest.name, restic.repository),
+  };
+  const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']);
+  const staged = moverClaim(workspace, { ...spec, storageClassName: found.object.metadata.name });
+  const facts = { had: undefined, isCopied: true, isShared: false, isGivenUp: false };
+  const placement = placementOf({ ...facts, claim: staged, classes, volumes });
+  if (placement.kind === 'given-another')
+    return `${region.name} would bind it to the unused PersistentVolume ${placement.volume} and overwrite that. Reserve ${placement.volume} with spec.claimRef, or delete it`;
+  return region.create(staged, signal);
+}
+
+/** Why the application could not use this staging volume, so that it must be replaced. @throws KubeError */
+export async function whyUnsuitable(
+  staged: KubeObject,
+  volume: KubeObject | undefined,
+  { claim, point, region, operation }: Staging,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const size = (object: KubeObject): number =>
+    parseQuantity(textAt(object, 'spec', 'resources', 'requests', 'storage')) ?? 0;
+  const className = storageClassOf(claim)?.name;
+  const modes = arrayAt(staged, 'spec', 'accessModes');
+  if (size(staged) < size(claim)) return 'the PVC was resized';
+  if (className !== undefined && className !== storageClassOf(staged)?.name)
+    return 'the PVC has another StorageClass';
+  if (!arrayAt(claim, 'spec', 'accessModes').every((mode) => modes.includes(mode)))
+    return 'the PVC has other access modes';
+  if (textAt(staged, 'status', 'phase') === 'Lost') return 'its volume is lost';
+  if (volume === undefined) return undefined;
+  if (!isProvisionedFor(volume, staged))
+    return `it was bound to the existing PersistentVolume ${volume.metadata.name}`;
+  if (!isTiedToNodes(volume)) return undefined;
+  // In the background, a node that is down for a moment is no reason to download everything again.
+  const nodes = (await listOf(region, NODE, {}, signal)).filter(
+    (node) => operation === 'Prefill' || takesPods(node),
+  );
+  return isMisplaced(volume, workloadIn(point, claim), nodes)
+    ? `no node for the workload of ${objectKey(claim)} reaches its volume`
+    : undefined;
+}

@@ -1,0 +1,158 @@
+/** Starts the Pod that fills a staging volume. The first one also decides on which node the volume is created. */
+import { type Fields, textAt } from '../../../api/fields.ts';
+import { type KubeObject, refKey } from '../../../api/object.ts';
+import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
+import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
+import { usersOf } from '../../../domain/volumes/claim-users.ts';
+import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import {
+  getOne,
+  hasVolume,
+  listOf,
+  NODE,
+  POD,
+  patchOne,
+  selectorOf,
+  VOLUME,
+  volumeNameOf,
+} from '../kinds.ts';
+import { type MoverAccess, moverAccess } from './access.ts';
+import { MOVER_LABEL, moverId, moverMarks } from './marks.ts';
+import { bandwidthShare, startPod } from './pods.ts';
+import { createAlias } from './source-volumes.ts';
+import {
+  FILLING_ANNOTATION,
+  HOLDS_ANNOTATION,
+  type Staging,
+  type StagingProgress,
+  stagedClaims,
+} from './staging.ts';
+import { workloadIn } from './workloads.ts';
+
+export const seedName = (staged: KubeObject): string => `${staged.metadata.name}-seed`;
+
+/** @throws KubeError, StoreError */
+export async function startFill(
+  staged: KubeObject,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { mover, maker, region, restic, point, claim } = staging;
+  const access = await moverAccess(mover, region, staging.volumes, signal);
+  if (typeof access === 'string') return { kind: 'failed', message: access };
+  if (access.keyId !== restic.key)
+    return {
+      kind: 'failed',
+      message: `its data was encrypted with the recovery key ${restic.key}, but ${access.keyId} is installed. Install the original key with kubectl dr key install --replace`,
+    };
+  if (hasVolume(staged))
+    return launch(staged, nodeConstraints(workloadIn(point, claim).template?.spec), access, staging, signal);
+  // One at a time, so that each volume can be placed relative to the earlier ones.
+  const key = `placement ${region.name} ${selectorOf(maker, 'staging')}`;
+  return mover.slots.run({ key, limit: 1 }, signal, async () => {
+    const scheduling = await schedulingOfFirstPod(staging, signal);
+    return scheduling === undefined
+      ? { kind: 'waiting', message: 'waiting for another volume of its workload to be provisioned' }
+      : launch(staged, scheduling, access, staging, signal);
+  });
+}
+
+async function launch(
+  staged: KubeObject,
+  scheduling: Fields,
+  access: MoverAccess,
+  staging: Staging,
+  signal: AbortSignal,
+): Promise<StagingProgress> {
+  const { mover, maker, region, restic, point } = staging;
+  const { name, annotations: before = {} } = staged.metadata;
+  const base = before[HOLDS_ANNOTATION];
+  const isFirstAttempt = base === undefined && before[FILLING_ANNOTATION] === undefined;
+  const annotations = { [HOLDS_ANNOTATION]: null, [FILLING_ANNOTATION]: restic.snapshot };
+  await patchOne(region, staged, { metadata: { annotations } }, signal);
+  const marks = moverMarks(maker, 'staging', point.manifest.name, restic.repository);
+  // Only once: the old volume may be on a node that the new one cannot be on.
+  const old = isFirstAttempt ? await oldVolume(staging, signal) : undefined;
+  if (old !== undefined)
+    await createAlias(old, { region, name: seedName(staged), marks }, mover.clock, signal);
+  const { snapshot, root, repository } = restic;
+  const job = {
+    pod: { name, marks, scheduling, volume: { claim: name, readOnly: false }, seed: old && seedName(staged) },
+    repository,
+    operation: {
+      kind: 'Restore',
+      snapshot,
+      root,
+      base,
+      mustBeEmpty: isFirstAttempt || !hasVolume(staged),
+      hasSeed: old !== undefined,
+    } as const,
+    patience: snapshotPatience(staging.volumes),
+    bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
+  };
+  await startPod(access, job, signal);
+  return { kind: 'waiting', message: 'starting a mover Pod' };
+}
+
+const isClaimedBy = (volume: KubeObject, namespace: string | undefined, name: string): boolean =>
+  textAt(volume, 'spec', 'claimRef', 'namespace') === namespace &&
+  textAt(volume, 'spec', 'claimRef', 'name') === name;
+
+/** The volume that the PVC had when the application last ran in this region, if no Pod uses it. */
+async function oldVolume({ region, claim }: Staging, signal: AbortSignal): Promise<KubeObject | undefined> {
+  const { namespace = '', name } = claim.metadata;
+  const [newest] = (await listOf(region, VOLUME, {}, signal))
+    .filter(
+      (volume) => isClaimedBy(volume, namespace, name) && volume.metadata.deletionTimestamp === undefined,
+    )
+    .filter((volume) => textAt(volume, 'status', 'phase') === 'Bound' || isRetained(volume))
+    .filter((volume) => textAt(volume, 'spec', 'volumeMode') !== 'Block')
+    .toSorted((a, b) =>
+      (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
+    );
+  if (newest === undefined) return undefined;
+  return usersOf(name, await listOf(region, POD, { namespace }, signal)).length === 0 ? newest : undefined;
+}
+
+const isRetained = (volume: KubeObject): boolean =>
+  textAt(volume, 'spec', 'persistentVolumeReclaimPolicy') === 'Retain';
+
+/** @returns undefined while a related volume is being provisioned */
+async function schedulingOfFirstPod(staging: Staging, signal: AbortSignal): Promise<Fields | undefined> {
+  const { maker, region, point, claim, operation } = staging;
+  const workload = workloadIn(point, claim);
+  if (workload.siblings.length + workload.replicas.length === 0)
+    return nodeConstraints(workload.template?.spec);
+  const { namespace = '' } = claim.metadata;
+  const allStaged = await stagedClaims(region, selectorOf(maker, 'staging'), signal);
+  const stagedFor = (name: string): KubeObject | undefined => {
+    const key = refKey({ group: '', kind: 'PersistentVolumeClaim', namespace, name });
+    const repository = point.manifest.volumes?.find((volume) => volume.claim === key)?.restic?.repository;
+    const id = repository && moverId(maker, repository);
+    return allStaged.find(({ metadata }) => id !== undefined && metadata.labels?.[MOVER_LABEL] === id);
+  };
+  for (const other of [...workload.siblings, ...workload.replicas].flatMap((name) => stagedFor(name) ?? [])) {
+    const key = { namespace: MOVER_NAMESPACE, name: other.metadata.name };
+    if (!hasVolume(other) && (await getOne(region, POD, key, signal)) !== undefined) return undefined;
+  }
+  const [volumes, nodes] = await Promise.all([
+    listOf(region, VOLUME, {}, signal),
+    listOf(region, NODE, {}, signal),
+  ]);
+  const volumeFor = (name: string): readonly KubeObject[] => {
+    const staged = volumeNameOf(stagedFor(name));
+    // During an execution it may have been handed over already. Before, a PVC of that name has old data.
+    const isHandedOver = (volume: KubeObject): boolean =>
+      operation === 'Restore' &&
+      isClaimedBy(volume, namespace, name) &&
+      textAt(volume, 'status', 'phase') !== 'Released';
+    return volumes.filter((volume) =>
+      staged === undefined ? isHandedOver(volume) : volume.metadata.name === staged,
+    );
+  };
+  const relatives = {
+    siblings: workload.siblings.flatMap(volumeFor),
+    replicas: workload.replicas.flatMap(volumeFor),
+  };
+  return firstPodScheduling(workload, relatives, nodes);
+}

@@ -1,0 +1,44 @@
+/** The copies of volume data that are in progress in this process, by scenario. */
+import { MAX_VOLUME_STATUSES, type Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { between, type Clock, seconds, type Tick } from '../../domain/time.ts';
+import { keyText } from '../../kube/reconciler.ts';
+import type { ScenarioName } from '../scenario.ts';
+
+export type TransferId = Pick<Transfer, 'claim' | 'operation' | 'region'>;
+
+export interface Transfers {
+  report(scenario: ScenarioName, transfer: Transfer): void;
+  end(scenario: ScenarioName, transfer: TransferId): void;
+  of(scenario: ScenarioName): readonly Transfer[];
+}
+
+/** A transfer that nobody reports any more belonged to work that was cancelled. */
+const EXPIRES_AFTER = seconds(20);
+
+/** @param onChange called with the key of the scenario */
+export function createTransfers(clock: Pick<Clock, 'tick'>, onChange: (scenario: string) => void): Transfers {
+  const all = new Map<
+    string,
+    { readonly scenario: string; readonly transfer: Transfer; readonly at: Tick }
+  >();
+  const idOf = (scenario: ScenarioName, { claim, operation, region }: TransferId): string =>
+    [keyText(scenario), claim, operation, region].join(' ');
+  return {
+    report: (scenario, transfer) => {
+      const id = idOf(scenario, transfer);
+      const isNew = JSON.stringify(all.get(id)?.transfer) !== JSON.stringify(transfer);
+      all.set(id, { scenario: keyText(scenario), transfer, at: clock.tick() });
+      if (isNew) onChange(keyText(scenario));
+    },
+    end: (scenario, transfer) => {
+      if (all.delete(idOf(scenario, transfer))) onChange(keyText(scenario));
+    },
+    of: (scenario) => {
+      for (const [id, { at }] of all) if (between(at, clock.tick()) > EXPIRES_AFTER) all.delete(id);
+      return [...all.values()]
+        .filter((entry) => entry.scenario === keyText(scenario))
+        .map(({ transfer }) => transfer)
+        .slice(0, MAX_VOLUME_STATUSES);
+    },
+  };
+}
