@@ -2,8 +2,8 @@
  * A cluster of which nothing can be changed: reads and dry-runs pass, anything
  * else is refused before it is sent. The command line sees clusters only this
  * way, so that no mistake in it can harm one. Commands that start an execution
- * may create that one kind of object, those that steer one may change it, and
- * `open` may change a scenario.
+ * may create that one kind of object, those that steer one may change it,
+ * `open` may change a scenario, and `key` may write the Secret of the recovery key.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';

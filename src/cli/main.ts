@@ -2,6 +2,7 @@
 /** Starts the command line with the real terminal, files, clock and clusters. Everything else is in `program.ts`. */
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
+import { writeFile } from 'node:fs/promises';
 import { basename } from 'node:path';
 import { createInterface } from 'node:readline/promises';
 import { textAt } from '../api/fields.ts';
@@ -30,6 +31,9 @@ async function read(path: string, most?: number): Promise<string | undefined> {
     throw error;
   }
 }
+
+const createPrivateFile = (path: string, text: string): Promise<string | undefined> =>
+  writeFile(path, text, { flag: 'wx', mode: 0o600, flush: true }).then(() => undefined, describeError);
 
 // `antipode graph shop | head` closes the pipe early: no reason to complain.
 process.stdout.on('error', (error) => {
@@ -86,6 +90,7 @@ try {
       openBrowser: (url) => openBrowser(url, process.platform),
     },
     read,
+    createPrivateFile,
     connect: (connection, name) =>
       createCluster(connection, {
         name,

@@ -19,11 +19,13 @@ import {
 } from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
 import { harmless } from './harmless.ts';
+import { addKeyCommand } from './key-command.ts';
 import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
 import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addReportCommand } from './report-command.ts';
+import { addResticCommand } from './restic-command.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
 import { type Surroundings, styleOf } from './surroundings.ts';
@@ -45,6 +47,8 @@ const COMMANDS: readonly AddCommand[] = [
   addRestoreCommand,
   addControlCommands,
   addReportCommand,
+  addKeyCommand,
+  addResticCommand,
   addDoctorCommand,
   addConsoleCommand,
   addCompletionCommand,

@@ -12,6 +12,7 @@ import {
   survey,
 } from '../domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../domain/overview/overview.ts';
+import { type VolumeLine, volumeLines } from '../domain/overview/volume-lines.ts';
 import { isWell } from '../domain/overview/well.ts';
 
 interface ExecutionLine {
@@ -31,6 +32,7 @@ export interface ScenarioDetail {
   readonly fenced?: Pick<Condition, 'status' | 'reason' | 'message'>;
   readonly gates?: readonly GateStatus[];
   readonly divergence?: DivergenceStatus;
+  readonly volumes?: readonly VolumeLine[];
   readonly running?: ExecutionLine;
   readonly lastTest?: ExecutionLine;
 }
@@ -41,6 +43,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
   const { gates, divergence } = scenario.status;
+  const volumes = volumeLines(scenario);
   const fenced = conditionOf(surveyed, 'Fenced');
   return {
     scenario: lineOf(surveyed),
@@ -48,6 +51,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(fenced && { fenced: { status: fenced.status, reason: fenced.reason, message: fenced.message } }),
     ...(gates && { gates }),
     ...(divergence && { divergence }),
+    ...(volumes.length > 0 && { volumes }),
     conditions: (scenario.status.conditions ?? [])
       .filter((condition) => !isWell(condition))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),

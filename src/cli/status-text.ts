@@ -10,6 +10,7 @@ import { line } from './said.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
 import { since, span } from './span.ts';
 import { table } from './table.ts';
+import { volumesText } from './volumes-text.ts';
 
 export interface Shown {
   readonly style: Style;
@@ -95,6 +96,7 @@ export function detailText(detail: ScenarioDetail, shown: Shown): string {
     scenarioLines([scenario], false, shown),
     placeLines(detail),
     divergenceLines(detail),
+    volumesText(detail.volumes ?? [], shown),
     conditions.length === 0
       ? ['All conditions are well.']
       : [

@@ -1,6 +1,7 @@
 /** One scenario: what would be lost now, what there is to recover from, and what proves it. */
 import { isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
+import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import { oriented } from '../../../src/domain/placement/reverse.ts';
 import { type ExecutionNow, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
@@ -45,7 +46,7 @@ export function Scenario({ namespace, name, isAsked }: Props) {
       <IfLostNow scenario={scenario} world={world} />
       <Gates scenario={scenario} now={world.now} />
       <Points scenario={scenario} world={world} />
-      <Claims volumes={scenario.status.volumes ?? []} now={world.now} />
+      <Claims volumes={volumeLines(scenario)} now={world.now} />
       <Order key={`${namespace}/${name}`} scenario={scenario} isCut={world.cut !== undefined} />
       <LastTest executions={executions} now={world.now} />
       <History executions={executions} now={world.now} />

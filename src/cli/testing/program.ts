@@ -112,7 +112,7 @@ export interface World {
 export async function run(args: readonly string[], world: World = {}) {
   const objective = fakeCluster('objective', world.objective ?? (await objectiveObjects()), world.options);
   const source = fakeCluster('eu-west', world.source ?? sourceObjects);
-  const files: Readonly<Record<string, string>> = { '/home/me/.kube/config': kubeconfigText, ...world.files };
+  const files: Record<string, string> = { '/home/me/.kube/config': kubeconfigText, ...world.files };
   let stdout = '';
   let stderr = '';
   const stop = new AbortController();
@@ -133,6 +133,11 @@ export async function run(args: readonly string[], world: World = {}) {
       openBrowser: () => undefined,
     },
     read: async (path) => files[path],
+    createPrivateFile: async (path, text) => {
+      if (path in files) return 'EEXIST: file already exists';
+      files[path] = text;
+      return undefined;
+    },
     connect: (_, name) => (name === 'objective' ? objective.cluster : source.cluster),
     rows: () => (world.isTerminal === true ? 24 : undefined),
     ask:
@@ -153,7 +158,7 @@ export async function run(args: readonly string[], world: World = {}) {
     },
     signal: stop.signal,
   });
-  return { code, stdout, stderr, objective, source };
+  return { code, stdout, stderr, objective, source, files };
 }
 
 /** The file `new.yaml`: the scenario with these changes to its spec, and to the rest. */

@@ -1,0 +1,65 @@
+import { generateX25519Identity } from 'age-encryption';
+import { describe, expect, it } from 'vitest';
+import { repositoryPassword } from '../domain/mover/repository.ts';
+import { anObject } from '../testing/objects.ts';
+import { fileOf, run, scenario, status } from './testing/program.ts';
+
+const [key, other] = [await generateX25519Identity(), await generateX25519Identity()];
+const installed = anObject('Secret', 'antipode-system/antipode-recovery-key', {
+  data: { key: Buffer.from(key).toString('base64') },
+});
+const files = { 'my.key': key, 'other.key': other };
+
+describe('antipode key', () => {
+  it('writes a new key to the file and does not print it', async () => {
+    const { code, stdout, files: written } = await run(['key', 'create', 'new.key']);
+
+    expect(code).toBe(0);
+    expect(written['new.key']).toMatch(/^AGE-SECRET-KEY-1\w+$/m);
+    expect(stdout).not.toContain('AGE-SECRET-KEY');
+  });
+
+  it('overwrites neither a file nor an installed key', async () => {
+    const overFile = await run(['key', 'create', 'my.key'], { files });
+    const overSecret = await run(['key', 'create', 'new.key'], { objective: [installed] });
+
+    expect([overFile.code, overFile.files['my.key']]).toEqual([1, key]);
+    expect([overSecret.code, overSecret.files['new.key']]).toEqual([1, undefined]);
+  });
+
+  it('installs the same key again, and another one only with --replace', async () => {
+    const world = { objective: [installed], files };
+
+    expect((await run(['key', 'install', 'my.key'], world)).code).toBe(0);
+    expect(await run(['key', 'install', 'other.key'], world)).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('--replace'),
+    });
+    expect((await run(['key', 'install', 'other.key', '--replace'], world)).code).toBe(0);
+  });
+});
+
+describe('antipode restic', () => {
+  it('needs no cluster when it has the YAML of the scenario', async () => {
+    const yaml = fileOf({ replication: { store: { s3: { bucket: 'points', region: "it's" } } } });
+    const args = ['restic', 'shop', 'shop/db', '--key', 'my.key', '-f', 'new.yaml'];
+
+    const { code, stdout } = await run(args, { objective: [], files: { ...files, ...yaml } });
+
+    expect(code).toBe(0);
+    expect(stdout).toContain(`export RESTIC_PASSWORD=${repositoryPassword(key, 'dr.shop/shop.db')}\n`);
+    expect(stdout).toContain(String.raw`export AWS_DEFAULT_REGION='it'\''s'`);
+  });
+
+  it('lists the PVCs that the mover copies when another is named', async () => {
+    const volumes = [
+      { claim: 'PersistentVolumeClaim/shop/db', strategy: 'Mover', reason: '', repository: 'r' },
+    ];
+    const objective = [scenario({ status: { ...status, volumes } })];
+
+    expect(await run(['restic', 'shop', 'db', '--key', 'my.key'], { objective, files })).toMatchObject({
+      code: 1,
+      stderr: expect.stringContaining('shop/db'),
+    });
+  });
+});

@@ -1,0 +1,38 @@
+/** The table of PVCs in `antipode status SCENARIO`. Pure. */
+import type { Style } from '../domain/graph/render/style.ts';
+import { describeProgress, formatBytes } from '../domain/mover/progress.ts';
+import type { VolumeLine } from '../domain/overview/volume-lines.ts';
+import type { Instant } from '../domain/time.ts';
+import { claimName } from '../domain/volumes/unprotected.ts';
+import { line } from './said.ts';
+import { since } from './span.ts';
+import { table } from './table.ts';
+
+const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE'];
+
+export function volumesText(
+  volumes: readonly VolumeLine[],
+  { style, now }: { readonly style: Style; readonly now: Instant },
+): readonly string[] {
+  if (volumes.length === 0) return [];
+  const rows = volumes.map(({ claim, strategy = '-', consistency = '-', bytes, instant, prefill }) => [
+    claimName(claim),
+    strategy,
+    consistency,
+    bytes === undefined ? '-' : formatBytes(bytes),
+    since(instant, now),
+    since(prefill?.asOf, now),
+  ]);
+  const [head = '', ...lines] = table([TITLES, ...rows]);
+  return [
+    style.dim(head),
+    ...volumes.flatMap((volume, index) => [lines[index] ?? '', ...notesOf(volume, style)]),
+  ];
+}
+
+const notesOf = ({ unprotected, transfers }: VolumeLine, style: Style): readonly string[] => [
+  ...(unprotected === undefined ? [] : [style.warning(`  not protected: ${line(unprotected.message)}`)]),
+  ...transfers.map(
+    (transfer) => `  ${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`,
+  ),
+];
