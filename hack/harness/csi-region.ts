@@ -47,6 +47,8 @@ export interface CsiRegionPlan {
   readonly topology: boolean;
   /** The sidecar cuts groups of snapshots; off, as it is where nobody sets the feature gate. */
   readonly groups: boolean;
+  /** Whether the driver has the capability LIST_SNAPSHOTS. */
+  readonly listsSnapshots: boolean;
 }
 
 export interface LabCsiRegion {
@@ -83,8 +85,8 @@ export async function ensureCsiRegion(
   const cluster = lab[role];
   const region = placeOf(lab, role);
   const factsFile = join(region.home, 'facts.json');
-  const { backend, topology, groups } = plan;
-  const wish = JSON.stringify({ backend, topology, groups });
+  const { backend, topology, groups, listsSnapshots } = plan;
+  const wish = JSON.stringify({ backend, topology, groups, listsSnapshots });
   const known = recall(factsFile, factsSchema);
   if (known?.wish !== wish) {
     if (known !== undefined) await each(lab, region, (program) => program.stop());
@@ -154,6 +156,7 @@ function driverCommand(cluster: LabCluster, region: Place, plan: CsiRegionPlan):
     `--socket=${region.socket}`,
     `--backend=${plan.backend}`,
     `--faults=${region.faults}`,
+    ...(plan.listsSnapshots ? [] : ['--no-list-snapshots']),
     ...(plan.topology ? [`--topology=${TOPOLOGY_LABEL}=${cluster.region}`] : []),
   ];
 }

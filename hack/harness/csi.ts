@@ -16,6 +16,8 @@ export interface CsiOptions {
   readonly topology?: boolean;
   /** Whether the sidecar of the driver has the feature gate for groups; the snapshot controller has. @default true */
   readonly groups?: boolean;
+  /** Whether the driver has the capability LIST_SNAPSHOTS. @default true */
+  readonly listsSnapshots?: boolean;
   /** A line for people per program that is built. Default: nothing is said. */
   readonly progress?: (line: string) => void;
 }
@@ -49,6 +51,7 @@ export async function ensureCsi(lab: Lab, options: CsiOptions): Promise<LabCsi> 
       backend: join(lab.directory, backend),
       topology: options.topology ?? false,
       groups: options.groups ?? true,
+      listsSnapshots: options.listsSnapshots ?? true,
     });
     // Those of an earlier test that failed.
     ensured.setFaults({});

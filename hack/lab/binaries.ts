@@ -20,6 +20,7 @@ export const BINARY_NAMES = [
   'external-dns',
   'helm',
   'versitygw',
+  'restic',
   'velero',
   'velero-plugin-for-aws',
   'csi-provisioner',
@@ -33,6 +34,7 @@ export type BinaryName = (typeof BINARY_NAMES)[number];
 /** Programs of add-ons, which only who asks for them builds and waits for. */
 const ADD_ON_NAMES: readonly BinaryName[] = [
   'versitygw',
+  'restic',
   'velero',
   'velero-plugin-for-aws',
   'csi-provisioner',
@@ -162,6 +164,15 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
     names: ['versitygw'],
     linkerFlags: ['-X main.Version=1.8.0'],
     installed: { versitygw: { arguments: ['--version'], rule: { version: '1.8.0', precision: 'exact' } } },
+  },
+  {
+    module: 'restic',
+    version: '0.19.1',
+    purpose: 'copies volume data for the mover',
+    package: 'github.com/restic/restic/cmd/restic',
+    executable: 'restic',
+    names: ['restic'],
+    installed: { restic: { arguments: ['version'], rule: { version: '0.19.1', precision: 'exact' } } },
   },
   {
     module: 'velero',

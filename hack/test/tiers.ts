@@ -13,6 +13,8 @@ export const CORE_FILES: readonly string[] = [
   'engine/released-point',
   'failover/operator-killed',
   'failover/region-loss',
+  'mover/cycle',
+  'mover/restic',
   'moves/released-fence',
   'moves/there-and-back',
   'points/restore',
@@ -24,6 +26,8 @@ export const CORE_PROGRAMS: readonly BinaryName[] = [
   'csi-provisioner',
   'csi-snapshotter',
   'snapshot-controller',
+  'versitygw',
+  'restic',
 ];
 
 /** Each area is a folder of `test/e2e`, except `monitoring`, which is `test/monitoring`. */
@@ -45,6 +49,7 @@ export const AREAS = [
   'kube',
   'lab',
   'monitoring',
+  'mover',
   'moves',
   'points',
   'readiness',
@@ -77,7 +82,11 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/metrics\//, ['monitoring', 'failover']],
   [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
   [/^src\/(domain|replication\/restore)\/standby\//, ['standby', 'moves']],
-  [/^src\/(domain|replication)\/volumes\//, ['volumes', 'drill', 'moves', 'points', 'standby', 'velero']],
+  [/^src\/(domain\/|replication\/volumes\/)?mover\//, ['mover']],
+  [
+    /^src\/(domain|replication)\/volumes\//,
+    ['volumes', 'mover', 'drill', 'moves', 'points', 'standby', 'velero'],
+  ],
   [/^src\/replication\/velero\//, ['velero', 'moves']],
   [/^src\/replication\/hooks\//, ['hooks', 'velero']],
 ];

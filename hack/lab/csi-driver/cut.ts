@@ -18,7 +18,7 @@ import {
   readdirSync,
   readlinkSync,
 } from 'node:fs';
-import { chmod, mkdir, stat, symlink, utimes } from 'node:fs/promises';
+import { chmod, lchown, mkdir, stat, symlink, utimes } from 'node:fs/promises';
 import { join } from 'node:path';
 import { pipeline } from 'node:stream/promises';
 import { CsiError } from './errors.ts';
@@ -39,7 +39,12 @@ export interface Cut {
 /** A look at a small volume takes well under a millisecond, and any writer rests longer than that now and then. */
 const GIVE_UP_MS = 2_000;
 
-type Entry = { readonly path: string; readonly mode: number; readonly modified: Date } & (
+type Entry = {
+  readonly path: string;
+  readonly mode: number;
+  readonly owner: readonly [uid: number, gid: number];
+  readonly modified: Date;
+} & (
   | { readonly kind: 'directory' }
   | { readonly kind: 'link'; readonly target: string }
   | { readonly kind: 'file'; readonly descriptor: number; readonly size: number }
@@ -75,7 +80,7 @@ function cutOf(taken: Look, at: number): Cut {
       const entries = taken.trees[index] ?? [];
       for (const entry of entries) await copyEntry(entry, join(target, entry.path));
       // Last, and the deepest first: writing into a directory changes its time.
-      for (const entry of entries.toReversed()) await restoreTimes(entry, join(target, entry.path));
+      for (const entry of entries.toReversed()) await restoreMetadata(entry, join(target, entry.path));
     },
     close: () => release(taken),
   };
@@ -111,7 +116,8 @@ function walk(
 ): void {
   const full = join(root, path);
   const stats = lstatSync(full, { bigint: true });
-  const common = { path, mode: Number(stats.mode & 0o7777n), modified: stats.mtime };
+  const owner = [Number(stats.uid), Number(stats.gid)] as const;
+  const common = { path, owner, mode: Number(stats.mode & 0o7777n), modified: stats.mtime };
   if (stats.isDirectory()) {
     found(path, stats, { ...common, kind: 'directory' });
     for (const name of readdirSync(full).toSorted()) walk(root, join(path, name), found);
@@ -158,7 +164,8 @@ async function copyFile(entry: Extract<Entry, { kind: 'file' }>, target: string)
   }
 }
 
-async function restoreTimes(entry: Entry, target: string): Promise<void> {
+async function restoreMetadata(entry: Entry, target: string): Promise<void> {
+  await lchown(target, ...entry.owner);
   if (entry.kind === 'link') return;
   await chmod(target, entry.mode);
   await utimes(target, entry.modified, entry.modified);

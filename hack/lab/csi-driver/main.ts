@@ -16,6 +16,8 @@ const { values } = parseArgs({
     name: { type: 'string' },
     /** `label=value` of the nodes that reach the volumes; absent: all do. */
     topology: { type: 'string' },
+    /** Withholds the capability LIST_SNAPSHOTS. */
+    'no-list-snapshots': { type: 'boolean' },
   },
 });
 const required = (option: 'socket' | 'backend' | 'faults' | 'name'): string => {
@@ -29,6 +31,7 @@ const [label, value] = values.topology?.split('=') ?? [];
 const server = await serve({
   socket: required('socket'),
   name: required('name'),
+  listsSnapshots: values['no-list-snapshots'] !== true,
   log,
   deps: {
     backend: openBackend(required('backend')),

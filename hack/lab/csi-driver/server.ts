@@ -32,6 +32,8 @@ export interface ServerOptions {
   readonly socket: string;
   /** The driver's, as in StorageClass and VolumeSnapshotClass. */
   readonly name: string;
+  /** Without LIST_SNAPSHOTS, as with many real drivers, the snapshotter reports any imported handle as ready. */
+  readonly listsSnapshots: boolean;
   readonly log: (line: string) => void;
 }
 
@@ -41,7 +43,8 @@ export interface RunningServer {
 }
 
 /** Resolves when sidecars can connect. */
-export async function serve({ deps, socket, name, log }: ServerOptions): Promise<RunningServer> {
+export async function serve(options: ServerOptions): Promise<RunningServer> {
+  const { deps, socket, name, listsSnapshots, log } = options;
   const definitions = loadSync(PROTOCOL, {
     keepCase: true,
     longs: Number,
@@ -51,7 +54,11 @@ export async function serve({ deps, socket, name, log }: ServerOptions): Promise
   });
   const services: Readonly<Record<string, Handlers>> = {
     Identity: identityHandlers(deps, name),
-    Controller: { ...controllerCapabilities, ...volumeHandlers(deps), ...snapshotHandlers(deps) },
+    Controller: {
+      ...controllerCapabilities(listsSnapshots),
+      ...volumeHandlers(deps),
+      ...snapshotHandlers(deps),
+    },
     GroupController: groupHandlers(deps),
   };
   const server = new Server();
@@ -81,20 +88,19 @@ function identityHandlers(deps: Deps, name: string): Handlers {
   };
 }
 
-// Without LIST_SNAPSHOTS the snapshotter takes any handle for a snapshot that is there.
-const controllerCapabilities: Handlers = {
+const controllerCapabilities = (listsSnapshots: boolean): Handlers => ({
   ControllerGetCapabilities: async () => ({
     capabilities: [
       'CREATE_DELETE_VOLUME',
       'CREATE_DELETE_SNAPSHOT',
-      'LIST_SNAPSHOTS',
+      ...(listsSnapshots ? ['LIST_SNAPSHOTS'] : []),
       'LIST_VOLUMES',
       'CLONE_VOLUME',
       'EXPAND_VOLUME',
       'SINGLE_NODE_MULTI_WRITER',
     ].map((type) => ({ rpc: { type } })),
   }),
-};
+});
 
 function served(handlers: Handlers, deps: Deps, log: (line: string) => void): UntypedServiceImplementation {
   const implementation: UntypedServiceImplementation = {};

@@ -14,6 +14,8 @@ spec:
     # Run by the lab itself, see processes/pods.
     - key: '.metadata.labels["antipode.dev/drill-probe"]'
       operator: 'DoesNotExist'
+    - key: '.metadata.labels["antipode.dev/mover"]'
+      operator: 'DoesNotExist'
     - key: '.status.phase'
       operator: 'In'
       values:

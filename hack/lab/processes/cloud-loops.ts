@@ -4,7 +4,8 @@ import type { ApiClient } from './api-client.ts';
 import type { CloudLoop } from './cloud.ts';
 import type { Launcher } from './component.ts';
 import { loadBalancers } from './load-balancers.ts';
-import { probePods } from './pods/probe-pods.ts';
+import { kubeletFor } from './pods/kubelet.ts';
+import { RUN_LABELS } from './pods/pod.ts';
 import { volumeLoops } from './volumes.ts';
 
 /** @param region `index` as in the request for its cluster, `directory` that of the cluster */
@@ -14,10 +15,11 @@ export function cloudLoops(
   region: { readonly index: number; readonly directory: string; readonly apiPort: number },
 ): readonly CloudLoop[] {
   const { index, directory, apiPort } = region;
+  const host = { api, apiPort, launcher, directory: join(directory, 'pods'), logPath: cloudLog(directory) };
   return [
     loadBalancers(api, `127.${index}`),
     ...volumeLoops(api, join(directory, 'volumes')),
-    probePods({ api, apiPort, launcher, directory: join(directory, 'pods'), logPath: cloudLog(directory) }),
+    ...RUN_LABELS.map((label) => kubeletFor(label, host)),
   ];
 }
 

@@ -16,6 +16,7 @@ import type { CaptureResult, OpenPoint, PublishedPoint } from '../../../src/repl
 import { transformedPoint } from '../../../src/replication/points/transformed-point.ts';
 import { apply, clock, restoreAll } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
+import { expectMethodContract } from '../volumes/contract.ts';
 import {
   application,
   enginesOn,
@@ -29,6 +30,7 @@ import {
 /** Unique, as an attached lab remembers earlier runs. */
 const RUN = Date.now().toString(36);
 const SHOP = `mover-shop-${RUN}`;
+const CONTRACT = `mover-contract-${RUN}`;
 const UNLUCKY = `mover-unlucky-${RUN}`;
 /** What it is called in the recovery region. */
 const LUCKY = `mover-lucky-${RUN}`;
@@ -61,7 +63,7 @@ afterAll(async () => {
   await writer?.stop();
   await mover?.stop();
   await lab.source.start();
-  for (const namespace of [SHOP, UNLUCKY]) {
+  for (const namespace of [SHOP, UNLUCKY, CONTRACT]) {
     await removeApplication(lab.source, namespace);
     await removeApplication(lab.recovery, namespace);
   }
@@ -89,6 +91,16 @@ async function evidenceOf(point: OpenPoint, namespace: string) {
   const key = keyOf(namespace);
   return (await world.engine.prove(point, [key], world.regions.recovery, signal)).get(key);
 }
+
+test('it meets the contract of replication methods', async () => {
+  await apply(lab.source, ...application(CONTRACT));
+  await expectMethodContract('VeleroDataMover', {
+    engine: world.engine,
+    csi,
+    ...world.regions,
+    spec: specOf(CONTRACT),
+  });
+});
 
 test('a mover that fails makes the capture fail by the claim and the mover’s words, and there is no point', async () => {
   mover.setFaults({ uploads: { kind: 'fails', message: 'the bucket is full' } });

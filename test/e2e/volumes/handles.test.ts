@@ -10,6 +10,7 @@ import { lossOf } from '../../../hack/harness/writer-rows.ts';
 import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/checks.ts';
 import { quiet } from '../connect.ts';
 import { getLab } from '../lab.ts';
+import { expectMethodContract } from './contract.ts';
 import {
   aPod,
   claims,
@@ -288,4 +289,8 @@ test('the snapshots of a scenario that was deleted can be removed by hand, by th
   await waitFor({ what: 'its snapshot to be gone', seconds: 120, every: 200 }, async () =>
     (await snapshotsInBackend(world)).has(handle) ? undefined : true,
   );
+});
+
+test('it meets the contract of replication methods', async () => {
+  await expectMethodContract('SnapshotHandle', { ...world, spec: specOf(world, await world.namespace()) });
 });

@@ -55,6 +55,7 @@ export async function volumesWorld(
     readonly topology?: boolean;
     /** Whether the sidecars cut groups. @default true */
     readonly groups?: boolean;
+    readonly listsSnapshots?: boolean;
     /** With the roles that the chart gives the operator in both regions. Default: it may do everything */
     readonly chartRoles?: boolean;
   },

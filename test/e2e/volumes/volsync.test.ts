@@ -14,6 +14,7 @@ import { waitFor } from '../../../hack/harness/wait.ts';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { at, textAt } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
+import { expectMethodContract } from './contract.ts';
 import {
   capture,
   claims,
@@ -74,6 +75,12 @@ test('each point is a sync of its own, whose image is kept and restored from', a
   const { point } = await restore(world, manifest.name, scenarioOf(namespace));
   await untilEvidence(world, point, `PersistentVolumeClaim/${namespace}/db`, 'proven');
   expect(await contents(namespace)).toBe('received by the mover');
+});
+
+test('it meets the contract of replication methods', async () => {
+  const namespace = await world.namespace();
+  const duringCapture = (content: string) => playMover(namespace, content);
+  await expectMethodContract('VolSync', { ...world, spec: specOf(world, namespace, VOLSYNC), duringCapture });
 });
 
 test('a VolSync that does not take up its work ends the capture, naming the claim', async () => {

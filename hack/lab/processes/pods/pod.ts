@@ -1,8 +1,8 @@
 /** What the lab reads of a Pod whose containers it runs, in the API server's own shapes. */
 import { z } from 'zod';
 
-/** Pods with it run as processes of this machine; kwok leaves them alone but for their deletion. */
-export const PROBE_LABEL = 'antipode.dev/drill-probe';
+/** Pods with one of these run as processes of this machine; kwok leaves them alone but for their deletion. */
+export const RUN_LABELS = ['antipode.dev/drill-probe', 'antipode.dev/mover'];
 
 const containerSchema = z.object({
   name: z.string(),
@@ -14,6 +14,9 @@ const containerSchema = z.object({
     .default([]),
   envFrom: z.array(z.unknown()).default([]),
   terminationMessagePolicy: z.string().optional(),
+  terminationMessagePath: z.string().optional(),
+  workingDir: z.string().optional(),
+  volumeMounts: z.array(z.object({ name: z.string(), mountPath: z.string() })).optional(),
 });
 export type Container = z.infer<typeof containerSchema>;
 
@@ -35,6 +38,13 @@ export type ContainerState = z.infer<typeof stateSchema>;
 
 const reportsSchema = z.array(z.object({ state: stateSchema })).default([]);
 
+const volumeSchema = z.object({
+  name: z.string(),
+  secret: z.object({ secretName: z.string() }).optional(),
+  persistentVolumeClaim: z.object({ claimName: z.string() }).optional(),
+});
+export type Volume = z.infer<typeof volumeSchema>;
+
 export const podSchema = z.object({
   metadata: z.object({
     name: z.string(),
@@ -46,6 +56,7 @@ export const podSchema = z.object({
     nodeName: z.string().optional(),
     initContainers: z.array(containerSchema).default([]),
     containers: z.array(containerSchema),
+    volumes: z.array(volumeSchema).optional(),
   }),
   status: z
     .object({

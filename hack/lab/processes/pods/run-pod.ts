@@ -1,12 +1,14 @@
 /** One Pod from its first container to its last, with each change told to the API server until that has heard it. */
-import { mkdirSync, readFileSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiClient } from '../api-client.ts';
 import { noteTrouble } from '../cloud.ts';
 import type { Component, Launcher } from '../component.ts';
 import { commandOf, environmentOf, withoutNetwork } from './container.ts';
-import { type Container, type ContainerState, containersOf, type Pod, reportedStates } from './pod.ts';
+import { withImage } from './image.ts';
+import { mountVolumes, type Place, terminationMessage } from './mounts.ts';
+import { type ContainerState, containersOf, type Pod, reportedStates } from './pod.ts';
 import { lost, podStatus, terminated, WAITING } from './pod-status.ts';
 import { forbidEgress } from './policies.ts';
 
@@ -54,12 +56,6 @@ export function podDirectory({ directory }: PodHost, { metadata }: Pod): string 
   return join(directory, metadata.uid);
 }
 
-interface Place {
-  readonly pod: Pod;
-  readonly container: Container;
-  readonly directory: string;
-}
-
 async function runContainer(
   host: PodHost,
   place: Place,
@@ -68,11 +64,18 @@ async function runContainer(
 ): Promise<ReturnType<typeof terminated>> {
   const { namespace } = place.pod.metadata;
   const isolated = await untilDone(host, ending, () => forbidEgress(host.api, namespace));
+  await untilDone(host, ending, () => mountVolumes(host.api, place));
   if (isolated === undefined) return NOT_STARTED;
   let component: Component;
   try {
-    const command = commandOf(place.container);
-    component = launch(host, place, isolated ? await withoutNetwork(command) : command, ending);
+    const container = await withImage(place.container);
+    const command = commandOf(container);
+    component = launch(
+      host,
+      { ...place, container },
+      isolated ? await withoutNetwork(command) : command,
+      ending,
+    );
   } catch (error) {
     return { ...NOT_STARTED, message: error instanceof Error ? error.message : String(error) };
   }
@@ -81,7 +84,9 @@ async function runContainer(
   await onStarted();
   const exitCode = await component.ended;
   ending.removeEventListener('abort', kill);
-  return terminated(place.container, exitCode, readFileSync(component.logPath));
+  const end = terminated(place.container, exitCode, readFileSync(component.logPath));
+  const message = terminationMessage(place);
+  return message === undefined ? end : { ...end, message };
 }
 
 function launch(
@@ -93,7 +98,6 @@ function launch(
   const environment = environmentOf(container, apiPort);
   // Nobody would kill what starts after the end.
   ending.throwIfAborted();
-  mkdirSync(directory, { recursive: true });
   return launcher.launch({
     name: `${pod.metadata.namespace}/${pod.metadata.name}/${container.name}`,
     executable,

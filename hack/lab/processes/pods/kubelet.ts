@@ -1,10 +1,10 @@
 /**
- * A small kubelet for the Pods that must really do something: those with the label of a drill's probe. It starts
+ * A small kubelet for the Pods that must really do something: the probes of DR tests, and movers. It starts
  * what was scheduled and ends what was deleted; all of them end with their region.
  */
 import { rmSync } from 'node:fs';
 import type { CloudLoop } from '../cloud.ts';
-import { type Pod, PROBE_LABEL, podSchema } from './pod.ts';
+import { type Pod, podSchema } from './pod.ts';
 import { type PodHost, podDirectory, runPod } from './run-pod.ts';
 
 interface Run {
@@ -12,7 +12,8 @@ interface Run {
   end(): Promise<void>;
 }
 
-export function probePods(host: PodHost): CloudLoop {
+/** @param label one of `RUN_LABELS` */
+export function kubeletFor(label: string, host: PodHost): CloudLoop {
   /** By uid; one that has ended stays until its Pod is deleted, so that it is not run twice. */
   const runs = new Map<string, Run>();
   const end = async (uids: readonly string[]) => {
@@ -20,7 +21,7 @@ export function probePods(host: PodHost): CloudLoop {
     for (const uid of uids) runs.delete(uid);
   };
   return {
-    path: `/api/v1/pods?labelSelector=${encodeURIComponent(PROBE_LABEL)}`,
+    path: `/api/v1/pods?labelSelector=${encodeURIComponent(label)}`,
     settle: async (items) => {
       const pods = items.map((item) => podSchema.parse(item)).filter(isWanted);
       const wanted = new Set(pods.map(({ metadata }) => metadata.uid));

@@ -1,0 +1,49 @@
+/** What the mover needs besides the chart value: a bucket, its credentials and a recovery key. */
+import { execFile } from 'node:child_process';
+import { existsSync } from 'node:fs';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
+import type { S3StoreSpec } from '../../src/api/v1alpha1/dr-scenario-store.ts';
+import type { Lab } from '../lab/types.ts';
+import { applyTo } from './csi-claims.ts';
+import { OPERATOR_NAMESPACE } from './install.ts';
+import { ensureS3, type LabS3 } from './s3.ts';
+
+const CLI = join(import.meta.dirname, '..', '..', 'dist', 'cli', 'main.js');
+const CREDENTIALS = 'mover-bucket';
+
+export interface LabBucket {
+  readonly s3: LabS3;
+  /** For `spec.replication.store`. */
+  readonly store: { readonly s3: S3StoreSpec };
+  readonly keyFile: string;
+}
+
+/** Runs the bundled CLI against the objective cluster. @returns its standard output */
+export async function runCli(lab: Lab, ...args: string[]): Promise<string> {
+  const words = [CLI, ...args, '--kubeconfig', lab.objective.kubeconfig];
+  return (await promisify(execFile)(process.execPath, words)).stdout;
+}
+
+/** Repeating it is harmless: a lab has one key. */
+export async function ensureBucket(lab: Lab, bucket: string): Promise<LabBucket> {
+  const s3 = await ensureS3(lab);
+  await s3.makeBucket(bucket);
+  const { endpoint, region, accessKeyId, secretAccessKey } = s3;
+  await applyTo(lab.objective, [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: OPERATOR_NAMESPACE } },
+    {
+      apiVersion: 'v1',
+      kind: 'Secret',
+      metadata: { namespace: OPERATOR_NAMESPACE, name: CREDENTIALS },
+      stringData: { accessKeyId, secretAccessKey },
+    },
+  ]);
+  const keyFile = join(lab.directory, 'recovery.key');
+  await runCli(lab, 'key', ...(existsSync(keyFile) ? ['install', '--replace'] : ['create']), keyFile);
+  return {
+    s3,
+    keyFile,
+    store: { s3: { bucket, region, endpoint, forcePathStyle: true, credentialsSecret: CREDENTIALS } },
+  };
+}

@@ -1,0 +1,65 @@
+/**
+ * A process cannot mount anything, so the Pod's folder stands for the container's `workingDir`, and each volume
+ * below that is a folder or a link in it. Mounts elsewhere are left out, and `readOnly` is not enforced.
+ */
+import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { z } from 'zod';
+import { textAt } from '../../../../src/api/fields.ts';
+import type { ApiClient } from '../api-client.ts';
+import type { Container, Pod, Volume } from './pod.ts';
+
+export interface Place {
+  readonly pod: Pod;
+  readonly container: Container;
+  readonly directory: string;
+}
+
+/** A kubelet reads no more of a termination message. */
+const MESSAGE_BYTES = 4096;
+
+const secretSchema = z.object({ data: z.record(z.string(), z.string()).default({}) });
+
+function localPath({ container: { workingDir }, directory }: Place, path = ''): string | undefined {
+  return workingDir !== undefined && path.startsWith(`${workingDir}/`)
+    ? join(directory, path.slice(workingDir.length))
+    : undefined;
+}
+
+/** @throws Error while a Secret is missing or a PVC is not bound */
+export async function mountVolumes(api: ApiClient, place: Place): Promise<void> {
+  const { spec, metadata } = place.pod;
+  mkdirSync(place.directory, { recursive: true });
+  for (const { name, mountPath } of place.container.volumeMounts ?? []) {
+    const [target, volume] = [localPath(place, mountPath), spec.volumes?.find((one) => one.name === name)];
+    if (target !== undefined && volume !== undefined) await mount(api, metadata.namespace, volume, target);
+  }
+}
+
+async function mount(api: ApiClient, namespace: string, volume: Volume, target: string): Promise<void> {
+  const get = async (path: string): Promise<unknown> => JSON.parse(await api.ok('GET', `/api/v1/${path}`));
+  const { secret, persistentVolumeClaim } = volume;
+  if (persistentVolumeClaim !== undefined) {
+    const claim = await get(
+      `namespaces/${namespace}/persistentvolumeclaims/${persistentVolumeClaim.claimName}`,
+    );
+    if (textAt(claim, 'status', 'phase') !== 'Bound') throw new Error(`volume ${volume.name} is not bound`);
+    const bound = await get(`persistentvolumes/${textAt(claim, 'spec', 'volumeName')}`);
+    const path =
+      textAt(bound, 'spec', 'hostPath', 'path') ?? textAt(bound, 'spec', 'csi', 'volumeAttributes', 'path');
+    if (path === undefined) throw new Error(`volume ${volume.name} is not a folder of this machine`);
+    rmSync(target, { force: true });
+    return symlinkSync(path, target);
+  }
+  mkdirSync(target, { recursive: true });
+  if (secret === undefined) return;
+  const { data } = secretSchema.parse(await get(`namespaces/${namespace}/secrets/${secret.secretName}`));
+  for (const [name, value] of Object.entries(data)) writeFileSync(join(target, name), value, 'base64');
+}
+
+/** What the container wrote to its `terminationMessagePath`, if anything. */
+export function terminationMessage(place: Place): string | undefined {
+  const path = localPath(place, place.container.terminationMessagePath);
+  if (path === undefined || !existsSync(path)) return undefined;
+  return readFileSync(path).subarray(-MESSAGE_BYTES).toString() || undefined;
+}

@@ -1,0 +1,192 @@
+/** Processes that die during a copy or a refresh, and PVCs that the mover cannot copy. */
+import { execFileSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { readdirSync, readFileSync, readlinkSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { generateX25519Identity } from 'age-encryption';
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
+import { aClaim } from '../../../hack/harness/csi-claims.ts';
+import { runCli } from '../../../hack/harness/mover.ts';
+import { waitFor } from '../../../hack/harness/wait.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { textAt } from '../../../src/api/fields.ts';
+import { getLab } from '../lab.ts';
+import { apply, conditionIn } from '../support/antipode.ts';
+import { type MoverWorld, moverWorld, pathOf, stagingIn, volumeIn } from './support.ts';
+import { listTree, writeTree } from './tree.ts';
+
+const APP = 'faults';
+const VOLUMES = { snapshotTimeout: '20s' };
+const SPEC = { objectives: { rpo: '15s', rto: '10m' } };
+let lab: Lab;
+let world: MoverWorld;
+let files: string;
+
+/** At the bandwidth of one Pod, this takes three seconds each way. */
+const change = () => writeFileSync(join(files, 'changing'), randomBytes(12 * 2 ** 20));
+
+/** The process ID of a restic with that command in a Pod of the region. */
+const untilRestic = (region: LabCluster, command: string) =>
+  waitFor({ what: `restic ${command} in ${region.name}`, seconds: 120, every: 20 }, async () =>
+    readdirSync('/proc').find((pid) => {
+      if (!/^\d+$/.test(pid) || readFileSync(`/proc/${pid}/cmdline`, 'utf8').split('\0')[1] !== command)
+        return false;
+      return readlinkSync(`/proc/${pid}/cwd`).startsWith(region.directory);
+    }),
+  );
+
+async function prefilledTree(): Promise<string> {
+  const [staged] = await stagingIn(lab.recovery);
+  return listTree(await pathOf(lab.recovery, 'antipode-data', staged?.metadata.name ?? ''));
+}
+
+const untilRefused = (text: string) =>
+  world.until(text, (status) => conditionIn(status, 'Replicated')?.message.includes(text) === true);
+
+beforeAll(async () => {
+  lab = await getLab();
+  await addOnPrograms(['restic']);
+  // The source's account is not bothWays, so the chart's admission policies apply to it.
+  world = await moverWorld(lab, APP, ['mover.bandwidth=16Mi']);
+  await apply(lab.source, [aClaim({ namespace: APP, name: 'files' }, { storageClass: 'standard' })]);
+  files = await pathOf(lab.source, APP, 'files');
+  writeTree(files);
+  await world.protect(VOLUMES, SPEC);
+  await world.untilCurrent();
+}, ADD_ON_TIMEOUT_MS);
+afterAll(() => world?.end());
+
+const KILLS = {
+  mover: async (pid: string) => void process.kill(Number(pid), 'SIGKILL'),
+  operator: () => world.antipode.killAndRestart(),
+  'S3 server': () => world.s3.kill().then(() => world.s3.start()),
+};
+
+test.for(Object.entries(KILLS))('copies and refreshes recover from a killed %s', async ([, kill]) => {
+  change();
+  await kill(await untilRestic(lab.source, 'backup'));
+  await world.untilCurrent();
+  change();
+  await kill(await untilRestic(lab.recovery, 'restore'));
+
+  const status = await world.untilCurrent();
+
+  expect(volumeIn(status, 'files')).toMatchObject({ consistency: 'Stopped', prefill: { state: 'Ready' } });
+  expect(await prefilledTree()).toBe(listTree(files));
+});
+
+test('a resized PVC gets a larger pre-filled volume', async () => {
+  await lab.source.kubectl(['patch', 'storageclass', 'standard', '-p', '{"allowVolumeExpansion":true}']);
+  await lab.source.kubectl([
+    '-n',
+    APP,
+    'patch',
+    'pvc',
+    'files',
+    '-p',
+    '{"spec":{"resources":{"requests":{"storage":"2Gi"}}}}',
+  ]);
+  await lab.source.kubectl(['patch', 'storageclass', 'standard', '-p', '{"allowVolumeExpansion":null}']);
+
+  await world.untilCurrent();
+
+  const sizes = (await stagingIn(lab.recovery)).map((claim) =>
+    textAt(claim, 'spec', 'resources', 'requests', 'storage'),
+  );
+  expect(sizes).toEqual(['2Gi']);
+  expect(await prefilledTree()).toBe(listTree(files));
+});
+
+test('a wrong key and an unreadable file stop the copies with the PVC and the fix, until they are fixed', async () => {
+  const other = join(lab.directory, 'other.key');
+  writeFileSync(other, await generateX25519Identity());
+  await runCli(lab, 'key', 'install', '--replace', other);
+  expect(conditionIn(await untilRefused('kubectl dr key install'), 'Replicated')?.message).toContain(
+    `${APP}/files`,
+  );
+
+  const name = 'd'.repeat(250);
+  execFileSync('bash', ['-c', `for i in $(seq 17); do mkdir ${name} && cd ${name}; done`], { cwd: files });
+  await runCli(lab, 'key', 'install', '--replace', world.keyFile);
+  const { recoveryPoint } = await untilRefused('files cannot be read');
+  expect(recoveryPoint?.verifiedAt).toBeDefined();
+
+  execFileSync('rm', ['-rf', join(files, name)]);
+  await world.untilCurrent();
+  expect(await prefilledTree()).toBe(listTree(files));
+});
+
+test('the repository keeps only the snapshots of existing recovery points', async () => {
+  await world.protect({ ...VOLUMES, mover: { pruneInterval: '1s' } }, SPEC);
+  await world.antipode.killAndRestart();
+  const repository = join(
+    world.s3.directory,
+    APP,
+    'antipode/volumes',
+    `${world.key.namespace}.${APP}`,
+    `${APP}.files`,
+  );
+  const count = () => readdirSync(join(repository, 'snapshots')).length;
+  expect(count()).toBeGreaterThan(5);
+
+  await waitFor({ what: 'pruning', seconds: 120 }, async () => (count() <= 5 ? true : undefined));
+
+  await world.untilCurrent();
+  expect(await prefilledTree()).toBe(listTree(files));
+});
+
+test("the source's account cannot use its mover permissions for anything else", async () => {
+  const as = '--as=system:serviceaccount:antipode-system:antipode-region';
+  const run = [
+    '-n',
+    'antipode-data',
+    'run',
+    'other',
+    '--image=other',
+    '--overrides={"spec":{"serviceAccountName":"antipode-mover"}}',
+    as,
+  ];
+  await expect(lab.source.kubectl(run)).rejects.toThrow('antipode-mover-pods');
+  const volume = await lab.source.kubectl([
+    '-n',
+    APP,
+    'get',
+    'pvc',
+    'files',
+    '-o',
+    'jsonpath={.spec.volumeName}',
+  ]);
+  await expect(lab.source.kubectl(['delete', 'pv', volume, '--dry-run=server', as])).rejects.toThrow(
+    'antipode-mover-volumes',
+  );
+  await expect(lab.source.kubectl(['label', 'pv', volume, 'antipode.dev/alias=true', as])).rejects.toThrow(
+    'antipode-mover-volumes',
+  );
+});
+
+test('a failover in the middle of a refresh hands over the whole recovery point', async () => {
+  change();
+  const [last, since] = [listTree(files), new Date().toISOString()];
+  await world.until(
+    'the change to be published',
+    ({ recoveryPoint }) => (recoveryPoint?.capturedAt ?? '') > since,
+  );
+  const pid = await untilRestic(lab.recovery, 'restore');
+  process.kill(Number(pid), 'SIGSTOP');
+  await lab.source.kill();
+  await lab.objective.kubectl([
+    'wait',
+    `rh/${lab.source.name}`,
+    '--for=jsonpath={.status.verdict}=Failed',
+    '--timeout=120s',
+  ]);
+  await world.start('fire', { kind: 'Failover' });
+  await world.untilExecution('fire', ({ phase }) => phase === 'Running');
+  expect(await lab.recovery.kubectl(['-n', APP, 'get', 'pvc', '-o', 'name'])).toBe('');
+  process.kill(Number(pid), 'SIGKILL');
+
+  expect((await world.untilExecution('fire')).phase).toBe('Succeeded');
+
+  expect(listTree(await pathOf(lab.recovery, APP, 'files'))).toBe(last);
+});

@@ -1,0 +1,223 @@
+/** The program of a mover Pod with real restic and a repository in a folder: what restic alone gets wrong. */
+import { execFileSync, spawn } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { once } from 'node:events';
+import * as fs from 'node:fs';
+import { tmpdir } from 'node:os';
+import { dirname, join } from 'node:path';
+import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
+import { waitFor } from '../../../hack/harness/wait.ts';
+import { type MoverResult, moverResult } from '../../../src/domain/mover/task.ts';
+import { listTree, writeTree } from './tree.ts';
+
+const MOVER = join(import.meta.dirname, '../../../dist/mover/main.js');
+const home = fs.mkdtempSync(join(tmpdir(), 'antipode-mover-'));
+const fresh = () => fs.mkdtempSync(join(home, 'd'));
+let PATH: string;
+let repository: string;
+let source: string;
+let target: string;
+type Copy = Extract<MoverResult, { kind: 'BackedUp' }>;
+
+interface Options {
+  readonly volume?: string;
+  readonly seed?: string;
+  readonly task?: object;
+  /** Shell commands that run first, in mount and host name namespaces of the mover's own. */
+  readonly confined?: string;
+}
+
+function start(operation: object, { volume, seed, task, confined }: Options = {}) {
+  const cwd = fresh();
+  for (const name of ['task', 'scratch']) fs.mkdirSync(join(cwd, name));
+  if (volume !== undefined) fs.symlinkSync(volume, join(cwd, 'volume'));
+  if (seed !== undefined) fs.symlinkSync(seed, join(cwd, 'seed'));
+  const connection = { url: repository, password: 'right' };
+  const text = JSON.stringify({ version: 1, connection, operation, stallMillis: 60_000, ...task });
+  fs.writeFileSync(join(cwd, 'task/task.json'), text);
+  const prefix =
+    confined === undefined ? [] : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
+  const [program, ...args] = [...prefix, process.execPath, MOVER];
+  const child = spawn(program, args, { cwd, env: { PATH }, stdio: 'ignore', detached: true });
+  const ended = once(child, 'close');
+  return {
+    kill: (signal: NodeJS.Signals) => {
+      process.kill(-Number(child.pid), signal);
+      return ended;
+    },
+    result: async () => {
+      await ended;
+      return moverResult.parse(JSON.parse(fs.readFileSync(join(cwd, 'result'), 'utf8')));
+    },
+  };
+}
+
+const backupOf = (more: object = {}) => ({ kind: 'Backup', point: 'p', owner: 'u', endedHosts: [], ...more });
+const restoreOf = ({ snapshot, root }: Copy, more: object = {}) => ({
+  kind: 'Restore',
+  snapshot,
+  root,
+  mustBeEmpty: false,
+  hasSeed: false,
+  ...more,
+});
+const pruneOf = (...keep: string[]) => ({ kind: 'Prune', keep, owner: 'u', endedHosts: [] });
+
+async function backUp(more?: object): Promise<Copy> {
+  const result = await start(backupOf(more), { volume: source }).result();
+  if (result.kind !== 'BackedUp') throw new Error(JSON.stringify(result));
+  return result;
+}
+
+async function expectRestored(copy: Copy, more?: object, options?: Options): Promise<number> {
+  const result = await start(restoreOf(copy, more), { volume: target, ...options }).result();
+  if (result.kind !== 'Restored') throw new Error(JSON.stringify(result));
+  expect(listTree(target)).toBe(listTree(source));
+  return result.bytesWritten;
+}
+
+/** As a second write through mmap does: other content, the same size and mtime. */
+function changeSilently(path: string): void {
+  execFileSync('sh', [
+    '-c',
+    'touch -r "$0" "$1" && printf X | dd of="$0" conv=notrunc 2>&1 && touch -r "$1" "$0"',
+    path,
+    join(fresh(), 'time'),
+  ]);
+}
+
+const untilLocked = () =>
+  waitFor({ what: 'a lock', seconds: 60, every: 10 }, async () =>
+    fs.readdirSync(join(repository, 'locks')).find((name) => /^[0-9a-f]{64}$/.test(name)),
+  );
+
+beforeAll(async () => {
+  PATH = `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
+}, ADD_ON_TIMEOUT_MS);
+beforeEach(() => {
+  [repository, source, target] = [join(fresh(), 'repository'), fresh(), fresh()];
+  writeTree(source);
+});
+afterAll(() => void execFileSync('rm', ['-rf', home]));
+
+test('a refresh makes the volume equal to the snapshot, and writes only what changed', async () => {
+  const first = await backUp();
+  fs.mkdirSync(join(target, 'lost+found'));
+  expect(await start(restoreOf(first, { mustBeEmpty: true }), { volume: target }).result()).toMatchObject({
+    kind: 'Restored',
+  });
+  fs.rmdirSync(join(target, 'lost+found'));
+  expect(listTree(target)).toBe(listTree(source));
+
+  changeSilently(join(source, 'photos/2026/7.jpg'));
+  fs.rmSync(join(source, 'photos/2026/8.jpg'));
+  fs.rmSync(join(source, 'private'), { recursive: true });
+  fs.symlinkSync('empty', join(source, 'private'));
+  fs.rmSync(join(source, 'latest'));
+  fs.mkdirSync(join(source, 'latest'));
+  execFileSync('sh', ['-c', 'cp -p run copy && mv copy run-too'], { cwd: source });
+  const second = await backUp();
+
+  expect(second.bytesUploaded).toBeLessThan(first.bytesUploaded / 20);
+  expect(await expectRestored(second, { base: first.snapshot })).toBeLessThan(first.bytes / 20);
+});
+
+test('a volume of unknown content is compared byte by byte', async () => {
+  const copy = await backUp();
+  await expectRestored(copy);
+  changeSilently(join(target, 'photos/2026/7.jpg'));
+  fs.rmSync(join(target, 'latest'));
+  fs.mkdirSync(join(target, 'latest/stray'), { recursive: true });
+
+  await expectRestored(copy);
+});
+
+test('in a large volume, recently modified files are read although they look unchanged', async () => {
+  fs.writeFileSync(join(source, 'large'), '');
+  fs.truncateSync(join(source, 'large'), 129 * 2 ** 20);
+  fs.utimesSync(join(source, 'large'), 1, 1);
+  const first = await backUp();
+
+  const second = await backUp({ parent: { snapshot: first.snapshot, rereadSince: 2000 } });
+
+  expect(second).toMatchObject({ wasFullRead: false, discard: [expect.any(String)] });
+  const restic = (...args: string[]) =>
+    execFileSync('restic', ['-r', repository, '--no-cache', ...args], {
+      env: { PATH, RESTIC_PASSWORD: 'right' },
+      encoding: 'utf8',
+    });
+  const { summary } = JSON.parse(restic('cat', 'snapshot', second.snapshot));
+  expect(summary.files_unmodified).toBe(1);
+  await expectRestored(second);
+  expect(fs.statSync(join(target, 'large')).blocks).toBeLessThan(1000);
+});
+
+test('a new volume is seeded from an old one, which stays unchanged', async () => {
+  const seed = fresh();
+  execFileSync('cp', ['-a', `${source}/.`, seed]);
+  fs.writeFileSync(join(seed, 'unreplicated'), 'written after the last copy');
+  changeSilently(join(seed, 'photos/2026/7.jpg'));
+  const [before, copy] = [listTree(seed), await backUp()];
+
+  expect(await expectRestored(copy, { hasSeed: true }, { seed })).toBeLessThan(copy.bytes / 20);
+  expect(listTree(seed)).toBe(before);
+});
+
+test('a file that cannot be read fails the copy, and its incomplete snapshot is to be discarded', async () => {
+  // Root can read any mode, but not a path that is longer than PATH_MAX.
+  const name = 'd'.repeat(250);
+  execFileSync('bash', ['-c', `for i in $(seq 17); do mkdir ${name} && cd ${name}; done`], { cwd: source });
+
+  expect(await start(backupOf(), { volume: source }).result()).toMatchObject({
+    reason: 'Unreadable',
+    discard: [expect.any(String)],
+  });
+});
+
+test('a wrong key, a volume with foreign files and a full volume each have their reason', async () => {
+  const copy = await backUp();
+  const task = { connection: { url: repository, password: 'wrong' } };
+  expect(await start(backupOf(), { volume: source, task }).result()).toMatchObject({ reason: 'WrongKey' });
+
+  fs.writeFileSync(join(target, 'theirs'), 'kept');
+  expect(await start(restoreOf(copy, { mustBeEmpty: true }), { volume: target }).result()).toMatchObject({
+    reason: 'VolumeNotEmpty',
+  });
+  expect(fs.readdirSync(target)).toEqual(['theirs']);
+
+  const confined = `mount -t tmpfs -o size=1m tmpfs ${target}`;
+  expect(await start(restoreOf(copy), { volume: target, confined }).result()).toMatchObject({
+    reason: 'VolumeFull',
+  });
+});
+
+test('pruning frees the data of deleted points only, and a killed prune does not block the next backup', async () => {
+  fs.writeFileSync(join(source, 'temporary'), randomBytes(8_000_000));
+  await backUp({ point: 'old' });
+  fs.rmSync(join(source, 'temporary'));
+  const killed = start(pruneOf(), { confined: 'hostname prune-a' });
+  await untilLocked();
+  await killed.kill('SIGKILL');
+
+  expect(await start(backupOf(), { volume: source }).result()).toMatchObject({ reason: 'Locked' });
+  const kept = await backUp({ point: 'new', endedHosts: ['prune-a'] });
+
+  expect(await start(pruneOf('new')).result()).toEqual({ kind: 'Pruned', forgotten: 1, remaining: 1 });
+  expect(
+    Number.parseInt(execFileSync('du', ['-sb', join(repository, 'data')], { encoding: 'utf8' }), 10),
+  ).toBeLessThan(7_000_000);
+  await expectRestored(kept);
+});
+
+test('a Pod that is deleted releases its lock', async () => {
+  await backUp();
+  fs.writeFileSync(join(source, 'slow'), randomBytes(8_000_000));
+  const mover = start(backupOf(), { volume: source, task: { bytesPerSecond: 100_000 } });
+  await untilLocked();
+
+  await mover.kill('SIGTERM');
+
+  expect(await mover.result()).toMatchObject({ kind: 'Failed' });
+  expect(fs.readdirSync(join(repository, 'locks'))).toEqual([]);
+});

@@ -1,0 +1,101 @@
+/** An operator, two regions that share no storage, and a bucket. */
+import { ensureCsi } from '../../../hack/harness/csi.ts';
+import { ensureBucket } from '../../../hack/harness/mover.ts';
+import { waitFor } from '../../../hack/harness/wait.ts';
+import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
+import { type Fields, textAt } from '../../../src/api/fields.ts';
+import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { objectsIn, removeFromRegions, scenarioOn } from '../moves/support.ts';
+import { aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
+
+const DATA = 'antipode-data';
+
+/** @param name of the application's namespace, the scenario and the bucket */
+export async function moverWorld(lab: Lab, name: string, values: readonly string[], listsSnapshots = true) {
+  await ensureCsi(lab, { backend: 'separate', listsSnapshots });
+  const bucket = await ensureBucket(lab, name);
+  const antipode = await installOn(lab, { regionValues: ['mover.enabled=true', ...values] });
+  const key = { namespace: `${name}-dr`, name };
+  const scenario = scenarioOn(lab, antipode, key);
+  await apply(lab.source, [aNamespace(name)]);
+  return {
+    ...bucket,
+    ...scenario,
+    antipode,
+    key,
+    protect: (volumes: Fields, spec: Fields = {}) => {
+      const replication = { store: bucket.store, volumes, keep: 3 };
+      return apply(lab.objective, [
+        aNamespace(key.namespace),
+        aScenario(lab, { ...key, namespaces: [name], spec: { ...spec, replication } }),
+      ]);
+    },
+    /** Until every PVC is copied and pre-filled with what it holds now. */
+    untilCurrent: () => {
+      const since = new Date().toISOString();
+      return scenario.until(
+        'current pre-filled volumes',
+        ({ volumes = [] }) =>
+          volumes.length > 0 && volumes.every(({ prefill }) => (prefill?.asOf ?? '') > since),
+      );
+    },
+    end: async () => {
+      await antipode.remove();
+      await removeFromRegions(lab, [name]);
+      await bucket.s3.start();
+      await disableMover(lab);
+    },
+  };
+}
+export type MoverWorld = Awaited<ReturnType<typeof moverWorld>>;
+
+/** The lab applies the chart without Helm, so a later installation would not remove these. */
+export async function disableMover(lab: Lab): Promise<void> {
+  for (const region of [lab.source, lab.recovery]) {
+    await region.kubectl(['-n', DATA, 'delete', 'pods,pvc,configmaps', '--all', '--wait=false']);
+    const bindings = ['validatingadmissionpolicybinding', 'antipode-mover-pods', 'antipode-mover-volumes'];
+    await region.kubectl(['delete', '--ignore-not-found', ...bindings]);
+  }
+}
+
+/** The folder of a PVC's volume, once it has one. */
+export const pathOf = (region: LabCluster, namespace: string, claim: string): Promise<string> =>
+  waitFor({ what: `the volume of ${namespace}/${claim}`, seconds: 120 }, async () => {
+    const name = await region.kubectl([
+      '-n',
+      namespace,
+      'get',
+      'pvc',
+      claim,
+      '-o',
+      'jsonpath={.spec.volumeName}',
+    ]);
+    const { spec } = JSON.parse(await region.kubectl(['get', `pv/${name}`, '-o', 'json']));
+    return textAt(spec, 'hostPath', 'path') ?? textAt(spec, 'csi', 'volumeAttributes', 'path');
+  });
+
+export const stagingIn = async (region: LabCluster) =>
+  (await objectsIn(region, 'pvc', [DATA])).filter(
+    ({ metadata }) =>
+      metadata.labels?.['antipode.dev/volume-purpose'] === 'staging' &&
+      metadata.deletionTimestamp === undefined,
+  );
+
+export const volumeIn = ({ volumes = [] }: DRScenarioStatus, name: string) =>
+  volumes.find(({ claim }) => claim.endsWith(`/${name}`));
+
+export function anApp(namespace: string, name: string, claims: readonly string[]): Fields {
+  const labels = { app: name };
+  const volumeMounts = claims.map((claim) => ({ name: claim, mountPath: `/${claim}` }));
+  const volumes = claims.map((claim) => ({ name: claim, persistentVolumeClaim: { claimName: claim } }));
+  const template = {
+    metadata: { labels },
+    spec: { containers: [{ name, image: name, volumeMounts }], volumes },
+  };
+  return {
+    apiVersion: 'apps/v1',
+    kind: 'Deployment',
+    metadata: { namespace, name },
+    spec: { selector: { matchLabels: labels }, template },
+  };
+}

@@ -1,0 +1,55 @@
+/** A driver without LIST_SNAPSHOTS, as Ceph's or Longhorn's: any imported snapshot is ready, also in a region that cannot read it. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import { applyTo } from '../../../hack/harness/csi-claims.ts';
+import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/checks.ts';
+import { getLab } from '../lab.ts';
+import {
+  capture,
+  claims,
+  signal,
+  specOf,
+  type VolumesWorld,
+  verifiedPoint,
+  volumesWorld,
+} from './support.ts';
+
+let world: VolumesWorld;
+beforeAll(async () => {
+  world = await volumesWorld(await getLab(), { backend: 'separate', listsSnapshots: false });
+  await applyTo(world.lab.recovery, [
+    { apiVersion: 'v1', kind: 'Namespace', metadata: { name: CHECK_NAMESPACE } },
+  ]);
+}, ADD_ON_TIMEOUT_MS);
+afterAll(() => world?.end());
+
+test('snapshots from which the recovery region cannot provision a volume are not taken for a copy', async () => {
+  const namespace = await world.namespace();
+  await claims(world, namespace, ['db']);
+
+  const { manifest } = await verifiedPoint(world, specOf(world, namespace));
+
+  expect(manifest.volumesWithoutData).toEqual([`PersistentVolumeClaim/${namespace}/db`]);
+});
+
+test('where no volume can be tried, the snapshot is kept but does not count as restored', async () => {
+  const namespace = await world.namespace();
+  await claims(world, namespace, ['db']);
+  const transforms = [
+    {
+      name: 'class',
+      match: "object.kind == 'PersistentVolumeClaim'",
+      patch: [{ op: 'replace', path: '/spec/storageClassName', value: '"absent"' }],
+    },
+  ];
+  const [engine, spec] = [world.anotherEngine(), specOf(world, namespace, { transforms })];
+
+  const result = await capture(world, engine, spec);
+
+  if (result.kind !== 'captured') throw new Error(JSON.stringify(result));
+  expect(result.point.manifest.volumes).toMatchObject([{ strategy: 'SnapshotHandle' }]);
+  expect(await engine.verify(result.point, spec, world, signal)).toMatchObject({
+    kind: 'verified',
+    restored: [],
+  });
+});
