@@ -37,7 +37,7 @@ test-all: node_modules/.installed ## make test and every area, with a random see
 test-unit: node_modules/.installed ## The fast part, without any cluster
 	@npx vitest run --project unit
 
-test-kind: node_modules/.installed ## What needs real Pods, on kind: the quick start, hooks, Velero, VolSync; needs Docker or podman (40 minutes)
+test-kind: node_modules/.installed ## What needs real Pods, on kind: the quick start, the mover, hooks, Velero, VolSync; needs Docker or podman (an hour)
 	@npx vitest run --project kind
 
 bench: node_modules/.installed ## Measure the promises of the README and print them

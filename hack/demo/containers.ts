@@ -7,7 +7,7 @@ import { basename, join } from 'node:path';
 import { bundle } from '../bundle.ts';
 import { OPERATOR_NAMESPACE } from '../harness/install.ts';
 import { bash, kindDirectory } from '../kind/bash.ts';
-import { addressOf, downClusters, shopIn, startDns, upClusters } from '../kind/clusters.ts';
+import { addressOf, downClusters, s3Endpoint, shopIn, startDns, upClusters } from '../kind/clusters.ts';
 import { follow } from '../kind/follow.ts';
 import { countOrders } from '../kind/orders.ts';
 import type { Clusters } from '../lab/types.ts';
@@ -32,7 +32,7 @@ export async function onContainers(stages: Stages): Promise<Place> {
   const { stage, say, show } = stages;
   await stage('Building the command line', bundle);
   const clusters = await stage(
-    'Starting three clusters of kind: a shop with 10,000 orders in one, storage with snapshots, and DNS',
+    'Starting three clusters of kind: a shop with 10,000 orders in one, separate storage in each, an S3 server, and DNS',
     async () => {
       await downClusters();
       const made = await upClusters(say);
@@ -42,7 +42,13 @@ export async function onContainers(stages: Stages): Promise<Place> {
   );
   const checkout = join(kindDirectory(process.env), 'checkout');
   await cp(ROOT, checkout, { recursive: true, filter: (path) => !LEFT_OUT.includes(basename(path)) });
-  const reader = { cwd: checkout, shop: await shopIn(clusters.source.name), show, say };
+  const reader = {
+    cwd: checkout,
+    shop: await shopIn(clusters.source.name),
+    s3: await s3Endpoint(),
+    show,
+    say,
+  };
   for (const [section, what] of SECTIONS)
     await stage(`${what}, as docs/quick-start.md says`, () => follow(reader, 'quick-start', section));
   await stage('Having names move, and failovers start, by themselves', () => automate(clusters, show));

@@ -2,7 +2,7 @@
  * The demo's database: rows that are really written to a volume in the source,
  * and counted again in the recovery region once the source is gone.
  */
-import { ensureCsi, type LabCsi } from '../harness/csi.ts';
+import { type CsiOptions, ensureCsi, type LabCsi } from '../harness/csi.ts';
 import { STORAGE_CLASS } from '../harness/csi-objects.ts';
 import { readRows, startWriter, type Writer } from '../harness/writer.ts';
 import { lossOf } from '../harness/writer-rows.ts';
@@ -15,8 +15,8 @@ const ROWS_PER_SECOND = 25;
 const DEFAULT_CLASS = 'storageclass.kubernetes.io/is-default-class';
 
 /** Volumes with snapshots in both regions, as a cloud's clusters have them; claims that name no class get these. */
-export async function startStorage(lab: Lab, progress: (line: string) => void): Promise<LabCsi> {
-  const csi = await ensureCsi(lab, { backend: 'shared', progress });
+export async function startStorage(lab: Lab, options: CsiOptions): Promise<LabCsi> {
+  const csi = await ensureCsi(lab, options);
   await Promise.all([makeDefault(lab.source), makeDefault(lab.recovery)]);
   return csi;
 }

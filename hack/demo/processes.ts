@@ -8,6 +8,7 @@ import { dump } from 'js-yaml';
 import { bundle } from '../bundle.ts';
 import type { LabCsi } from '../harness/csi.ts';
 import { installAntipode, OPERATOR_NAMESPACE } from '../harness/install.ts';
+import { ensureBucket } from '../harness/mover.ts';
 import { operatorCommand } from '../harness/operator.ts';
 import { freePort } from '../harness/ports.ts';
 import { deployShop, loadShop } from '../harness/shop.ts';
@@ -30,8 +31,8 @@ export type EngineName = keyof typeof FAILOVER_SECONDS;
 
 /** Up to a shop that is protected. */
 export async function onProcesses(engine: EngineName, stages: Stages): Promise<Place> {
-  const { lab, csi } = await prepare(stages);
-  const plan = engine === 'velero' ? await prepareVelero(lab, stages) : {};
+  const { lab, csi } = await prepare(engine, stages);
+  const plan = engine === 'velero' ? await prepareVelero(lab, stages) : await prepareBucket(lab, stages);
   const metricsUrl = await install(lab, engine, stages);
   const database = await startDatabase(csi);
   await protect(lab, plan, stages);
@@ -66,7 +67,7 @@ export async function onProcesses(engine: EngineName, stages: Stages): Promise<P
   };
 }
 
-async function prepare({ stage, say, show }: Stages): Promise<{ lab: Lab; csi: LabCsi }> {
+async function prepare(engine: EngineName, { stage, say, show }: Stages): Promise<{ lab: Lab; csi: LabCsi }> {
   await stage('Building the operator', bundle);
   const lab = await stage(
     'Starting three real Kubernetes control planes, nodes in three zones each, and DNS',
@@ -75,7 +76,11 @@ async function prepare({ stage, say, show }: Stages): Promise<{ lab: Lab; csi: L
       return upLab({ environment: process.env, progress: say });
     },
   );
-  const csi = await stage('Giving both regions storage that takes snapshots', () => startStorage(lab, say));
+  // Velero's data mover needs real Pods, so its regions read the same snapshots here.
+  const backend = engine === 'velero' ? 'shared' : 'separate';
+  const csi = await stage(`Giving the regions ${backend} storage that takes snapshots`, () =>
+    startStorage(lab, { backend, progress: say }),
+  );
   const shop = await loadShop();
   await stage(
     `Deploying an online shop (${shop.objects.length} objects, two namespaces) in ${lab.source.name}`,
@@ -87,6 +92,11 @@ async function prepare({ stage, say, show }: Stages): Promise<{ lab: Lab; csi: L
   );
   return { lab, csi };
 }
+
+const prepareBucket = (lab: Lab, { stage }: Stages): Promise<object> =>
+  stage('Starting an S3 server, and creating the recovery key', async () => ({
+    replication: { store: (await ensureBucket(lab, 'recovery-points')).store },
+  }));
 
 /** Before Antipode, whose chart gives it rights in Velero's namespace, and after the shop (velero.ts). */
 const prepareVelero = (lab: Lab, { stage, say }: Stages): Promise<VeleroPlan> =>
@@ -101,7 +111,7 @@ async function install(lab: Lab, engine: EngineName, { stage, say }: Stages): Pr
       const regionValues = [
         'bothWays=true',
         'recovery.tests=true',
-        ...(engine === 'velero' ? ['velero.enabled=true'] : []),
+        engine === 'velero' ? 'velero.enabled=true' : 'mover.enabled=true',
       ];
       const { kubeconfig } = await installAntipode(lab, lab.objective.directory, { regionValues });
       const operator = {

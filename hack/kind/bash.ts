@@ -22,6 +22,11 @@ export async function bash(command: string, { cwd, say }: BashOptions = {}): Pro
     ...process.env,
     PATH: [join(HERE, 'bin'), join(home, 'bin'), process.env['PATH']].join(':'),
     KUBECONFIG: join(home, 'kubeconfig', 'all'),
+    // The quick start installs the CLI globally.
+    npm_config_prefix: home,
+    // The keys of s3.yaml, never those of the user.
+    AWS_ACCESS_KEY_ID: 'points',
+    AWS_SECRET_ACCESS_KEY: 'correct-horse',
   };
   const child = spawn('bash', ['-euo', 'pipefail', '-c', command], {
     cwd: cwd ?? join(HERE, '..', '..'),

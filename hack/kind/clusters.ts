@@ -9,6 +9,8 @@ const SCRIPTS = import.meta.dirname;
 const DNS = { zone: 'dr.test', port: 5353 };
 /** Of app/shop.yaml. */
 const SHOP_PORT = 30080;
+/** Of s3.yaml. */
+const S3_PORT = 30900;
 
 /**
  * Clusters, storage, and a shop that nobody protects yet; what is there already is kept.
@@ -17,7 +19,7 @@ const SHOP_PORT = 30080;
  */
 export async function upClusters(
   say: (line: string) => void,
-  storage: 'shared' | 'apart' = 'shared',
+  storage: 'shared' | 'apart' = 'apart',
 ): Promise<Clusters> {
   await bash(`REGIONS_STORAGE=${storage} ${join(SCRIPTS, 'up.sh')}`, { say });
   const kubectl = await bashWithLibrary('command -v kubectl');
@@ -57,3 +59,16 @@ export const addressOf = (name: string): Promise<string> => bashWithLibrary(`add
 
 export const shopIn = async (name: string): Promise<string> =>
   `http://${await addressOf(name)}:${SHOP_PORT}/`;
+
+export const s3Endpoint = async (): Promise<string> => `http://${await addressOf('objective')}:${S3_PORT}`;
+
+/** Starts a killed node again. Docker gives it its old address; podman has to be told. */
+export async function startNode(name: string, address: string): Promise<void> {
+  const node = `${name}-control-plane`;
+  await bashWithLibrary(`
+    if [ "$RUNTIME" = podman ]; then
+      podman network disconnect "$NETWORK" ${node}
+      podman network connect --ip ${address} "$NETWORK" ${node}
+    fi
+    "$RUNTIME" start ${node}`);
+}

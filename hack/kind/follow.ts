@@ -6,8 +6,9 @@ import { type BashOptions, bash } from './bash.ts';
 export interface Reader extends BashOptions {
   /** A checkout: commands are given and files are saved there. */
   readonly cwd: string;
-  /** Where the shop is: the one thing that is never as written. */
+  /** The addresses of the shop and of the S3 server, which are never as written. */
   readonly shop: string;
+  readonly s3: string;
   /** Receives each command and each file before it is used. */
   readonly show?: (text: string) => void;
 }
@@ -20,7 +21,7 @@ export interface Reader extends BashOptions {
  * @throws Error of `bash`, or where the page has no such section
  */
 export async function follow(
-  { shop, show, ...options }: Reader,
+  { shop, s3, show, ...options }: Reader,
   page: string,
   heading: string,
   change: (text: string) => string = (text) => text,
@@ -28,7 +29,9 @@ export async function follow(
   for (const { language, text } of await blocksOf(join(options.cwd, 'docs', `${page}.md`), heading)) {
     const name = /^# (\S+\.yaml)\n/.exec(text)?.[1];
     if (language !== 'sh' && name === undefined) continue;
-    const typed = change(text).replaceAll('https://a.shop.example.com/', shop);
+    const typed = change(text)
+      .replaceAll('https://a.shop.example.com/', shop)
+      .replaceAll('https://s3.example.com', s3);
     show?.(typed);
     if (name === undefined) await bash(typed, options);
     else await writeFile(join(options.cwd, name), typed);

@@ -13,6 +13,7 @@ RUNTIME=${ANTIPODE_KIND_RUNTIME:-$(docker info >/dev/null 2>&1 && echo docker ||
 export KIND_EXPERIMENTAL_PROVIDER=$RUNTIME
 # One network for the three nodes. The names of the clusters are those of the README's regions.
 KIND=0.33.0
+LOCAL_PATH=v0.0.37
 NETWORK=kind
 CLUSTERS=(eu-west eu-north objective)
 

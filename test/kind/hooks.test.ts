@@ -12,12 +12,11 @@ const inDatabase = (name: string, when: string, ...commands: readonly string[]) 
         command: ${JSON.stringify(['psql', '-h', '127.0.0.1', ...commands.flatMap((one) => ['-c', one])])}`;
 const mark = (item: string) => `INSERT INTO orders (item) VALUES ('${item}')`;
 /** The marks tell between which hooks the copy was made, the checkpoint from where PostgreSQL recovers it. */
-const HOOKS = `  replication:
-    hooks:${[
-      inDatabase('checkpoint', 'BeforeCapture', mark('before a copy'), 'CHECKPOINT'),
-      inDatabase('copied', 'AfterCapture', mark('after a copy')),
-      inDatabase('restored', 'AfterRestore', mark('after a restore')),
-    ].join('')}
+const HOOKS = `    hooks:${[
+  inDatabase('checkpoint', 'BeforeCapture', mark('before a copy'), 'CHECKPOINT'),
+  inDatabase('copied', 'AfterCapture', mark('after a copy')),
+  inDatabase('restored', 'AfterRestore', mark('after a restore')),
+].join('')}
 `;
 let site: Site;
 

@@ -6,7 +6,7 @@ const RPO_MILLIS = 60_000;
 let site: Site;
 
 beforeAll(async () => {
-  site = await makeSite('shared');
+  site = await makeSite('apart');
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
@@ -15,6 +15,8 @@ test('whoever follows the quick start gets the orders back after the loss of the
   for (const section of ['1', '2', '3']) await site.follow('quick-start', section);
   console.log(`protected after ${Math.round((performance.now() - began) / 1000)} s`);
 
+  const methods = ['-n', 'dr', 'get', 'drs', 'shop', '-o', 'jsonpath={.status.volumes[*].strategy}'];
+  expect(await site.clusters.objective.kubectl(methods)).toBe('Mover');
   const { first, missing, reported } = await loseRegion(site);
 
   expect(first).toBe(10_000);

@@ -8,7 +8,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { waitFor } from '../../hack/harness/wait.ts';
 import { bash } from '../../hack/kind/bash.ts';
-import { downClusters, shopIn, upClusters } from '../../hack/kind/clusters.ts';
+import { downClusters, s3Endpoint, shopIn, upClusters } from '../../hack/kind/clusters.ts';
 import { follow } from '../../hack/kind/follow.ts';
 import { countOrders } from '../../hack/kind/orders.ts';
 import type { Clusters } from '../../hack/lab/types.ts';
@@ -28,7 +28,7 @@ export async function makeSite(storage: 'shared' | 'apart'): Promise<Site> {
   const clusters = await upClusters(say, storage);
   const cwd = await mkdtemp(join(tmpdir(), 'antipode-kind-'));
   await bash(`git clone --quiet --depth 1 file://${ROOT} ${cwd}`);
-  const reader = { cwd, shop: await shopIn(clusters.source.name), say };
+  const reader = { cwd, shop: await shopIn(clusters.source.name), s3: await s3Endpoint(), say };
   return {
     clusters,
     follow: (...section) => follow(reader, ...section),

@@ -1,23 +1,20 @@
 /** docs/velero.md with real Pods: Velero's own data mover carries the orders between regions that share no storage. */
-import { afterAll, beforeAll, expect, test, vi } from 'vitest';
+import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
-import { addressOf } from '../../hack/kind/clusters.ts';
+import { s3Endpoint } from '../../hack/kind/clusters.ts';
 import { loseRegion, makeSite, type Site } from './site.ts';
 
 const RPO_MILLIS = 600_000;
 let site: Site;
 
 beforeAll(async () => {
-  // The keys of hack/kind/velero/s3.yaml.
-  vi.stubEnv('AWS_ACCESS_KEY_ID', 'points');
-  vi.stubEnv('AWS_SECRET_ACCESS_KEY', 'correct-horse');
   site = await makeSite('apart');
   await bash('hack/kind/velero/up.sh');
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
 test("orders that Velero's data mover has copied are there after the loss of the region, but for what the report calls lost", async () => {
-  const endpoint = `http://${await addressOf('objective')}:30900`;
+  const endpoint = await s3Endpoint();
   // The bucket is not on AWS.
   const change = (text: string) =>
     text

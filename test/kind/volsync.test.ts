@@ -15,7 +15,11 @@ afterAll(() => site?.remove(), 300_000);
 test('orders that VolSync has copied are there after the loss of the region, but for what the report calls lost', async () => {
   for (const section of ['1', '2']) await site.follow('quick-start', section);
   await site.follow('volumes', 'VolSync, step by step');
-  await site.follow('quick-start', '3', (text) => text.replace('rpo: 1m', 'rpo: 5m'));
+  await site.follow('quick-start', '3', (text) =>
+    text.startsWith('# shop.yaml')
+      ? `${text.replace('rpo: 1m', 'rpo: 5m')}    volumes: { strategy: VolSync }\n`
+      : text,
+  );
   const { objective, recovery } = site.clusters;
   const strategies = ['-o', 'jsonpath={.status.volumes[*].strategy}'];
   expect(await objective.kubectl(['-n', 'dr', 'get', 'drs', 'shop', ...strategies])).toBe('VolSync');

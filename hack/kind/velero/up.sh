@@ -1,6 +1,6 @@
 #!/bin/bash
 # What Velero needs on the clusters of ../up.sh where its images cannot be pulled: those that `velero install` asks
-# for, made of the lab's own programs. And a bucket in the objective cluster.
+# for, made of the lab's own programs.
 . "$(dirname "$0")/../lib.sh"
 
 context=$(mktemp -d "$LAB/velero.XXXX")
@@ -9,7 +9,7 @@ declare -A version
 while read -r name number path; do
   version[$name]=$number
   cp "$path" "$context"
-done < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts velero velero-plugin-for-aws versitygw)
+done < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts velero velero-plugin-for-aws)
 cp "$context/velero" "$LAB/bin"
 (cd "$ANTIPODE/hack/lab/binaries/velero" && CGO_ENABLED=0 nice -n 10 go build -trimpath -o "$context/cp-plugin" \
   github.com/vmware-tanzu/velero-plugin-for-aws/hack/cp-plugin)
@@ -23,7 +23,4 @@ provide() {
 timed 'image of Velero' provide velero "docker.io/velero/velero:v${version[velero]}" eu-west eu-north
 timed 'image of its plugin' provide plugin \
   "docker.io/velero/velero-plugin-for-aws:v${version[velero-plugin-for-aws]}" eu-west eu-north
-timed 'image of the S3 server' provide s3 localhost/antipode-kind/s3:1 objective
 rm -r "$context"
-k objective apply -f "$HERE/velero/s3.yaml" >/dev/null
-k objective -n s3 rollout status deployment/s3 --timeout=120s

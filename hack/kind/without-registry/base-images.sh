@@ -21,10 +21,10 @@ node() {
 }
 # The C and C++ libraries, certificates and time zones, and no shell.
 distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$files"; }
-# program NAME TAG: an image of that program alone, at its root
+# program NAME TAG [FOLDER]: an image of that program alone, by default at its root
 program() {
   cp -L "$LAB/bin/$1" "$context"
-  image -q -t "$MADE/$1:$2" -f - "$context" <<<"$(printf 'FROM scratch\nCOPY %s /\nENTRYPOINT ["/%s"]' "$1" "$1")"
+  image -q -t "$MADE/$1:$2" -f - "$context" <<<"$(printf 'FROM scratch\nCOPY %s %s/\nENTRYPOINT ["%s/%s"]' "$1" "${3:-}" "${3:-}" "$1")"
 }
 
 has_image "$MADE/debian:12" || timed 'debian image' debian
@@ -34,3 +34,5 @@ program csi-provisioner v6.3.0
 program csi-snapshotter v8.6.0
 program snapshot-controller v8.6.0
 program external-dns v0.21.0
+program restic 0.19.1 /usr/bin
+program local-path-provisioner "$LOCAL_PATH" /usr/bin

@@ -20,7 +20,8 @@ spec:
           volumeMounts:
             - { name: data, mountPath: /objects/points, subPath: points }
             - { name: data, mountPath: /metadata, subPath: metadata }
-      volumes: [{ name: data, emptyDir: {} }]
+      # The objects outlive the Pod, which tests kill.
+      volumes: [{ name: data, hostPath: { path: /storage/s3, type: DirectoryOrCreate } }]
 ---
 apiVersion: v1
 kind: Service

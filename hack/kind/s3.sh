@@ -1,0 +1,16 @@
+#!/bin/bash
+# The bucket `points` on an S3 server in the objective cluster.
+. "$(dirname "$0")/lib.sh"
+IMAGE=localhost/antipode-kind/s3:1
+
+build() {
+  local context; context=$(mktemp -d "$LAB/s3.XXXX")
+  lab_program versitygw
+  cp -L "$LAB/bin/versitygw" "$context"
+  image -q -t "$IMAGE" -f - "$context" <<<$'FROM scratch\nCOPY versitygw /'
+  rm -r "$context"
+}
+timed 'image of the S3 server' build
+load "$IMAGE" objective
+k objective apply -f "$HERE/s3.yaml" >/dev/null
+k objective -n s3 rollout status deployment/s3 --timeout=120s

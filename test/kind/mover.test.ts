@@ -1,0 +1,171 @@
+/** The mover with real Pods: PostgreSQL on CSI and a file tree on local-path, between regions that share no storage. */
+import { afterAll, beforeAll, expect, test } from 'vitest';
+import { waitFor } from '../../hack/harness/wait.ts';
+import { bash, bashWithLibrary } from '../../hack/kind/bash.ts';
+import { addressOf, startNode } from '../../hack/kind/clusters.ts';
+import { sql } from '../../hack/kind/orders.ts';
+import type { Cluster } from '../../hack/lab/types.ts';
+import { type DRScenarioStatus, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
+import { loseRegion, makeSite, type Site } from './site.ts';
+
+const TIMEOUT = 900_000;
+const WRITE_TREE = `
+  mkdir -p photos private empty && for i in $(seq 200); do head -c 50000 /dev/urandom > photos/$i.jpg; done
+  echo secret > 'private/résumé [1].txt' && echo '#!/bin/sh' > run && ln run run-too && ln -s photos latest && mkfifo pipe
+  chown -h 1234:5678 . private run latest && chmod 4755 run && chmod 700 private && chmod 2770 .
+  setfattr -n user.origin -v camera photos/1.jpg private`;
+const LIST_TREE = String.raw`
+  { find . -printf '%p %y %U:%G %m %l\n'; find . -type f -printf '%p %n %T@\n' -exec sha256sum {} +; } | sort
+  find . | sort | xargs -d '\n' getfattr -hd`;
+/** At one Pod's bandwidth, this takes eight seconds each way. */
+const CHANGE = 'head -c 40M /dev/urandom > changing';
+
+let site: Site;
+let source: Cluster;
+let recovery: Cluster;
+let objective: Cluster;
+
+const inFiles = (region: Cluster, script: string) =>
+  region.kubectl(['-n', 'shop', 'exec', 'deployment/files', '--', 'sh', '-ec', script]);
+const onNode = ({ name }: Cluster, script: string) => {
+  const encoded = Buffer.from(script).toString('base64');
+  return bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane sh -ec "$(base64 -d <<<${encoded})"`);
+};
+
+const until = (what: string, accept: (status: DRScenarioStatus) => boolean) =>
+  waitFor({ what, seconds: 420, every: 1000 }, async () => {
+    const text = await objective.kubectl(['-n', 'dr', 'get', 'drs', 'shop', '-o', 'jsonpath={.status}']);
+    const status = drScenarioStatus.parse(JSON.parse(text));
+    if (accept(status)) return status;
+    throw new Error(JSON.stringify([status.conditions, status.volumes]));
+  });
+
+/** Until both PVCs are copied and pre-filled with what they hold now. */
+function untilCurrent() {
+  const since = new Date().toISOString();
+  return until(
+    'current pre-filled volumes',
+    ({ volumes = [] }) => volumes.filter(({ prefill }) => (prefill?.asOf ?? '') > since).length === 2,
+  );
+}
+
+const untilTransfer = (operation: string) =>
+  until(`a ${operation} of the files with figures`, ({ transfers = [] }) =>
+    transfers.some(
+      (one) => one.operation === operation && one.claim.endsWith('/files') && (one.bytesTotal ?? 0) > 0,
+    ),
+  );
+
+const prefilledFiles = async () => {
+  const folders = await onNode(recovery, 'ls -dt /opt/local-path-provisioner/*_antipode-data_shop-files-*');
+  return folders.split('\n')[0];
+};
+const CHECKSUMS = 'find . -type f -exec sha256sum {} + | sort';
+
+beforeAll(async () => {
+  site = await makeSite('apart');
+  ({ source, recovery, objective } = site.clusters);
+  await bash('hack/kind/local-path.sh && kubectl --context eu-west apply -f test/kind/files.yaml');
+  await source.kubectl(['-n', 'shop', 'rollout', 'status', 'deployment/files', '--timeout=180s']);
+  await inFiles(source, WRITE_TREE);
+  await site.follow('quick-start', '1');
+  const values = '--set bothWays=true --set mover.bandwidth=20Mi --set mover.enabled';
+  await site.follow('quick-start', '2', (text) => text.replaceAll('--set mover.enabled', values));
+  // The API server is on the only node, so no NetworkPolicy can isolate a DR test from it.
+  const more =
+    '    volumes: { mover: { allowLiveCopy: [shop/files] } }\n  verification: { withoutIsolation: true }\n';
+  await site.follow('quick-start', '3', (text) => (text.startsWith('# shop.yaml') ? text + more : text));
+}, 3_600_000);
+afterAll(() => site?.remove(), 300_000);
+
+test('both PVCs use the mover, and a DR test restores them', { timeout: TIMEOUT }, async () => {
+  const { volumes = [] } = await until('Protected', ({ phase }) => phase === 'Protected');
+  expect(volumes.map(({ strategy, consistency }) => `${strategy} ${consistency}`)).toEqual([
+    'Mover None',
+    'Mover Crash',
+  ]);
+
+  await site.follow('quick-start', '4');
+
+  const states = [
+    '-n',
+    'dr',
+    'get',
+    'drx',
+    'can-we-come-back',
+    '-o',
+    'jsonpath={.status.report.claims[*].state}',
+  ];
+  expect(await objective.kubectl(states)).toBe('HasData HasData');
+});
+
+test('copies and refreshes recover from a killed mover, operator and S3 server', {
+  timeout: 2 * TIMEOUT,
+}, async () => {
+  const kills = [
+    (region: Cluster) => onNode(region, 'pkill -KILL -f "^/usr/local/bin/node /app/dist/mover"'),
+    () => onNode(objective, 'pkill -KILL -f "^/usr/local/bin/node dist/main.js"'),
+    () => onNode(objective, 'pkill -KILL versitygw'),
+  ];
+  for (const kill of kills) {
+    await inFiles(source, CHANGE);
+    await untilTransfer('Backup');
+    await kill(source);
+    await untilTransfer('Prefill');
+    await kill(recovery);
+    await untilCurrent();
+    expect(await onNode(recovery, `cd ${await prefilledFiles()} && ${CHECKSUMS}`)).toBe(
+      (await inFiles(source, CHECKSUMS)).trimEnd(),
+    );
+  }
+});
+
+test('a full pre-filled volume is reported with its PVC, and refilled once it has room', {
+  timeout: TIMEOUT,
+}, async () => {
+  const folder = await prefilledFiles();
+  await onNode(recovery, `mount -t tmpfs -o size=5m tmpfs ${folder}`);
+  await inFiles(source, 'echo more > note');
+
+  const { volumes = [], data } = await until('RestoreFailed', ({ conditions = [] }) =>
+    conditions.some(({ reason }) => reason === 'RestoreFailed'),
+  );
+
+  expect(data).toBe('1/2');
+  expect(volumes.find(({ claim }) => claim.endsWith('/files'))?.prefill?.message).toContain('too small');
+  await onNode(recovery, `umount -l ${folder}`);
+  await untilCurrent();
+});
+
+test('a region that is lost during a copy fails over, returns and fails back', {
+  timeout: 2 * TIMEOUT,
+}, async () => {
+  const [tree, address] = [await inFiles(source, LIST_TREE), await addressOf(source.name)];
+  expect(tree).toContain('user.origin="camera"');
+  await inFiles(source, 'head -c 100M /dev/urandom > unreplicated');
+  await untilTransfer('Backup');
+
+  const { first, missing, reported } = await loseRegion(site);
+
+  expect(first).toBe(10_000);
+  expect(reported).toBeGreaterThanOrEqual(missing);
+  expect(await inFiles(recovery, LIST_TREE)).toBe(tree);
+
+  await inFiles(recovery, 'echo changed > photos/7.jpg && setfattr -x user.origin private');
+  await startNode(source.name, address);
+  await until(
+    'protected in the other direction',
+    ({ phase, volumes = [] }) =>
+      phase === 'Protected' && volumes.every(({ restored }) => restored?.region === source.name),
+  );
+  await recovery.kubectl(['-n', 'shop', 'scale', 'deployment/orders', '--replicas=0']);
+  await recovery.kubectl(['-n', 'shop', 'wait', '--for=delete', 'pod', '-l', 'app=orders']);
+  const ORDERS = "SELECT count(*), md5(string_agg(id || item, ',' ORDER BY id)) FROM orders";
+  const [changed, orders] = [await inFiles(recovery, LIST_TREE), await sql(recovery, ORDERS)];
+
+  console.log(await bash('kubectl dr failback shop -n dr --yes'));
+
+  expect(await inFiles(source, LIST_TREE)).toBe(changed);
+  expect(await sql(source, ORDERS)).toEqual(orders);
+  expect(await onNode(source, 'ls /opt/local-path-provisioner/*_shop_files')).toContain('unreplicated');
+});
