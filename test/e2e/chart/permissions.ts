@@ -118,6 +118,24 @@ export const hookPermissions: Permissions = {
   denied: ['get pods/proxy shop', 'get nodes/proxy', 'create pods/portforward shop', 'create pods shop'],
 };
 
+/** A source region with the mover. */
+export const moverPermissions: Permissions = {
+  allowed: [
+    ...reading,
+    'create pods antipode-data',
+    'get pods/log antipode-data',
+    'create secrets antipode-data',
+  ],
+  denied: [
+    ...ways,
+    'create pods/exec antipode-data',
+    'create pods shop',
+    'get pods/log shop',
+    'create secrets shop',
+    'delete persistentvolumeclaims shop',
+  ],
+};
+
 const restoring: readonly Deed[] = [
   ...reading,
   ...removingSnapshots,

@@ -11,6 +11,7 @@ import { runCli } from '../../../hack/harness/mover.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { textAt } from '../../../src/api/fields.ts';
+import { expectPermissions, moverPermissions } from '../chart/permissions.ts';
 import { getLab } from '../lab.ts';
 import { apply, conditionIn } from '../support/antipode.ts';
 import { type MoverWorld, moverWorld, pathOf, stagingIn, volumeIn } from './support.ts';
@@ -137,6 +138,7 @@ test('the repository keeps only the snapshots of existing recovery points', asyn
 });
 
 test("the source's account cannot use its mover permissions for anything else", async () => {
+  await expectPermissions(lab.source, 'antipode-region', moverPermissions);
   const as = '--as=system:serviceaccount:antipode-system:antipode-region';
   const run = [
     '-n',

@@ -1,17 +1,21 @@
 /** The program of a mover Pod with real restic and a repository in a folder: what restic alone gets wrong. */
-import { execFileSync, spawn } from 'node:child_process';
+import { execFileSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { once } from 'node:events';
 import * as fs from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
+import { join } from 'node:path';
 import { afterAll, beforeAll, beforeEach, expect, test } from 'vitest';
-import { ADD_ON_TIMEOUT_MS, addOnPrograms } from '../../../hack/harness/add-on.ts';
+import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
+import {
+  type MoverOptions,
+  PASSWORD,
+  pathWithRestic,
+  startMover,
+} from '../../../hack/harness/mover-process.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
-import { type MoverResult, moverResult } from '../../../src/domain/mover/task.ts';
+import type { MoverResult } from '../../../src/domain/mover/task.ts';
 import { listTree, writeTree } from './tree.ts';
 
-const MOVER = join(import.meta.dirname, '../../../dist/mover/main.js');
 const home = fs.mkdtempSync(join(tmpdir(), 'antipode-mover-'));
 const fresh = () => fs.mkdtempSync(join(home, 'd'));
 let PATH: string;
@@ -20,39 +24,8 @@ let source: string;
 let target: string;
 type Copy = Extract<MoverResult, { kind: 'BackedUp' }>;
 
-interface Options {
-  readonly volume?: string;
-  readonly seed?: string;
-  readonly task?: object;
-  /** Shell commands that run first, in mount and host name namespaces of the mover's own. */
-  readonly confined?: string;
-}
-
-function start(operation: object, { volume, seed, task, confined }: Options = {}) {
-  const cwd = fresh();
-  for (const name of ['task', 'scratch']) fs.mkdirSync(join(cwd, name));
-  if (volume !== undefined) fs.symlinkSync(volume, join(cwd, 'volume'));
-  if (seed !== undefined) fs.symlinkSync(seed, join(cwd, 'seed'));
-  const connection = { url: repository, password: 'right' };
-  const text = JSON.stringify({ version: 1, connection, operation, stallMillis: 60_000, ...task });
-  fs.writeFileSync(join(cwd, 'task/task.json'), text);
-  const prefix =
-    confined === undefined ? [] : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
-  const [program, ...args] = [...prefix, process.execPath, MOVER];
-  const child = spawn(program, args, { cwd, env: { PATH }, stdio: 'ignore', detached: true });
-  const ended = once(child, 'close');
-  return {
-    kill: (signal: NodeJS.Signals) => {
-      process.kill(-Number(child.pid), signal);
-      return ended;
-    },
-    result: async () => {
-      await ended;
-      return moverResult.parse(JSON.parse(fs.readFileSync(join(cwd, 'result'), 'utf8')));
-    },
-  };
-}
-
+const start = (operation: object, options?: MoverOptions) =>
+  startMover({ path: PATH, home, repository }, operation, options);
 const backupOf = (more: object = {}) => ({ kind: 'Backup', point: 'p', owner: 'u', endedHosts: [], ...more });
 const restoreOf = ({ snapshot, root }: Copy, more: object = {}) => ({
   kind: 'Restore',
@@ -70,7 +43,7 @@ async function backUp(more?: object): Promise<Copy> {
   return result;
 }
 
-async function expectRestored(copy: Copy, more?: object, options?: Options): Promise<number> {
+async function expectRestored(copy: Copy, more?: object, options?: MoverOptions): Promise<number> {
   const result = await start(restoreOf(copy, more), { volume: target, ...options }).result();
   if (result.kind !== 'Restored') throw new Error(JSON.stringify(result));
   expect(listTree(target)).toBe(listTree(source));
@@ -93,7 +66,7 @@ const untilLocked = () =>
   );
 
 beforeAll(async () => {
-  PATH = `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
+  PATH = await pathWithRestic();
 }, ADD_ON_TIMEOUT_MS);
 beforeEach(() => {
   [repository, source, target] = [join(fresh(), 'repository'), fresh(), fresh()];
@@ -144,7 +117,7 @@ test('in a large volume, recently modified files are read although they look unc
   expect(second).toMatchObject({ wasFullRead: false, discard: [expect.any(String)] });
   const restic = (...args: string[]) =>
     execFileSync('restic', ['-r', repository, '--no-cache', ...args], {
-      env: { PATH, RESTIC_PASSWORD: 'right' },
+      env: { PATH, RESTIC_PASSWORD: PASSWORD },
       encoding: 'utf8',
     });
   const { summary } = JSON.parse(restic('cat', 'snapshot', second.snapshot));

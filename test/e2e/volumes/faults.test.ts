@@ -48,6 +48,16 @@ test('case 10, a snapshot that is never ready to use ends the capture with its c
   expect(points.map(({ name }) => name)).toEqual([earlier.manifest.name]);
 });
 
+test('the first snapshot of a PVC may take longer than snapshotTimeout', async () => {
+  const namespace = await world.namespace();
+  await claims(world, namespace, ['db']);
+  world.csi.source.setFaults({ readyAfter: 20_000 });
+
+  const result = await capture(world, world.engine, specOf(world, namespace, QUICK));
+
+  expect(result).toMatchObject({ kind: 'captured', point: { manifest: { volumesWithoutData: [] } } });
+});
+
 test('an error of the storage is told in its own words', async () => {
   const namespace = await world.namespace();
   await claims(world, namespace, ['db']);

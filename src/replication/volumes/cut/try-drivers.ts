@@ -6,9 +6,10 @@ import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms
 import { type Clock, type Millis, seconds } from '../../../domain/time.ts';
 import type { HandlesRead } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import type { Log } from '../../../kube/log.ts';
 import { classesIn, unreadable } from '../fill/import.ts';
 import { contentName, type Maker, marksOf, modeOf, selectorOf, snapshotName } from '../kinds.ts';
-import { sampleClaim } from '../prove/sample.ts';
+import { loggedSample } from '../prove/sample.ts';
 import { sampleKey } from '../prove/samples.ts';
 import { keyOfClaim, snapshotVolume, type Taken, type Wanted } from './snapshots.ts';
 import type { Pair, Trials } from './trials.ts';
@@ -22,6 +23,7 @@ export interface Trial {
   /** How long the recovery region may take to answer. */
   readonly patience: Millis;
   readonly clock: Clock;
+  readonly log: Log;
   readonly transforms: readonly TransformSpec[];
 }
 
@@ -73,7 +75,7 @@ export async function tryDrivers(
     if (volume === undefined) return { kind: 'unconfirmed' };
     const manifest = { name: point, volumes };
     const sample = { ...trial, manifest, volume, claim, recovery, classes, refusalAfter: REFUSAL_LASTS };
-    const sampled = await sampleClaim(sample, signal);
+    const sampled = await loggedSample(sample, trial.log, signal);
     if (sampled.kind === 'failed') return { kind: 'no', message: sampled.message };
     trials.samples.ended(sampleKey(maker.owner, recovery.name, volume), sampled);
     return { kind: sampled.kind === 'filled' ? 'yes' : 'unconfirmed' };

@@ -22,7 +22,7 @@ import {
   snapshotName,
 } from '../kinds.ts';
 import { type Confirmation, confirmation, type VerifyContext } from '../methods/method.ts';
-import { type Sample, type Sampled, sampleClaim, sampleOf } from './sample.ts';
+import { loggedSample, type Sample, type Sampled, sampleOf } from './sample.ts';
 import { sampleKey } from './samples.ts';
 import { unlessUnreachable } from './unless-unreachable.ts';
 
@@ -88,30 +88,16 @@ async function sample(
   deps: VerifyContext,
   signal: AbortSignal,
 ): Promise<Sampled | undefined> {
-  const { samples } = deps;
+  const { samples, maker, clock, log } = deps;
   const turn = samples.due(key);
   const volume = sampleOf({ volumes: [...volumes] }, turn ?? 0);
   const claim = volume && deps.claim(volume.claim);
   if (turn !== undefined && volume !== undefined && claim !== undefined)
-    samples.ended(key, await taken({ ...sampling, volume, claim }, deps, signal));
+    samples.ended(key, await loggedSample({ ...sampling, volume, claim, maker, clock }, log, signal));
   return samples.standing(key);
 }
 
 const UNSEEN = 'it could not be seen whether a volume can be made of its snapshots';
-
-async function taken(
-  sampling: Sampling & Pick<Sample, 'volume' | 'claim'>,
-  { maker, clock, log }: VerifyContext,
-  signal: AbortSignal,
-): Promise<Sampled> {
-  const { manifest, volume, recovery } = sampling;
-  const sampled = await sampleClaim({ ...sampling, maker, clock }, signal);
-  const fields = { point: manifest.name, claim: volume.claim, cluster: recovery.name };
-  if (sampled.kind === 'filled') log.info(fields, 'a volume was restored to see that it can be, and removed');
-  else
-    log.warn({ ...fields, problem: sampled.message }, 'a volume could not be restored to see that it can be');
-  return sampled;
-}
 
 function importFor(
   { claim, snapshot }: PointVolume,

@@ -13,6 +13,7 @@ import { classifyEvidence } from '../../../domain/volumes/evidence.ts';
 import { refusalAmong } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
 import { claimInRecovery } from '../choose/recovery-storage.ts';
 import { CHECK_NAMESPACE, letGo } from '../clean/checks.ts';
 import { fill } from '../fill/claim-data.ts';
@@ -55,6 +56,16 @@ export interface Sample {
   /** A refusal of the driver ends the wait after this. Default: after `patience`. */
   readonly refusalAfter?: Millis;
   readonly clock: Clock;
+}
+
+/** {@link sampleClaim}, with its result in the log. */
+export async function loggedSample(sample: Sample, log: Log, signal: AbortSignal): Promise<Sampled> {
+  const sampled = await sampleClaim(sample, signal);
+  const fields = { point: sample.manifest.name, claim: sample.volume.claim, cluster: sample.recovery.name };
+  if (sampled.kind === 'filled') log.info(fields, 'a volume was restored to see that it can be, and removed');
+  else
+    log.warn({ ...fields, problem: sampled.message }, 'a volume could not be restored to see that it can be');
+  return sampled;
 }
 
 /** @throws KubeError when the recovery region does not answer */

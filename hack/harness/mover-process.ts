@@ -1,0 +1,64 @@
+/** The program of a mover Pod as a process of this machine, with real restic and a repository in a folder. */
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { mkdirSync, mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
+import { type MoverResult, moverResult } from '../../src/domain/mover/task.ts';
+import { addOnPrograms } from './add-on.ts';
+
+const MOVER = join(import.meta.dirname, '..', '..', 'dist', 'mover', 'main.js');
+export const PASSWORD = 'right';
+
+export interface MoverPlace {
+  /** A PATH with restic; see `pathWithRestic`. */
+  readonly path: string;
+  /** Gets a folder for each run. */
+  readonly home: string;
+  readonly repository: string;
+}
+
+export interface MoverOptions {
+  readonly volume?: string;
+  readonly seed?: string;
+  /** Replaces fields of the task. */
+  readonly task?: object;
+  /** Shell commands that run first, in mount and host name namespaces of the mover's own. */
+  readonly confined?: string;
+}
+
+export interface MoverProcess {
+  /** Signals restic too. */
+  kill(signal: NodeJS.Signals): Promise<unknown>;
+  result(): Promise<MoverResult>;
+}
+
+export const pathWithRestic = async (): Promise<string> =>
+  `${dirname((await addOnPrograms(['restic']))('restic'))}:/usr/bin:/bin`;
+
+export function startMover(place: MoverPlace, operation: object, options: MoverOptions = {}): MoverProcess {
+  const { volume, seed, task, confined } = options;
+  const cwd = mkdtempSync(join(place.home, 'pod'));
+  for (const name of ['task', 'scratch']) mkdirSync(join(cwd, name));
+  if (volume !== undefined) symlinkSync(volume, join(cwd, 'volume'));
+  if (seed !== undefined) symlinkSync(seed, join(cwd, 'seed'));
+  const connection = { url: place.repository, password: PASSWORD };
+  writeFileSync(
+    join(cwd, 'task/task.json'),
+    JSON.stringify({ version: 1, connection, operation, stallMillis: 60_000, ...task }),
+  );
+  const prefix =
+    confined === undefined ? [] : ['unshare', '-rmu', 'sh', '-c', `${confined} && exec "$0" "$1"`];
+  const [program, ...args] = [...prefix, process.execPath, MOVER];
+  const child = spawn(program, args, { cwd, env: { PATH: place.path }, stdio: 'ignore', detached: true });
+  const ended = once(child, 'close');
+  return {
+    kill: (signal) => {
+      process.kill(-Number(child.pid), signal);
+      return ended;
+    },
+    result: async () => {
+      await ended;
+      return moverResult.parse(JSON.parse(readFileSync(join(cwd, 'result'), 'utf8')));
+    },
+  };
+}
