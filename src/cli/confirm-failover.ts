@@ -3,6 +3,7 @@ import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { isReversed, type Surveyed } from '../domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
+import { unverifiedData } from '../domain/overview/volume-lines.ts';
 import { announcement, askFor, type Consent } from './confirm.ts';
 import type { Outcome } from './outcome.ts';
 import { span } from './span.ts';
@@ -19,8 +20,10 @@ export function confirmFailover(
   const preview = previewFailover(facts, options.point ?? 'latest');
   const { from, to, source } = preview;
   const lacksFrom = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
+  const unverified = unverifiedData(facts.scenario);
   const lines = [
     ...costOf(preview),
+    ...(unverified === undefined ? [] : [unverified]),
     `source: ${preview.closes === true && source !== 'Left' ? closing(preview) : SOURCE[source](from)}`,
     ...(lacksFrom
       ? [`a failover home needs --from ${from} unless that is lost; a failback loses nothing`]

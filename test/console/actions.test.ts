@@ -125,6 +125,21 @@ it('says that all claims come back only where there are any', async () => {
   expect([await told('shop'), await told('stateless')]).toEqual([1, 0]);
 });
 
+it('shows a copy that was never restored as not protected, with its transfer, and warns before a failover', async () => {
+  const claim = 'PersistentVolumeClaim/wiki/pages';
+  const volumes = [{ claim, strategy: 'Mover', reason: 'the mover copies it', consistency: 'Crash' }];
+  const progress = { bytesDone: 2 ** 28, bytesTotal: 2 ** 30, bytesPerSecond: 2 ** 23, secondsRemaining: 96 };
+  const transfers = [{ claim, operation: 'Prefill', region: 'eu-north', ...progress }];
+  cluster.put('drscenarios', scenario('wiki', { status: { volumes, transfers } }));
+
+  const page = await open('#/failover/dr/wiki');
+
+  await page.waitForSelector('dialog .loss');
+  expect(await page.locator('dialog').textContent()).toContain('not known to be restorable: wiki/pages');
+  const row = await page.locator('tr', { hasText: 'By Mover' }).textContent();
+  expect(row).toMatch(/not protected.*Crash-consistent.*256.0 MiB of 1.0 GiB, 8.0 MiB\/s, 1m36s left/);
+});
+
 it('leaves the question by Escape, with nothing started', async () => {
   const page = await open('#/failover/dr/shop');
   await page.waitForSelector('dialog[open]');

@@ -93,6 +93,8 @@ export function scenario(name: string, { spec = {}, status = {}, conditions = []
         strategy: 'SnapshotHandle',
         reason: 'both regions have the driver',
         instant: ago(8),
+        consistency: 'Crash',
+        restored: { region: 'eu-north', at: ago(600) },
       })),
       rto: { predictedP50Millis: 41_000, predictedP95Millis: 74_000, basis: 'measured' },
       proven: { at: ago(86_400), execution: `${name}-test-1`, recoveryPoint: 'dr-shop-4' },

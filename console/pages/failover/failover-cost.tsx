@@ -4,6 +4,7 @@ import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject, Surveyed } from '../../../src/domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../../../src/domain/overview/failover-preview.ts';
 import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
+import { unverifiedData } from '../../../src/domain/overview/volume-lines.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/time.ts';
 import { exact } from '../../parts/moment.ts';
@@ -114,10 +115,12 @@ function WithoutData({
 }: Pick<PartProps, 'preview'> & { readonly scenario: ScenarioObject }) {
   if (noPoint !== undefined) return null;
   const claims = scenario.status.volumes ?? [];
+  const unverified = unverifiedData(scenario);
+  const warning = unverified === undefined ? undefined : <p>PVCs that are {unverified}.</p>;
   if (emptyClaims === 0)
-    return claims.length === 0 ? null : (
-      <p>All volume claims whose data is to be copied come back with it.</p>
-    );
+    return claims.length === 0
+      ? null
+      : (warning ?? <p>All volume claims whose data is to be copied come back with it.</p>);
   const reasons = new Map(claims.map(({ claim, reason }) => [claim, reason]));
   return (
     <div>
@@ -129,6 +132,7 @@ function WithoutData({
           </li>
         ))}
       </ul>
+      {warning}
     </div>
   );
 }

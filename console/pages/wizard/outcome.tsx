@@ -57,7 +57,9 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
           {count(record.objects.length, 'object')}
         </Fact>
       </Facts>
-      {volumes.length > 0 && <Claims volumes={volumes} now={world.now} />}
+      {volumes.length > 0 && (
+        <Claims volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
+      )}
       <Section id="to-know" title="To know">
         <ul class="plain-list">
           {remarksOn(record, warnings).map((text) => (

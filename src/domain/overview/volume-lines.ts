@@ -1,7 +1,8 @@
 /** The PVCs of a scenario as the CLI and the console show them. Pure. */
 import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { firstFew } from '../first-few.ts';
 import { oriented } from '../placement/reverse.ts';
-import { type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
+import { claimName, type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
 import type { ScenarioObject } from './facts.ts';
 
 export interface VolumeLine extends Partial<VolumeStatus> {
@@ -26,4 +27,12 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
       transfers: transfers.filter((transfer) => transfer.claim === claim),
     };
   });
+}
+
+/** A warning for the confirmation of a failover, if some copies are not protected. */
+export function unverifiedData(scenario: ScenarioObject): string | undefined {
+  const names = volumeLines(scenario).flatMap(({ claim, unprotected }) =>
+    unprotected ? [claimName(claim)] : [],
+  );
+  return names.length === 0 ? undefined : `copied, but not known to be restorable: ${firstFew(names, 5)}`;
 }

@@ -23,7 +23,7 @@ export interface ClaimsOfPoint {
 
 export function claimsOf(
   { volumes = [] }: Pick<DRScenarioStatus, 'volumes'>,
-  spec: Pick<DRScenarioSpec, 'replication' | 'recovery'>,
+  spec: Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>,
 ): ClaimsOfPoint {
   const { replication } = spec;
   const missing = volumes.filter(({ strategy, hasData }) => strategy === 'Exclude' && hasData !== false);

@@ -14,7 +14,7 @@ export interface Unprotected {
 
 const ORDER: readonly Unprotected['reason'][] = ['RestoreFailed', 'LiveCopyNotAllowed', 'RestoreNotVerified'];
 
-type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery'>;
+type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>;
 
 /** `namespace/name`, from `PersistentVolumeClaim/namespace/name`. */
 export const claimName = (key: string): string => key.slice(key.indexOf('/') + 1);
@@ -27,12 +27,13 @@ export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): rea
 
 export function whyUnprotected(
   volume: VolumeStatus,
-  { replication, recovery }: Spec,
+  { replication, recovery, suspend }: Spec,
 ): Unprotected | undefined {
   const { prefill, restored, consistency, strategy } = volume;
   const traits = traitsOf(volume);
   const claim = claimName(volume.claim);
-  if (traits === undefined) return undefined;
+  // For a suspended scenario the status shows only which method would be used.
+  if (traits === undefined || suspend) return undefined;
   if (prefill?.state === 'Failed') return { claim, reason: 'RestoreFailed', message: prefill.message ?? '' };
   const allowed = replication.volumes.mover?.allowLiveCopy ?? [];
   if (consistency === 'None' && !allowed.some((pattern) => fits(pattern, claim)))

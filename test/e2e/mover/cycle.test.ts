@@ -140,3 +140,18 @@ test('a failback loses nothing, sends only the changes, and keeps the diverged d
   expect(atHome).not.toEqual([]);
   expect(atHome.reduce((sum, { bytesWritten }) => sum + bytesWritten, 0)).toBeLessThan(bytes / 20);
 });
+
+test('a Restore brings a deleted PVC back from the repository', async () => {
+  const { recoveryPoint } = await world.untilProtectedIn(lab.source);
+  await lab.source.kubectl(['-n', APP, 'delete', 'deployment/app', 'pvc/files']);
+  const objects = [`PersistentVolumeClaim/${APP}/files`];
+
+  const { phase } = await world.execute('undo', {
+    kind: 'Restore',
+    objects,
+    recoveryPoint: recoveryPoint?.name,
+  });
+
+  expect(phase).toBe('Succeeded');
+  expect(listTree(await pathOf(lab.source, APP, 'files'))).toBe(tree);
+});

@@ -137,6 +137,17 @@ test('the repository keeps only the snapshots of existing recovery points', asyn
   expect(await prefilledTree()).toBe(listTree(files));
 });
 
+test('without pre-filling the recovery region keeps no volume, and the data stays protected', async () => {
+  await world.protect({ ...VOLUMES, mover: { prefill: false } }, SPEC);
+
+  const status = await world.until('no pre-fill', (now) => volumeIn(now, 'files')?.prefill === undefined);
+
+  expect(status.data).toBe('1/1');
+  expect(await stagingIn(lab.recovery)).toEqual([]);
+  await world.protect(VOLUMES, SPEC);
+  await world.untilCurrent();
+});
+
 test("the source's account cannot use its mover permissions for anything else", async () => {
   await expectPermissions(lab.source, 'antipode-region', moverPermissions);
   const as = '--as=system:serviceaccount:antipode-system:antipode-region';

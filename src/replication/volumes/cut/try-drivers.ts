@@ -27,8 +27,8 @@ export interface Trial {
   readonly transforms: readonly TransformSpec[];
 }
 
-/** The provisioner retries within this time, so a refusal that is still there is not a passing one. */
-const REFUSAL_LASTS = seconds(15);
+/** The provisioner retries after 1, 3 and 7 seconds, so a refusal that is still there is not a passing one. */
+const REFUSAL_LASTS = seconds(8);
 
 /**
  * Has the recovery region read one snapshot of each driver of which it is not known.
