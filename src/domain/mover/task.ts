@@ -54,7 +54,7 @@ const restore = z.object({
   root: rootDirectory,
   /** The snapshot that the volume holds exactly. Absent: its content is unknown. */
   base: snapshotId.optional(),
-  /** Refuse a volume that has files, because it may be somebody else's. */
+  /** Refuse a volume that has files, because they may belong to another application. */
   mustBeEmpty: z.boolean(),
   /** An older volume of the same PVC is mounted. Its files are copied first, to download less. */
   hasSeed: z.boolean(),

@@ -10,7 +10,7 @@ const REMEDY = 'Delete it, with what uses it, and it is made anew';
 /** What {@link DATA_ANNOTATION} says of a claim with the data of a point. */
 export const movedNote = (point: string): string => `velero/${point}`;
 
-/** Whether a data mover was to fill a claim, and nobody has noted what came of it. */
+/** Whether a data mover is to fill a PVC, and its result is not recorded yet. */
 export const isOpen = (claim: KubeObject): boolean =>
   fieldsAt(claim, 'spec', 'selector', 'matchLabels')?.[VOLUME_LABEL] !== undefined &&
   claim.metadata.annotations?.[DATA_ANNOTATION] === undefined &&

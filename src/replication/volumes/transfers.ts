@@ -12,7 +12,7 @@ export interface Transfers {
   of(scenario: ScenarioName): readonly Transfer[];
 }
 
-/** A transfer that nobody reports any more belonged to work that was cancelled. */
+/** A transfer that is no longer reported belonged to work that was cancelled. */
 const EXPIRES_AFTER = seconds(20);
 
 /** @param onChange called with the key of the scenario */

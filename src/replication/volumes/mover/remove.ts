@@ -22,7 +22,7 @@ import {
 import type { Mover } from './access.ts';
 import { ALIAS_LABEL } from './source-volumes.ts';
 
-/** Whether a StorageClass provisioned the volume for this PVC, so that it has nobody else's data. */
+/** Whether a StorageClass provisioned the volume for this PVC, so that it holds no other data. */
 export const isProvisionedFor = ({ metadata }: KubeObject, claim: KubeObject): boolean =>
   metadata.annotations?.['pv.kubernetes.io/provisioned-by'] !== undefined &&
   (metadata.creationTimestamp ?? '') >= (claim.metadata.creationTimestamp ?? '');

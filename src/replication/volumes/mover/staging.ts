@@ -38,7 +38,7 @@ export interface Staging {
   readonly claim: KubeObject;
   readonly restic: ResticCopy;
   readonly volumes: VolumesSpec | undefined;
-  /** Prefill runs in the background and within the region's limits. For Restore, somebody is waiting. */
+  /** Prefill runs in the background and within the region's limits. For Restore, a DRExecution is waiting. */
   readonly operation: 'Prefill' | 'Restore';
 }
 
