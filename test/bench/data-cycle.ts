@@ -1,0 +1,143 @@
+/** Incremental copies, a failover and a failback of one volume. */
+import { bashWithLibrary } from '../../hack/kind/bash.ts';
+import { s3Endpoint } from '../../hack/kind/clusters.ts';
+import type { Clusters } from '../../hack/lab/types.ts';
+import { type BenchVolume, type Load, volumeOn } from './data-volume.ts';
+
+const CYCLES = 3;
+
+/** Times are in seconds. The optional ones are measured for the mover only. */
+export interface Measured {
+  /** Median of the incremental captures, from their start until the point is verified. */
+  readonly cycle: number;
+  /** The oldest that the newest recovery point became. */
+  readonly age: number;
+  readonly failover: number;
+  readonly bareRestic?: number;
+  readonly memoryMiB?: number;
+  /** Bytes uploaded and downloaded, as a part of the first copy. */
+  readonly failback?: number;
+}
+
+const median = (values: readonly number[]): number =>
+  values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)] ?? Number.NaN;
+const onNode = (name: string, command: string) =>
+  bashWithLibrary(`"$RUNTIME" exec ${name}-control-plane ${command}`);
+
+export async function measure(clusters: Clusters, load: Load): Promise<Measured> {
+  const volume = volumeOn(clusters, load);
+  const isMover = load.method === 'Mover';
+  await volume.create();
+  const bare = isMover &&
+    load.storageClass === 'local-path' && { bareRestic: await bareRestic(clusters, volume, load) };
+  await volume.protect();
+  const memory = isMover ? await watchMemory() : undefined;
+  await volume.until('a first point', ({ recoveryPoint }) => recoveryPoint !== undefined);
+  if (isMover)
+    await volume.until('a first pre-fill', ({ volumes }) => volumes?.[0]?.prefill?.state === 'Ready');
+  const cycles = await incrementalCycles(clusters, volume, load);
+  if (isMover)
+    await volume.until(
+      'a current pre-fill',
+      ({ volumes, recoveryPoint }) => volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt,
+    );
+  const checksum = await volume.checksum(clusters.source);
+  const failover = await volume.failOver();
+  if ((await volume.checksum(clusters.recovery)) !== checksum)
+    throw new Error(`${load.name}: the failover restored other data`);
+  const ofMover = memory && { failback: await failBack(clusters, volume, load), memoryMiB: await memory() };
+  await volume.remove();
+  return { ...cycles, failover, ...ofMover, ...bare };
+}
+
+/** One file in a thousand changes before each. */
+async function incrementalCycles({ source }: Clusters, volume: BenchVolume, { files }: Load) {
+  const durations: number[] = [];
+  const ages: number[] = [];
+  let previous = Number.NaN;
+  for (let cycle = 0; cycle < CYCLES; cycle += 1) {
+    await volume.write(source, Math.ceil(files / 1000));
+    const since = new Date().toISOString();
+    const { replication } = await volume.until('the next point', ({ recoveryPoint }) => {
+      const at = Date.parse(recoveryPoint?.capturedAt ?? '');
+      if (cycle > 0) ages.push((Date.now() - previous) / 1000);
+      previous = at;
+      return at > Date.parse(since);
+    });
+    durations.push((replication?.lastCaptureMillis ?? Number.NaN) / 1000);
+  }
+  return { cycle: median(durations), age: Math.max(...ages) };
+}
+
+/** Samples the resident memory of Node and restic in each region. @returns what ends that, with the peak in MiB */
+async function watchMemory(): Promise<() => Promise<number>> {
+  const sample = `ps -eo rss,args | awk "\\$2 == \\"restic\\" || \\$3 ~ /mover.main/ { sum += \\$1 } END { print sum + 0 }"`;
+  const regions = ['eu-west', 'eu-north'];
+  for (const region of regions)
+    await bashWithLibrary(
+      `"$RUNTIME" exec -d ${region}-control-plane sh -c 'touch /sampling; while [ -e /sampling ]; do ${sample}; sleep 0.5; done > /memory'`,
+    );
+  return async () => {
+    const peaks = await Promise.all(
+      regions.map((region) => onNode(region, "sh -c 'rm /sampling; sort -n /memory | tail -1'")),
+    );
+    return Math.max(...peaks.map(Number)) / 1024;
+  };
+}
+
+/** One file in a hundred changes in the recovery region. */
+async function failBack(
+  { source, recovery, objective }: Clusters,
+  volume: BenchVolume,
+  load: Load,
+): Promise<number> {
+  const repository = `/storage/s3/points/antipode/volumes/dr.${load.name}`;
+  const stored = async () => Number.parseInt(await onNode('objective', `du -sb ${repository}`), 10);
+  const before = await stored();
+  await volume.write(recovery, Math.ceil(load.files / 100));
+  const checksum = await volume.checksum(recovery);
+  await volume.until(
+    'protection in the other direction',
+    ({ volumes }) => volumes?.[0]?.restored?.region === source.name,
+  );
+  await volume.failBack();
+  if ((await volume.checksum(source)) !== checksum) throw new Error(`${load.name}: the failback lost data`);
+  const log = await objective.kubectl(['-n', 'antipode-system', 'logs', 'deployment/antipode']);
+  const fills = log
+    .split('\n')
+    .filter((line) => line.includes(`"cluster":"${source.name}"`) && line.includes(`/${load.name}/files`));
+  const downloaded = fills.reduce(
+    (sum, line) => sum + Number(/"bytesWritten":(\d+)/.exec(line)?.[1] ?? 0),
+    0,
+  );
+  return ((await stored()) - before + downloaded) / (load.files * load.fileBytes);
+}
+
+/** On the source's node, with the same files and bucket, and a warm cache. */
+async function bareRestic({ source }: Clusters, volume: BenchVolume, { name, files }: Load): Promise<number> {
+  const bound = await source.kubectl([
+    '-n',
+    name,
+    'get',
+    'pvc',
+    'files',
+    '-o',
+    'jsonpath={.spec.volumeName}',
+  ]);
+  const path = await source.kubectl(['get', 'pv', bound, '-o', 'jsonpath={.spec.hostPath.path}']);
+  await bashWithLibrary(
+    `lab_program restic; "$RUNTIME" cp "$(readlink -f "$LAB/bin/restic")" ${source.name}-control-plane:/restic`,
+  );
+  const environment = `AWS_ACCESS_KEY_ID=$AWS_ACCESS_KEY_ID AWS_SECRET_ACCESS_KEY=$AWS_SECRET_ACCESS_KEY AWS_DEFAULT_REGION=eu-central-1 RESTIC_PASSWORD=bench RESTIC_REPOSITORY=s3:${await s3Endpoint()}/points/bare/${name}`;
+  const restic = (command: string) => onNode(source.name, `env ${environment} /restic ${command}`);
+  await restic('init');
+  await restic(`backup --no-scan ${path}`);
+  const durations: number[] = [];
+  for (let cycle = 0; cycle < CYCLES; cycle += 1) {
+    await volume.write(source, Math.ceil(files / 1000));
+    const since = performance.now();
+    await restic(`backup --no-scan ${path}`);
+    durations.push((performance.now() - since) / 1000);
+  }
+  return median(durations);
+}

@@ -1,0 +1,148 @@
+/** One volume with its own scenario on the kind clusters, and what is measured of it. */
+import { waitFor } from '../../hack/harness/wait.ts';
+import { s3Endpoint } from '../../hack/kind/clusters.ts';
+import type { Cluster, Clusters } from '../../hack/lab/types.ts';
+import { type DRScenarioStatus, drScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
+import type { MethodName } from '../../src/api/v1alpha1/dr-scenario-volumes.ts';
+
+export interface Load {
+  /** Of the namespace and the scenario. */
+  readonly name: string;
+  readonly method: MethodName;
+  readonly storageClass: string;
+  readonly files: number;
+  readonly fileBytes: number;
+}
+
+const API = 'antipode.dev/v1alpha1';
+const HOUR = 3600;
+
+const apply = (cluster: Cluster, ...items: object[]) =>
+  cluster.kubectl(['apply', '-f', '-'], { input: JSON.stringify({ apiVersion: 'v1', kind: 'List', items }) });
+
+function application({ name: namespace, storageClass, files, fileBytes }: Load): object[] {
+  const metadata = { namespace, name: 'files' };
+  const labels = { app: 'files' };
+  const container = {
+    name: 'files',
+    image: 'localhost/antipode-kind/shop:1',
+    command: ['sleep', 'infinity'],
+    workingDir: '/files',
+    volumeMounts: [{ name: 'files', mountPath: '/files' }],
+  };
+  const volumes = [{ name: 'files', persistentVolumeClaim: { claimName: 'files' } }];
+  const template = {
+    metadata: { labels },
+    spec: { terminationGracePeriodSeconds: 1, containers: [container], volumes },
+  };
+  const resources = { requests: { storage: `${Math.ceil((2 * files * fileBytes) / 2 ** 30)}Gi` } };
+  return [
+    {
+      apiVersion: 'v1',
+      kind: 'Namespace',
+      metadata: { name: namespace, annotations: { 'volsync.backube/privileged-movers': 'true' } },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata,
+      spec: { storageClassName: storageClass, accessModes: ['ReadWriteOnce'], resources },
+    },
+    {
+      apiVersion: 'apps/v1',
+      kind: 'Deployment',
+      metadata,
+      spec: { selector: { matchLabels: labels }, template },
+    },
+  ];
+}
+
+async function scenarioOf({ name, method }: Load): Promise<object> {
+  const s3 = {
+    bucket: 'points',
+    region: 'eu-central-1',
+    endpoint: await s3Endpoint(),
+    forcePathStyle: true,
+    credentialsSecret: 'bucket',
+  };
+  const replication =
+    method === 'VeleroDataMover'
+      ? { engine: 'velero', velero: { snapshotMoveData: true }, store: { s3: { ...s3, prefix: 'dr/shop' } } }
+      : { store: { s3 }, volumes: { strategy: method, mover: { allowLiveCopy: [`${name}/*`] } } };
+  const spec = {
+    source: { region: 'eu-west' },
+    recovery: { region: 'eu-north' },
+    objectives: { rpo: '1m', rto: '1h' },
+    resources: { namespaces: [name] },
+    failover: { stepTimeout: '1h' },
+    replication,
+  };
+  return { apiVersion: API, kind: 'DRScenario', metadata: { namespace: 'dr', name }, spec };
+}
+
+export function volumeOn({ source, recovery, objective }: Clusters, load: Load) {
+  const { name, files, fileBytes } = load;
+  const inVolume = (region: Cluster, script: string) =>
+    region.kubectl(['-n', name, 'exec', 'deployment/files', '--', 'sh', '-ec', script]);
+  const until = (what: string, accept: (status: DRScenarioStatus) => boolean) =>
+    waitFor({ what: `${name}: ${what}`, seconds: HOUR, every: 1000 }, async () => {
+      const text = await objective.kubectl(['-n', 'dr', 'get', 'drs', name, '-o', 'jsonpath={.status}']);
+      const status = drScenarioStatus.parse(JSON.parse(text));
+      return accept(status) ? status : undefined;
+    });
+  const start = (kind: string) =>
+    apply(objective, {
+      apiVersion: API,
+      kind: 'DRExecution',
+      metadata: { namespace: 'dr', name: `${name}-${kind.toLowerCase()}` },
+      spec: { scenario: name, kind },
+    });
+  const untilComplete = (kind: string) =>
+    objective.kubectl([
+      '-n',
+      'dr',
+      'wait',
+      '--for=condition=Complete',
+      `--timeout=${HOUR}s`,
+      `drx/${name}-${kind.toLowerCase()}`,
+    ]);
+  /** Random data, so that no method gains from compression. It rewrites the first `count` files. */
+  const write = (region: Cluster, count: number) =>
+    inVolume(region, `head -c ${count * fileBytes} /dev/urandom | split -d -a 6 -b ${fileBytes} - f`);
+  return {
+    until,
+    write,
+    checksum: (region: Cluster) => inVolume(region, "find . -name 'f*' | sort | xargs cat | cksum"),
+    create: async () => {
+      await apply(source, ...application(load));
+      await source.kubectl(['-n', name, 'rollout', 'status', 'deployment/files']);
+      await write(source, files);
+      // Data at rest. The mover reads files again that were written within minutes of a copy.
+      await inVolume(source, "find . -type f -exec touch -d '1 hour ago' {} +");
+    },
+    protect: async () => apply(objective, await scenarioOf(load)),
+    /** @returns the seconds until the PVC is bound in the recovery region */
+    failOver: async (): Promise<number> => {
+      const since = performance.now();
+      await start('Failover');
+      await waitFor({ what: `${name}: its PVC`, seconds: HOUR, every: 300 }, async () =>
+        (await recovery.kubectl(['-n', name, 'get', 'pvc', 'files', '-o', 'jsonpath={.status.phase}'])) ===
+        'Bound'
+          ? true
+          : undefined,
+      );
+      const seconds = (performance.now() - since) / 1000;
+      await untilComplete('Failover');
+      return seconds;
+    },
+    failBack: () => start('Failback').then(() => untilComplete('Failback')),
+    remove: async () => {
+      await objective.kubectl(['-n', 'dr', 'delete', 'drs', name]);
+      for (const region of [source, recovery]) {
+        await region.kubectl(['-n', 'antipode-data', 'delete', 'pods,pvc', '--all', '--wait=false']);
+        await region.kubectl(['delete', 'namespace', name, '--wait=false']);
+      }
+    },
+  };
+}
+export type BenchVolume = ReturnType<typeof volumeOn>;

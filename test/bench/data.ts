@@ -1,0 +1,123 @@
+/**
+ * `make bench-data [ARGS="peers live large pruning"]`: volume data with real Pods on kind. Without ARGS all parts
+ * run. It ends with 1 when a figure is over its limit. docs/performance.md has the method.
+ */
+import { bundle } from '../../hack/bundle.ts';
+import { bash } from '../../hack/kind/bash.ts';
+import { s3Endpoint } from '../../hack/kind/clusters.ts';
+import type { MethodName } from '../../src/api/v1alpha1/dr-scenario-volumes.ts';
+import { makeSite, type Site } from '../kind/site.ts';
+import { type Measured, measure } from './data-cycle.ts';
+import { measurePruning } from './data-pruning.ts';
+import { type Figure, print, withinLimits } from './figures.ts';
+
+const GB = { files: 1000, fileBytes: 1_000_000 };
+const MANY = { files: 100_000, fileBytes: 2_000 };
+const TEN_GB = { files: 10_000, fileBytes: 1_000_000 };
+type Size = typeof GB;
+
+let site: Site | undefined;
+
+/** Antipode as in the quick start, without the shop's load. */
+async function prepared(): Promise<Site> {
+  if (site !== undefined) return site;
+  site = await makeSite('apart');
+  await bash(
+    'hack/kind/local-path.sh; kubectl --context eu-west -n shop scale deployment/orders --replicas=0',
+  );
+  await site.follow('quick-start', '1');
+  await site.follow('quick-start', '2', (text) =>
+    text.replaceAll('--set mover.enabled', '--set bothWays=true --set mover.enabled'),
+  );
+  await site.clusters.objective.kubectl(['create', 'namespace', 'dr']);
+  return site;
+}
+
+const installed = new Set<MethodName>(['Mover']);
+
+async function install(method: MethodName, on: Site): Promise<void> {
+  if (installed.has(method)) return;
+  installed.add(method);
+  if (method === 'VolSync') {
+    await bash('hack/kind/volsync/up.sh');
+    return on.follow('volumes', 'VolSync, step by step');
+  }
+  await bash('hack/kind/velero/up.sh');
+  const location = `region=eu-central-1,s3ForcePathStyle=true,s3Url=${await s3Endpoint()}`;
+  await on.follow('velero', "Velero's own mover", (text) =>
+    text.includes('velero --kubecontext') ? text.replace('region=eu-central-1', location) : '',
+  );
+}
+
+async function run(name: string, method: MethodName, storageClass: string, size: Size): Promise<Measured> {
+  const on = await prepared();
+  await install(method, on);
+  const measured = await measure(on.clusters, { name, method, storageClass, ...size });
+  console.log(name, measured);
+  return measured;
+}
+
+const ofMover = (
+  what: string,
+  { cycle, age, memoryMiB = Number.NaN, failover, failback = Number.NaN }: Measured,
+): Figure[] => [
+  { what: `${what}: incremental cycle`, value: cycle, unit: 's' },
+  { what: `${what}: oldest recovery point`, value: age, unit: 's', limit: 60 },
+  { what: `${what}: memory`, value: memoryMiB, unit: 'MiB', limit: 512 },
+  { what: `${what}: failover until bound`, value: failover, unit: 's', limit: 10 },
+  { what: `${what}: failback bytes / first copy`, value: failback, unit: 'x', limit: 0.05 },
+];
+
+const beside = (peer: string, mover: Measured, other: Measured, failoverLimit = 1): Figure[] => [
+  { what: `${peer}: incremental cycle`, value: other.cycle, unit: 's' },
+  { what: `${peer}: failover until bound`, value: other.failover, unit: 's' },
+  { what: `mover / ${peer}: cycle`, value: mover.cycle / other.cycle, unit: 'x', limit: 1 },
+  {
+    what: `mover / ${peer}: failover`,
+    value: mover.failover / other.failover,
+    unit: 'x',
+    limit: failoverLimit,
+  },
+];
+
+async function live(what: string, name: string, size: Size): Promise<Figure[]> {
+  const measured = await run(name, 'Mover', 'local-path', size);
+  const over = measured.cycle - (measured.bareRestic ?? Number.NaN);
+  return [
+    ...ofMover(what, measured),
+    { what: `${what}: cycle over bare restic`, value: over, unit: 's', limit: 10 },
+  ];
+}
+
+const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
+  live: async () => [
+    ...(await live('1 GB, local-path', 'gb', GB)),
+    ...(await live('100,000 files, local-path', 'many', MANY)),
+  ],
+  peers: async () => {
+    const mover = await run('mover', 'Mover', 'csi-lab', GB);
+    return [
+      ...ofMover('1 GB, CSI', mover),
+      ...beside('VolSync', mover, await run('volsync', 'VolSync', 'csi-lab', GB)),
+      ...beside('Velero', mover, await run('velero-gb', 'VeleroDataMover', 'csi-lab', GB)),
+    ];
+  },
+  large: async () => {
+    const mover = await run('mover-large', 'Mover', 'csi-lab', TEN_GB);
+    const velero = await run('velero-large', 'VeleroDataMover', 'csi-lab', TEN_GB);
+    return [...ofMover('10 GB, CSI', mover), ...beside('Velero, 10 GB', mover, velero, 0.1)];
+  },
+  pruning: () => bundle().then(measurePruning),
+};
+
+const names = process.argv.length > 2 ? process.argv.slice(2) : Object.keys(PARTS);
+const parts = names.flatMap((name) => PARTS[name] ?? []);
+if (parts.length < names.length) throw new Error(`ARGS: choose from ${Object.keys(PARTS).join(', ')}`);
+try {
+  const figures: Figure[] = [];
+  for (const part of parts) figures.push(...(await part()));
+  print(figures);
+  process.exitCode = withinLimits(figures) ? 0 : 1;
+} finally {
+  await site?.remove();
+}
