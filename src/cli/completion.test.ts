@@ -13,7 +13,7 @@ const candidates = async (...words: readonly string[]) => {
 
 describe('completion', () => {
   it.each<[string, readonly string[], readonly string[]]>([
-    ['commands', ['re'], ['restore', 'resume', 'retry', 'report', ':4']],
+    ['commands', ['re'], ['restore', 'resume', 'retry', 'report', 'restic', ':4']],
     ['scenarios', ['status', ''], ['shop', 'blog', ':4']],
     ['scenarios that begin so', ['test', '--reason', 'audit', 'b'], ['blog', ':4']],
     ['none of another namespace', ['test', '-n', 'other', ''], [':4']],

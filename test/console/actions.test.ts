@@ -127,9 +127,11 @@ it('says that all claims come back only where there are any', async () => {
 
 it('shows a copy that was never restored as not protected, with its transfer, and warns before a failover', async () => {
   const claim = 'PersistentVolumeClaim/wiki/pages';
-  const volumes = [{ claim, strategy: 'Mover', reason: 'the mover copies it', consistency: 'Crash' }];
+  const volumes = [
+    { claim, strategy: 'Mover', reason: 'the mover copies it', consistency: 'Crash' } as const,
+  ];
   const progress = { bytesDone: 2 ** 28, bytesTotal: 2 ** 30, bytesPerSecond: 2 ** 23, secondsRemaining: 96 };
-  const transfers = [{ claim, operation: 'Prefill', region: 'eu-north', ...progress }];
+  const transfers = [{ claim, operation: 'Prefill', region: 'eu-north', ...progress } as const];
   cluster.put('drscenarios', scenario('wiki', { status: { volumes, transfers } }));
 
   const page = await open('#/failover/dr/wiki');
