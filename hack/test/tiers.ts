@@ -14,7 +14,6 @@ export const CORE_FILES: readonly string[] = [
   'failover/operator-killed',
   'failover/region-loss',
   'mover/cycle',
-  'mover/restic',
   'moves/released-fence',
   'moves/there-and-back',
   'points/restore',
