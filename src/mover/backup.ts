@@ -1,10 +1,10 @@
 /** Copies a volume into its repository. */
-import { statSync, writeFileSync } from 'node:fs';
+import { mkdirSync, statSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { numberAt, textAt } from '../api/fields.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { type BackupOperation, failure, type MoverResult } from '../domain/mover/task.ts';
-import { LOST_AND_FOUND, walk } from './files.ts';
+import { isEmpty, LOST_AND_FOUND, walk } from './files.ts';
 import { withUnlock } from './locks.ts';
 import { EXIT, failureOf, type Restic, type ResticRun } from './restic.ts';
 
@@ -27,6 +27,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   const { bytes, files, recent } = survey(volume, operation.parent?.rereadSince ?? Number.POSITIVE_INFINITY);
   const isSmall = bytes <= SMALL.bytes && files <= SMALL.files;
   const parent = isSmall ? undefined : await parentWithout(recent, operation, place);
+  const cwd = isEmpty(volume) ? placeholderIn(place.scratch) : volume;
   const args = [
     'backup',
     '.',
@@ -39,9 +40,7 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
     parent === undefined ? '--force' : `--parent=${parent}`,
   ];
   const copy = (): Promise<ResticRun> =>
-    withUnlock(restic, operation.endedHosts, () =>
-      restic(args, { cwd: volume, progress: { bytesTotal: bytes } }),
-    );
+    withUnlock(restic, operation.endedHosts, () => restic(args, { cwd, progress: { bytesTotal: bytes } }));
   let run = await copy();
   if (run.code === EXIT.noRepository) {
     run = await restic(['init']);
@@ -49,6 +48,12 @@ export async function backUp(operation: BackupOperation, place: BackupPlace): Pr
   }
   const temporary = parent === undefined || parent === operation.parent?.snapshot ? [] : [parent];
   return resultOf(run, volume, parent === undefined, temporary);
+}
+
+/** restic refuses to save an empty snapshot. This directory has only the entry that no restore writes. */
+function placeholderIn(scratch: string): string {
+  mkdirSync(join(scratch, 'empty', LOST_AND_FOUND), { recursive: true });
+  return join(scratch, 'empty');
 }
 
 function resultOf(run: ResticRun, volume: string, wasFullRead: boolean, discard: string[]): MoverResult {

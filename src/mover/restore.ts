@@ -44,6 +44,8 @@ export async function restore(operation: RestoreOperation, place: RestorePlace):
   const full = run.fileErrors.find(isDiskFull);
   if (full !== undefined) return failure('VolumeFull', full.message.replace(volume, ''));
   if (run.code !== EXIT.ok) return failureOf(run);
+  // For the snapshot of an empty volume restic restores nothing, and then deletes nothing either.
+  if (hasNoEntries(run)) removeAll(volume);
   chownSync(volume, root.uid, root.gid);
   chmodSync(volume, root.mode);
   // restic never calls fsync. Without this, a node crash could damage a volume that is marked as filled.
@@ -90,6 +92,9 @@ function unlinkRepeatedLinks(volume: string): void {
   for (const { path, stats } of walk(volume)) if (isRepeated(stats)) repeated.push(path);
   for (const path of repeated) unlinkSync(joined(volume, path));
 }
+
+const hasNoEntries = ({ summary }: ResticRun): boolean =>
+  summary !== undefined && ['total_files', 'files_skipped'].every((field) => !numberAt(summary, field));
 
 const isDiskFull = ({ message }: FileError): boolean =>
   /no space left on device|disk quota exceeded/.test(message);

@@ -106,6 +106,23 @@ test('a volume of unknown content is compared byte by byte', async () => {
   await expectRestored(copy);
 });
 
+test('an empty volume is copied, and restoring it empties the target', async () => {
+  const full = await backUp();
+  await expectRestored(full);
+  await expectRestored(full, { base: full.snapshot });
+  source = fresh();
+  fs.mkdirSync(join(source, 'lost+found'));
+  const empty = await backUp();
+  fs.rmdirSync(join(source, 'lost+found'));
+
+  await expectRestored(empty);
+  await expectRestored(empty, { base: empty.snapshot });
+  fs.mkdirSync(join(source, 'only-a-directory'));
+  const next = await backUp();
+  await expectRestored(next, { base: empty.snapshot });
+  await expectRestored(next, { base: next.snapshot });
+});
+
 test('in a large volume, recently modified files are read although they look unchanged', async () => {
   fs.writeFileSync(join(source, 'large'), '');
   fs.truncateSync(join(source, 'large'), 129 * 2 ** 20);
