@@ -32,6 +32,7 @@ export const SECRET = { group: '', kind: 'Secret' } as const;
 export const CSI_NODE = { group: 'storage.k8s.io', kind: 'CSINode' } as const;
 export const NODE = { group: '', kind: 'Node' } as const;
 export const POD = { group: '', kind: 'Pod' } as const;
+export const EVENT = { group: '', kind: 'Event' } as const;
 export const CONFIG_MAP = { group: '', kind: 'ConfigMap' } as const;
 export const CLAIM = { group: '', kind: 'PersistentVolumeClaim' } as const;
 

@@ -18,7 +18,7 @@ import { createUnlessThere } from '../../../kube/create-unless-there.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { ScenarioName } from '../../scenario.ts';
-import { CLAIM, getOne, listOf, POD, STORAGE_CLASS } from '../kinds.ts';
+import { CLAIM, EVENT, getOne, listOf, POD, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';
 import type { Mover, MoverAccess } from './access.ts';
 import { uniqueName } from './marks.ts';
@@ -82,8 +82,6 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
   await createUnlessThere(secret, access.region, signal);
   return pod;
 }
-
-const EVENT = { group: '', kind: 'Event' } as const;
 
 /** Why a volume is not provisioned or mounted is reported only in Events. @throws KubeError */
 export async function whyNotStarted(pod: KubeObject, region: Cluster, signal: AbortSignal): Promise<string> {

@@ -9,12 +9,11 @@ import type { Chain, Expected } from '../../../domain/volumes/evidence.ts';
 import { waitsForConsumer } from '../../../domain/volumes/sample-place.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import { CLAIM, CONTENT, getOne, listOf, SNAPSHOT, STORAGE_CLASS } from '../kinds.ts';
+import { CLAIM, CONTENT, EVENT, getOne, listOf, SNAPSHOT, STORAGE_CLASS } from '../kinds.ts';
 import type { SharedLists } from './shared-lists.ts';
 
 /** Characters that are told of a message; some drivers say very much. */
 export const SAID_LIMIT = 500;
-const EVENT = { group: '', kind: 'Event' } as const;
 
 /** @param claim as it is in the recovery region. @throws KubeError */
 export async function chainOf(
