@@ -5,7 +5,7 @@ import { DATA_ANNOTATION, type Evidence, NOT_MOVED_ANNOTATION } from './evidence
 
 /** By it a claim asks for the one volume that a data mover makes for it, and for no other. */
 const VOLUME_LABEL = 'velero.io/dynamic-pv-restore';
-const REMEDY = 'Delete it, with what uses it, and it is made anew';
+const REMEDY = 'Delete the PVC and the Pods that use it, so that it is recreated';
 
 /** What {@link DATA_ANNOTATION} says of a claim with the data of a point. */
 export const movedNote = (point: string): string => `velero/${point}`;

@@ -137,7 +137,7 @@ test('a claim that no mover fills is told with what the mover says until it is d
   expect(waiting.kind).toBe('blocked');
   expect(failed).toMatchObject({ kind: 'blocked', key: keyOf(LUCKY) });
   expect(failed.message).toContain(
-    'its data was not brought back: the bucket is gone. Delete it, with what uses it, and it is made anew',
+    'its data was not brought back: the bucket is gone. Delete the PVC and the Pods that use it, so that it is recreated',
   );
   expect(again).toEqual(failed);
   expect(evidence).toMatchObject({ kind: 'refuted', message: expect.stringContaining('the bucket is gone') });

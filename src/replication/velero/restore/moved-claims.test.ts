@@ -44,7 +44,10 @@ test('a claim that was not filled is told with the reason and what to do', () =>
   ]);
 
   expect([...unfilled(claims)]).toEqual([
-    [KEY, 'its data was not brought back: no route. Delete it, with what uses it, and it is made anew'],
+    [
+      KEY,
+      'its data was not brought back: no route. Delete the PVC and the Pods that use it, so that it is recreated',
+    ],
   ]);
 });
 
