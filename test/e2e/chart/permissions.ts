@@ -188,8 +188,11 @@ export async function expectPermissions(
   cluster: LabCluster,
   account: string,
   permissions: Permissions,
+  accountNamespace: string = RELEASE,
 ): Promise<void> {
-  await expect.poll(() => broken(cluster, account, permissions), PATIENCE).toEqual([]);
+  await expect
+    .poll(() => broken(cluster, `${accountNamespace}:${account}`, permissions), PATIENCE)
+    .toEqual([]);
 }
 
 async function broken(
@@ -209,6 +212,7 @@ async function broken(
   });
 }
 
+/** @param account `namespace:name` */
 function reviewOf(account: string, deed: Deed): object {
   const [verb = '', typed = '', namespace = ''] = deed.split(' ');
   const [dotted = '', subresource = ''] = typed.split('/');
@@ -217,7 +221,7 @@ function reviewOf(account: string, deed: Deed): object {
     apiVersion: 'authorization.k8s.io/v1',
     kind: 'SubjectAccessReview',
     spec: {
-      user: `system:serviceaccount:${RELEASE}:${account}`,
+      user: `system:serviceaccount:${account}`,
       resourceAttributes: { verb, resource, subresource, group: group.join('.'), namespace },
     },
   };

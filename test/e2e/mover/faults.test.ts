@@ -149,7 +149,7 @@ test('without pre-filling the recovery region keeps no volume, and the data stay
 });
 
 test("the source's account cannot use its mover permissions for anything else", async () => {
-  await expectPermissions(lab.source, 'antipode-region', moverPermissions);
+  await expectPermissions(lab.source, 'antipode-region', moverPermissions, 'antipode-system');
   const as = '--as=system:serviceaccount:antipode-system:antipode-region';
   const run = [
     '-n',
