@@ -29,12 +29,9 @@ export function summaryOf(report: ExecutionRecord): string {
   return `${line(headline(report))}\n${told.join('')}`;
 }
 
-const NOT_TESTED = 'Not tested: ';
-
 /** All that a person should read of it: the summary, checks, data, what took long, and what to look at. */
 export function reportText(report: ExecutionRecord): string {
   const { checks, claims, criticalPath = [], steps, warnings } = report;
-  const untested = warnings.filter((text) => text.startsWith(NOT_TESTED));
   const blocks: readonly (readonly [string, readonly (readonly string[])[]])[] = [
     [
       'Failed steps',
@@ -51,8 +48,7 @@ export function reportText(report: ExecutionRecord): string {
     ],
     ['Data of volumes', claims.map(({ claim, state, message }) => [state, line(claim), line(message ?? '')])],
     ['What took the time', criticalPath.map(({ id, took }) => [took, line(id)])],
-    ['Not tested', untested.map((text) => [line(text.slice(NOT_TESTED.length))])],
-    ['To look at', warnings.filter((text) => !untested.includes(text)).map((text) => [line(text)])],
+    ['Warnings', warnings.map((text) => [line(text)])],
   ];
   const told = blocks.flatMap(([title, rows]) =>
     rows.length === 0 ? [] : [`\n${title}\n${table(rows, '  ').join('\n')}\n`],

@@ -35,6 +35,9 @@ export function withConditions(
   return [...merged.values()];
 }
 
-export function findCondition(conditions: readonly Condition[], type: string): Condition | undefined {
-  return conditions.find((condition) => condition.type === type);
+export function findCondition<C extends { readonly type?: string }>(
+  conditions: readonly C[] | undefined,
+  type: string,
+): C | undefined {
+  return conditions?.find((condition) => condition.type === type);
 }

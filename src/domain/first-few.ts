@@ -1,8 +1,13 @@
-/**
- * As many texts as a message has room for; the others are counted. Pure.
- * @param most texts that are told
- */
+/** Shortens long lists for messages. Every "and N more" comes from here. Pure. */
+
+/** Joins the first `most` texts and counts the rest: `a, b and 3 more`. */
 export function firstFew(texts: readonly string[], most: number, separator = ', '): string {
   const more = texts.length - most;
   return texts.slice(0, most).join(separator) + (more > 0 ? ` and ${more} more` : '');
+}
+
+/** The first `most` lines, and one more line that counts the rest and ends with `hint`. */
+export function firstLines(lines: readonly string[], most: number, hint = ''): readonly string[] {
+  const more = lines.length - most;
+  return more > 0 ? [...lines.slice(0, most), `and ${more} more${hint}`] : lines;
 }

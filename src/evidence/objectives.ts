@@ -1,7 +1,8 @@
 /** Whether an execution met the objectives of its scenario, and what to say where a time alone does not tell. Pure. */
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
+import { counted } from '../domain/counted.ts';
 import { isPutBack } from '../domain/execution/plan-kind.ts';
-import { claimsIn, isGrowing } from '../domain/execution/report.ts';
+import { emptyVolumeCount, isLossGrowing } from '../domain/stored-text.ts';
 import { parseDuration } from '../domain/time.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
@@ -23,19 +24,20 @@ export function objectivesOf({
   return { rpo: rpoOf(objectives.rpo, report), rto: rtoOf(objectives.rto, report, isComplete) };
 }
 
-function rpoOf(target: string, { lost, achievedRpoMillis: achieved }: Report): ReportObjective {
+function rpoOf(target: string, report: Report): ReportObjective {
+  const { lost, achievedRpoMillis: achieved } = report;
   const known = {
     target,
     achieved: lost,
     ...(achieved === undefined ? {} : { achievedMillis: Math.max(0, achieved) }),
   };
-  const claims = claimsIn(lost);
-  if (claims !== undefined)
-    return { ...known, result: 'Missed', why: `the data of ${claims} did not come back` };
+  const empty = emptyVolumeCount(report);
+  if (empty > 0)
+    return { ...known, result: 'Missed', why: `the data of ${counted(empty, 'claim')} did not come back` };
   if (achieved === undefined)
     return { ...known, result: 'Unknown', why: 'the clocks that dated the data and the recovery disagree' };
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
-  if (!isGrowing(lost)) return { ...known, result: 'Met' };
+  if (!isLossGrowing(report)) return { ...known, result: 'Met' };
   const why = 'the old region was not known to be lost, and what it has taken since is not copied';
   return { ...known, result: 'Unknown', why };
 }

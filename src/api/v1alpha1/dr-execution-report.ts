@@ -40,6 +40,14 @@ export const report = z.object({
     .describe(
       'From the verdict, or the start, to all ready and DNS answering, in milliseconds; of a run that failed, to its last step.',
     ),
+  lossIsGrowing: z
+    .boolean()
+    .optional()
+    .describe('Whether the previous region may still have been accepting writes when the execution ended.'),
+  emptyVolumes: z
+    .int()
+    .optional()
+    .describe('Number of PVCs that were restored without their data, not counting excluded PVCs.'),
   lost: z
     .string()
     .max(64)

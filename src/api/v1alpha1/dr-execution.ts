@@ -133,6 +133,10 @@ const step = z.object({
     .describe('Restore: when the last object was applied; what remains is waiting for readiness.'),
   finishedAt: timestamp.optional().describe('When it ended.'),
   message: sentence.optional().describe('What it waits for, or how it ended.'),
+  reason: z
+    .enum(['TimedOut', 'DependencyNotMet', 'Cancelled'])
+    .optional()
+    .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
   waived: sentence.optional().describe('Why a person had it left out; what needs it goes on without it.'),
   notes: z
     .array(sentence)

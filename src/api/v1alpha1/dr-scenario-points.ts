@@ -67,6 +67,11 @@ export const vanishedStatus = z.object({
     .optional()
     .describe('The recovery point that has it, and is kept; absent when nothing is to be answered.'),
   message: z.string().max(1024).optional().describe('What has vanished.'),
+  marker: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('Text appended to spec.keep of that RecoveryPoint. Remove it there to confirm the deletion.'),
   isTold: z.boolean().optional().describe('Whether spec.keep of the RecoveryPoint says so.'),
   accepted: z
     .int()

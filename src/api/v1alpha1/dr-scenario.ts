@@ -92,6 +92,11 @@ export const drScenarioStatus = z.object({
     .describe(
       'What of the source has vanished at once, and that a person may not have meant: until one has answered, no failover starts by itself.',
     ),
+  failoverDeniedBy: z
+    .string()
+    .max(64)
+    .optional()
+    .describe('The safety rule that currently blocks an automatic failover, for example `MaxDataLoss`.'),
   replication: replicationStatus.optional().describe('The last run of replication, and the next.'),
   standby: standbyStatus
     .optional()

@@ -91,6 +91,7 @@ export function statusFor(
     recoveryPoint,
     recoveryPoints: points,
     vanished,
+    failoverDeniedBy: decision.failover.kind === 'denied' ? decision.failover.rule : undefined,
     missingPoints: missing.length === 0 ? undefined : [...missing],
     replication: replicationStatus(before, decision, outcome.capture, outcome.replication, now),
     graph: (source && graphOf(source, decision.acceptedGeneration)) ?? before.graph,

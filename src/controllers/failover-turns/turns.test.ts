@@ -7,7 +7,8 @@ const ONE = { atOnce: 1, perHour: 0 };
 const THREE = { pay: 9, shop: 0, wiki: -1 };
 const pending = (reason: string) => ({ phase: 'Pending', conditions: [{ type: 'Admitted', reason }] });
 const denied = (rule: string) => ({
-  conditions: [{ type: 'AutomaticFailover', reason: 'FailoverDenied', message: `${rule}: why` }],
+  failoverDeniedBy: rule,
+  conditions: [{ type: 'AutomaticFailover', reason: 'FailoverDenied', message: 'any text' }],
 });
 
 describe('the line of automatic failovers', () => {

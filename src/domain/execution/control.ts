@@ -1,6 +1,7 @@
 /** What people ask of an execution while it runs, as it changes the journal. Pure. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
+import { stepReason } from '../stored-text.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
 import { PREPARE, STEP_KINDS } from './step-kinds.ts';
 
@@ -12,9 +13,7 @@ export interface Request extends Pick<Control, 'paused' | 'cancelled' | 'skip'> 
   readonly isHoldingNames?: boolean;
 }
 
-const CANCELLED = 'cancelled on request';
-
-export const isCancelled = ({ message }: StepStatus): boolean => message === CANCELLED;
+export const isCancelled = (step: StepStatus): boolean => stepReason(step) === 'Cancelled';
 /** Left out by a person: what needs it goes on without it. */
 export const isWaived = ({ waived }: StepStatus): boolean => waived !== undefined;
 
@@ -25,10 +24,7 @@ export const isOpen = ({ phase }: StepStatus): boolean => phase === 'Pending' ||
 const isLost = (step: StepStatus): boolean =>
   (step.phase === 'Failed' || step.phase === 'Skipped') && !isWaived(step);
 
-/** What the message of a step begins with that was not started because of another. */
-export const NOT_STARTED = 'not started: it needs';
-const isHeldUp = ({ phase, message }: StepStatus): boolean =>
-  phase === 'Skipped' && message?.startsWith(NOT_STARTED) === true;
+const isHeldUp = (step: StepStatus): boolean => stepReason(step) === 'DependencyNotMet';
 
 export function obey(
   steps: readonly StepStatus[],
@@ -51,7 +47,11 @@ export function obey(
   });
 }
 
-const leaveOut = (step: StepStatus, comment: string, finishedAt: string): StepStatus => ({
+const leaveOut = (
+  { reason: _reason, ...step }: StepStatus,
+  comment: string,
+  finishedAt: string,
+): StepStatus => ({
   ...step,
   phase: 'Skipped',
   finishedAt,
@@ -61,7 +61,8 @@ const leaveOut = (step: StepStatus, comment: string, finishedAt: string): StepSt
 
 function cancel(step: StepStatus, finishedAt: string): StepStatus {
   if (!isOpen(step) || STEP_KINDS[step.kind].isInevitable === true) return step;
-  return { ...step, phase: step.phase === 'Running' ? 'Failed' : 'Skipped', finishedAt, message: CANCELLED };
+  const phase = step.phase === 'Running' ? 'Failed' : 'Skipped';
+  return { ...step, phase, finishedAt, reason: 'Cancelled', message: 'cancelled on request' };
 }
 
 /** That a gate may have been written, or a name has moved, stays known: the way back depends on it. */

@@ -15,9 +15,10 @@
  */
 import { cut } from '../../api/fitted.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { stepReason } from '../stored-text.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
 import type { Conflicts } from './conflicts.ts';
-import { isCancelled, isWaived, NOT_STARTED, obey, type Request } from './control.ts';
+import { isCancelled, isWaived, obey, type Request } from './control.ts';
 import { type ExecutionPlan } from './plan-kind.ts';
 import { heeded, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
@@ -119,16 +120,13 @@ function record(step: StepStatus, pass: Pass): StepStatus {
   const limit = pass.limits[of];
   if ((pass.ages.get(step.id) ?? 0) < limit) return seen;
   const message = clip(
-    `${GAVE_UP} ${formatDuration(limit)}: ${observation.message}; ${field} can give it longer`,
+    `gave up after ${formatDuration(limit)}: ${observation.message}; ${field} can give it longer`,
   );
-  return { ...seen, phase: 'Failed', finishedAt: moment, message };
+  return { ...seen, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
 }
 
-const GAVE_UP = 'gave up after';
-
 /** Whether a step failed only because its time was up. */
-export const hasGivenUp = ({ phase, message }: StepStatus): boolean =>
-  phase === 'Failed' && message?.startsWith(GAVE_UP) === true;
+export const hasGivenUp = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
 
 function observe(step: StepStatus, observation: Observation, moment: string): StepStatus {
   const message = clip(observation.message);
@@ -179,7 +177,8 @@ const skipped = (step: StepStatus, cause: StepStatus, now: Instant): StepStatus 
   ...step,
   phase: 'Skipped',
   finishedAt: toRfc3339(now),
-  message: `${NOT_STARTED} ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
+  reason: 'DependencyNotMet',
+  message: `not started: it needs ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
 });
 
 function start(

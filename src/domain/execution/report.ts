@@ -70,11 +70,14 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
     seen,
     isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
   );
-  const lost = isPutBack(plan) ? [] : lostClaims(facts, claims);
+  const emptyVolumes = isPutBack(plan) ? 0 : lostClaims(facts, claims).length;
+  const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
   return {
     ...(serving === undefined ? {} : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
     ...(isKnown ? { achievedRpoMillis: loss } : {}),
     achievedRtoMillis: took,
+    lossIsGrowing: isGrowing,
+    emptyVolumes,
     lost:
       [...(isLossless ? [] : [isKnown ? describeLoss(loss, isGrowing) : 'an unknown time']), ...lost].join(
         ', ',
@@ -154,13 +157,7 @@ function describeLoss(loss: Millis, isGrowing: boolean): string {
   return loss === 0 ? 'a growing time' : `over ${formatDuration(loss)}, growing`;
 }
 
-/** Whether `lost` of a report says that more may be lost by now. */
-export const isGrowing = (lost: string): boolean => /\bgrowing\b/.test(lost);
-
-/** `2 claims`, when `lost` of a report says that they came back empty. */
-export const claimsIn = (lost: string): string | undefined => /\b\d+ claims?$/.exec(lost)?.[0];
-
-/** `2 claims`: with the time, what a person loses. */
+/** The PVCs that were restored empty although their data was to be replicated. */
 function lostClaims({ manifest, volumes }: ReportFacts, states: readonly ClaimState[]): readonly string[] {
   if (manifest === undefined) return [];
   const onPurpose = new Set(
@@ -169,7 +166,7 @@ function lostClaims({ manifest, volumes }: ReportFacts, states: readonly ClaimSt
   const isLost = (claim: string): boolean =>
     !onPurpose.has(claim) && (volumes === undefined || isDataRequested(claim, volumes));
   const lost = emptyClaims(manifest, states).filter(isLost);
-  return lost.length === 0 ? [] : [counted(lost.length, 'claim')];
+  return lost;
 }
 
 const aheadWarning = ({ recoveryPoint, pointCapturedAt }: ExecutionPlan): string =>

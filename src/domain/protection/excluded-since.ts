@@ -5,6 +5,7 @@
  */
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
+import { exclusionWarningsOf } from '../stored-text.ts';
 import type { PointManifest } from './point.ts';
 
 /** Of so many edits of the exclusions the point before is kept. */
@@ -18,21 +19,18 @@ export interface ExcludedSince {
 
 /** @param before the point before this one */
 export function excludedSince(
-  before: Pick<PointManifest, 'name' | 'objects' | 'lastWith' | 'warnings'> | undefined,
+  before: Pick<PointManifest, 'name' | 'objects' | 'lastWith' | 'warnings' | 'exclusionWarnings'> | undefined,
   leftOut: readonly { readonly key: string; readonly reason: string }[],
 ): ExcludedSince {
   const excluded = new Set(leftOut.flatMap(({ key, reason }) => (reason === 'ExcludedByUser' ? [key] : [])));
   if (before === undefined || excluded.size === 0) return { lastWith: [], warnings: [] };
   const newly = before.objects.flatMap(({ key }) => (excluded.has(key) ? [key] : []));
   const earlier = before.lastWith ?? [];
-  if (newly.length === 0) return { lastWith: earlier, warnings: (before.warnings ?? []).filter(isTold) };
+  // The warning is repeated while it applies. Otherwise the next point would differ only by its warnings.
+  if (newly.length === 0) return { lastWith: earlier, warnings: exclusionWarningsOf(before) };
   const what = `${counted(newly.length, 'object')} that ${before.name} has: ${firstFew(newly, 5)}`;
   return {
     lastWith: [before.name, ...earlier].slice(0, MOST_KEPT),
-    warnings: [`${SAID} ${what}; that point is kept, in case this was not meant`],
+    warnings: [`spec.resources excludes ${what}; that point is kept, in case this was not meant`],
   };
 }
-
-const SAID = 'spec.resources excludes';
-/** Said as long as it holds, not once: the point after would otherwise be another one. */
-const isTold = (warning: string): boolean => warning.startsWith(SAID);

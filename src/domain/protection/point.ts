@@ -159,6 +159,8 @@ export const pointManifest = z.object({
   lacks: z.array(z.object({ object: z.string(), message: z.string(), remedy: z.string() })).optional(),
   /** Earlier points that have what the user has excluded since, newest first; absent when there is nothing, and in points of format 1. */
   lastWith: z.array(z.string()).optional(),
+  /** The entries of `warnings` that report those exclusions. They carry over to the next point. */
+  exclusionWarnings: z.array(z.string()).optional(),
   /** What gave way while the order was made, one sentence each; absent when nothing did. */
   warnings: z.array(z.string()).optional(),
   /** One for each claim; absent when there is none. */

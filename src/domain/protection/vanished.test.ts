@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../execution/testing/manifest.ts';
 import { instant, toRfc3339 } from '../time.ts';
 import type { PointManifest } from './point.ts';
-import { answered, asking, comparedWith, isAsking, outlineOf, vanishedSince } from './vanished.ts';
+import { answered, asking, comparedWith, isAsking, MISTAKE, outlineOf, vanishedSince } from './vanished.ts';
 
 const NOW = Date.parse('2026-03-01T12:00:00Z');
 const HOUR = 3_600_000;
@@ -91,11 +91,12 @@ test('a new point is compared with the one before and the fullest of the last da
 test('the question is put after what somebody has written, and only that is taken back', () => {
   fc.assert(
     fc.property(fc.option(fc.string({ minLength: 1 }), { nil: undefined }), (keep) => {
-      fc.pre(!isAsking(keep));
-      expect(isAsking(asking(keep))).toBe(true);
-      expect(asking(asking(keep))).toBe(asking(keep));
-      expect(answered(asking(keep))).toBe(keep);
-      expect(answered(keep)).toBe(keep);
+      fc.pre(!isAsking(keep, MISTAKE));
+      const marked = asking(keep, MISTAKE);
+      expect(isAsking(marked, MISTAKE)).toBe(true);
+      expect(asking(marked, MISTAKE)).toBe(marked);
+      expect(answered(marked, MISTAKE)).toBe(keep);
+      expect(answered(keep, MISTAKE)).toBe(keep);
     }),
   );
 });

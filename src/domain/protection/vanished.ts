@@ -79,21 +79,22 @@ export function comparedWith(
   return [...new Set(names.filter((name) => name !== undefined))];
 }
 
-/** Why the point is kept that has what vanished. */
+/** Appended to `spec.keep` of the last point before a mass deletion, and recorded in `status.vanished.marker`. */
 export const MISTAKE = 'deleted by mistake?';
 
-/** @param keep what spec.keep says by now */
-export function asking(keep: string | undefined): string {
-  const own = answered(keep);
-  return own === undefined ? MISTAKE : `${own}; ${MISTAKE}`;
+/** @returns `keep` with the marker appended once */
+export function asking(keep: string | undefined, marker: string): string {
+  const own = answered(keep, marker);
+  return own === undefined ? marker : `${own}; ${marker}`;
 }
 
-/** The question is open for as long as spec.keep ends with it. */
-export const isAsking = (keep: string | undefined): boolean => keep?.endsWith(MISTAKE) === true;
+/** The deletion is unconfirmed for as long as `spec.keep` ends with the marker. */
+export const isAsking = (keep: string | undefined, marker: string): boolean =>
+  keep?.endsWith(marker) === true;
 
-/** What is left of spec.keep when a person has answered. */
-export const answered = (keep: string | undefined): string | undefined =>
-  keep?.slice(0, isAsking(keep) ? -`; ${MISTAKE}`.length : undefined) || undefined;
+/** @returns `keep` without the marker */
+export const answered = (keep: string | undefined, marker: string): string | undefined =>
+  keep?.slice(0, isAsking(keep, marker) ? -`; ${marker}`.length : undefined) || undefined;
 
 /** What has vanished, while no person has said that it was meant. */
 export const openQuestion = ({ vanished }: Pick<DRScenarioStatus, 'vanished'>): string | undefined =>

@@ -6,9 +6,11 @@ import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import { AUTOMATIC_LABEL } from '../execution/admit.ts';
 import { isEndPhase } from '../execution/ended.ts';
 import { executionName } from '../protection/automatic-failover.ts';
+import { denyingRule } from '../stored-text.ts';
 import { fromRfc3339, type Instant } from '../time.ts';
 import type { Candidate } from './line.ts';
 
@@ -77,7 +79,8 @@ function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidat
     textAt(scenario, 'status', 'activeRegion') === source &&
     textAt(spec, 'failover', 'mode') === 'Automatic' &&
     at(spec, 'suspend') !== true &&
-    (!isDenied || hasPassed(message.split(':')[0], scenario, verdicts));
+    (!isDenied ||
+      hasPassed(denyingRule(storedScenario(scenario).status?.failoverDeniedBy, message), scenario, verdicts));
   if (!isExpected) return [];
   const key = keyOf(scenario, executionName(scenario.metadata.name, since));
   return [{ key, priority: priorityOf(scenario) }];

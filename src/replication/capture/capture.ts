@@ -179,17 +179,17 @@ async function conclude(
   const before = await pointBefore(current, signal);
   const known = last?.standings ?? standingsIn(before, spec.source.region);
   const standings = standingsNow(collection, known, lookOf(current));
-  const { lastWith, warnings: ofExclusions } = excludedSince(before, collection.leftOut);
+  const excluded = excludedSince(before, collection.leftOut);
   const warnings = [
     ...current.warnings,
-    ...ofExclusions,
+    ...excluded.warnings,
     ...order.warnings,
     ...readerWarnings(collection, evidence, view, spec.source.region),
     ...spreadWarnings(data.volumes, orderOf(order.graph)),
     ...ofHooks,
   ];
   const capturedAt = instant(Math.min(view.asOf(), dataAt ?? view.asOf()));
-  const seen = { collection, evidence, standings, graph: order.graph, warnings, capturedAt, data, lastWith };
+  const seen = { collection, evidence, standings, graph: order.graph, warnings, capturedAt, data, excluded };
   const draft = draftOf({ ...seen, scenario, spec, name: name ?? '', clock: deps.clock });
   // What changed is not copied: the state of objects, or what is left out.
   if (last !== undefined && mayStand(current, last) && isSameContent(draft, last.point.manifest)) {

@@ -1,9 +1,11 @@
 /** The manifest of a point as it follows from what was collected and how it depends on each other. Pure but for the end it is dated with. */
+
 import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { shownBy } from '../../domain/graph/readiness/signs.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
+import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { missingBeyond } from '../../domain/protection/lacking/beyond.ts';
 import { missingBalancers } from '../../domain/protection/lacking/hosts.ts';
 import { missingInjectors } from '../../domain/protection/lacking/injectors.ts';
@@ -31,7 +33,7 @@ export interface DraftParts {
   readonly capturedAt: Instant;
   readonly clock: Clock;
   /** Earlier points that have what is excluded since. Default: none. */
-  readonly lastWith?: readonly string[];
+  readonly excluded?: ExcludedSince;
   /** Default: nothing is known of volumes, and no claim has its data in the point. */
   readonly data?: VolumeData;
 }
@@ -52,7 +54,7 @@ export function draftOf({
   capturedAt,
   clock,
   data,
-  lastWith = [],
+  excluded,
 }: DraftParts): Draft {
   const { included, missingNamespaces, resourceVersions } = collection;
   const { why, dangling } = evidence;
@@ -78,7 +80,9 @@ export function draftOf({
     ...(dangling.length === 0 ? {} : { dangling: dangling.map(danglingEdge) }),
     ...orderOf(graph),
     ...lacksOf(collection, evidence, spec),
-    ...(lastWith.length === 0 ? {} : { lastWith: [...lastWith] }),
+    ...(excluded === undefined || excluded.lastWith.length === 0
+      ? {}
+      : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
     ...(warnings.length === 0 ? {} : { warnings: [...warnings] }),
     ...(data === undefined || data.volumes.length === 0 ? {} : { volumes: [...data.volumes] }),
     volumesWithoutData: [

@@ -30,7 +30,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   recoveryPoint: point,
   recoveryPoints: [point],
   missingPoints: [point],
-  vanished: { point: point.name, message: 'much', isTold: true, accepted: 3 },
+  vanished: { point: point.name, message: 'much', marker: 'deleted by mistake?', isTold: true, accepted: 3 },
   proven: { at: time, execution: 'audit', recoveryPoint: point.name },
   replication: {
     lastStartedAt: time,
@@ -253,6 +253,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
       appliedAt: time,
       finishedAt: time,
       message: 'Ready.',
+      reason: 'TimedOut',
       waived: 'not needed on the day',
       notes: ['Service/shop/db: its node port is 31000 and no longer 30080'],
     },
@@ -261,6 +262,8 @@ export const executionStatus: Whole<DRExecutionStatus> = {
   report: {
     serving: 'shop.example.com is served from eu-north.',
     achievedRpoMillis: 41_000,
+    lossIsGrowing: false,
+    emptyVolumes: 0,
     achievedRtoMillis: 12_000,
     lost: '41s',
     took: '12s',

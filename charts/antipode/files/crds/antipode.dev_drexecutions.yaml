@@ -1437,6 +1437,13 @@ spec:
                         description: What it waits for, or how it ended.
                         type: string
                         maxLength: 4096
+                      reason:
+                        description: Why the operator ended or skipped the step. Absent when the step ended with its own result.
+                        type: string
+                        enum:
+                          - TimedOut
+                          - DependencyNotMet
+                          - Cancelled
                       waived:
                         description: Why a person had it left out; what needs it goes on without it.
                         type: string
@@ -1477,6 +1484,13 @@ spec:
                       format: int64
                     achievedRtoMillis:
                       description: From the verdict, or the start, to all ready and DNS answering, in milliseconds; of a run that failed, to its last step.
+                      type: integer
+                      format: int64
+                    lossIsGrowing:
+                      description: Whether the previous region may still have been accepting writes when the execution ended.
+                      type: boolean
+                    emptyVolumes:
+                      description: Number of PVCs that were restored without their data, not counting excluded PVCs.
                       type: integer
                       format: int64
                     lost:

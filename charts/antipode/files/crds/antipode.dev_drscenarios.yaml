@@ -4020,6 +4020,10 @@ spec:
                       description: What has vanished.
                       type: string
                       maxLength: 1024
+                    marker:
+                      description: Text appended to spec.keep of that RecoveryPoint. Remove it there to confirm the deletion.
+                      type: string
+                      maxLength: 64
                     isTold:
                       description: Whether spec.keep of the RecoveryPoint says so.
                       type: boolean
@@ -4027,6 +4031,10 @@ spec:
                       description: 'Sequence of the newest point when a person last said that it was meant: earlier ones are not compared with.'
                       type: integer
                       format: int64
+                failoverDeniedBy:
+                  description: The safety rule that currently blocks an automatic failover, for example `MaxDataLoss`.
+                  type: string
+                  maxLength: 64
                 replication:
                   description: The last run of replication, and the next.
                   type: object

@@ -3,6 +3,7 @@ import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
 import { answered, asking, isAsking } from '../../../domain/protection/vanished.ts';
+import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { Instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -83,7 +84,12 @@ async function askOf(
   const asked = before?.point;
   const isOver = asked !== undefined && asked !== vanished?.point;
   const keepOf = (name: string) => points.objects?.get(name)?.keep;
-  if (isOver && isAsking(keepOf(asked))) await say(asked, answered(keepOf(asked)) ?? null);
+  const previousMarker = massDeletionMarker(before);
+  if (isOver && isAsking(keepOf(asked), previousMarker))
+    await say(asked, answered(keepOf(asked), previousMarker) ?? null);
   if (vanished?.point === undefined || vanished.isTold === true) return vanished;
-  return { ...vanished, isTold: await say(vanished.point, asking(keepOf(vanished.point))) };
+  return {
+    ...vanished,
+    isTold: await say(vanished.point, asking(keepOf(vanished.point), massDeletionMarker(vanished))),
+  };
 }

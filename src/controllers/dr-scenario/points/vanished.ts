@@ -7,7 +7,8 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { nextSequence } from '../../../domain/protection/point-order.ts';
-import { answered, isAsking } from '../../../domain/protection/vanished.ts';
+import { answered, isAsking, MISTAKE } from '../../../domain/protection/vanished.ts';
+import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioWorld } from '../world.ts';
 
@@ -28,12 +29,17 @@ export function vanishedAfter(
   if (vanished.point === before?.point) return before;
   // The capture began before a person answered.
   const sequence = points.offered.find(({ name }) => name === vanished.point)?.sequence ?? 0;
-  return accepted !== undefined && sequence <= accepted ? before : { ...kept, ...vanished };
+  return accepted !== undefined && sequence <= accepted ? before : { ...kept, ...vanished, marker: MISTAKE };
 }
 
-function isAnswered({ point = '', isTold = false }: Vanished, { objects }: ScenarioWorld['points']): boolean {
+function isAnswered(vanished: Vanished, { objects }: ScenarioWorld['points']): boolean {
+  const { point = '', isTold = false } = vanished;
   const object = objects?.get(point);
-  return isTold && object !== undefined && (object.isDeleted || !isAsking(object.keep));
+  return (
+    isTold &&
+    object !== undefined &&
+    (object.isDeleted || !isAsking(object.keep, massDeletionMarker(vanished)))
+  );
 }
 
 /** Undefined while there never was anything to say. */
@@ -43,7 +49,7 @@ export function intactCondition(
 ): ConditionUpdate | undefined {
   const { namespace = '' } = object.metadata;
   if (vanished?.point !== undefined) {
-    const keep = answered(points.objects?.get(vanished.point)?.keep) ?? null;
+    const keep = answered(points.objects?.get(vanished.point)?.keep, massDeletionMarker(vanished)) ?? null;
     const patch = JSON.stringify({ spec: { keep } }).replaceAll("'", String.raw`\u0027`);
     const answer = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
     const message = `${vanished.message}. That point is kept. If it was a mistake, put back what is missing with a DRExecution of kind Restore, or, when the region is lost too, fail over to that point by its name; if it was meant, say so: ${answer}`;

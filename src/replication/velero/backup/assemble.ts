@@ -88,7 +88,7 @@ export async function assemble(
   const order = buildGraph(included, edges, infer, collection.leftOut, collection.support.rules);
   if (order.kind !== 'graph') return { kind: 'unorderable', problem: order };
   const known = standingsIn(before, spec.source.region);
-  const { lastWith, warnings: ofExclusions } = excludedSince(before, collection.leftOut);
+  const excluded = excludedSince(before, collection.leftOut);
   const draft = draftOf({
     name,
     scenario,
@@ -97,8 +97,8 @@ export async function assemble(
     evidence: evidenceOf(collection),
     standings: standingsNow(collection, known, { isHealthy, at: clock.now() }),
     graph: order.graph,
-    warnings: [...order.warnings, ...ofExclusions, ...(contents.warnings ?? [])],
-    lastWith,
+    warnings: [...order.warnings, ...excluded.warnings, ...(contents.warnings ?? [])],
+    excluded,
     capturedAt,
     clock,
   });
