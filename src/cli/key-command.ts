@@ -5,7 +5,7 @@ import type { KubeObject } from '../api/object.ts';
 import { KEY_SECRET, parseRecoveryKey, type RecoveryKey } from '../domain/mover/recovery-key.ts';
 import { toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { SECRETS } from '../kube/secrets.ts';
+import { SECRETS } from '../kube/resource-types.ts';
 import { type Outcome, problem } from './outcome.ts';
 import type { Surroundings } from './surroundings.ts';
 import {

@@ -24,7 +24,7 @@ import {
   regionNotFound,
   secretPlace,
 } from '../kube/region-access.ts';
-import { SECRETS } from '../kube/secrets.ts';
+import { SECRETS } from '../kube/resource-types.ts';
 import { type Collection, collect, evidenceOf } from '../replication/capture/collect.ts';
 import { explainFailure } from './outcome.ts';
 import { type TransformReport, transformReport } from './plan-transforms.ts';

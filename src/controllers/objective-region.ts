@@ -2,7 +2,7 @@
 import { textAt } from '../api/fields.ts';
 import { between, type Clock, minutes, type Tick } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { NODES } from './resources.ts';
+import { NODES } from '../kube/resource-types.ts';
 
 const REGION_LABEL = 'topology.kubernetes.io/region';
 /** Nodes come and go; their region does not. */

@@ -6,24 +6,6 @@ import { API_VERSION, GROUP, VERSION } from '../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 
-export const NODES: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'nodes',
-  kind: 'Node',
-  namespaced: false,
-  verbs: ['list', 'watch'],
-};
-
-export const DEFINITIONS: ResourceType = {
-  group: 'apiextensions.k8s.io',
-  version: 'v1',
-  resource: 'customresourcedefinitions',
-  kind: 'CustomResourceDefinition',
-  namespaced: false,
-  verbs: ['get'],
-};
-
 /** The resource type of one of our kinds, known without discovery. */
 export function resourceOf(definition: KindDefinition): ResourceType {
   return {

@@ -19,7 +19,8 @@ import {
   valuesOf,
 } from '../domain/dns/desired.ts';
 import type { Cluster, ClusterAccess } from '../kube/cluster.ts';
-import { loadBalancerAddresses, SERVICE } from './load-balancer.ts';
+import { SERVICES } from '../kube/resource-types.ts';
+import { loadBalancerAddresses } from './load-balancer.ts';
 
 /**
  * external-dns reads one prefix and ignores the other: up to 0.21 the first by
@@ -102,8 +103,8 @@ async function announce(
   const wanted = announcement(scenario, desired, regionName);
   const name = wanted.metadata.name;
   const [existing, holders] = await Promise.all([
-    objective.get(SERVICE, { namespace: scenario.namespace, name }, signal),
-    objective.list(SERVICE, { labelSelector: `${RECORD_LABEL}=${hashOf(desired.hostname)}` }, signal),
+    objective.get(SERVICES, { namespace: scenario.namespace, name }, signal),
+    objective.list(SERVICES, { labelSelector: `${RECORD_LABEL}=${hashOf(desired.hostname)}` }, signal),
   ]);
   const problem = conflict(request, desired, existing, holders.items);
   if (problem !== undefined) return { kind: 'refused', message: problem };
@@ -209,7 +210,7 @@ export async function announcedNames(
 ): Promise<readonly AnnouncedName[]> {
   const { namespace } = scenario;
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(scenario)},${RECORD_LABEL}`;
-  const { items } = await objective.list(SERVICE, { namespace, labelSelector }, signal);
+  const { items } = await objective.list(SERVICES, { namespace, labelSelector }, signal);
   return items.flatMap((service) => {
     const hostname = said(service, 'hostname');
     const region = service.metadata.annotations?.[REGION_ANNOTATION];

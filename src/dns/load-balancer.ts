@@ -1,15 +1,8 @@
 /** The addresses a LoadBalancer Service was given, read from its status in its own region. */
-import { arrayAt, textAt } from '../api/fields.ts';
-import type { ClusterAccess, ResourceType } from '../kube/cluster.ts';
 
-export const SERVICE: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'services',
-  kind: 'Service',
-  namespaced: true,
-  verbs: ['get', 'list', 'watch', 'create', 'patch'],
-};
+import { arrayAt, textAt } from '../api/fields.ts';
+import type { ClusterAccess } from '../kube/cluster.ts';
+import { SERVICES } from '../kube/resource-types.ts';
 
 export type LoadBalancerAddresses =
   | { readonly kind: 'addresses'; readonly addresses: readonly string[] }
@@ -23,7 +16,7 @@ export async function loadBalancerAddresses(
   signal: AbortSignal,
 ): Promise<LoadBalancerAddresses> {
   if (region.kind === 'unavailable') return { kind: 'waiting', message: region.message };
-  const object = await region.cluster.get(SERVICE, service, signal);
+  const object = await region.cluster.get(SERVICES, service, signal);
   const name = `Service ${service.namespace}/${service.name} in ${region.cluster.name}`;
   if (object === undefined) return { kind: 'waiting', message: `${name} does not exist` };
   const addresses = arrayAt(object, 'status', 'loadBalancer', 'ingress')

@@ -5,8 +5,8 @@ import { mayReplace } from '../domain/placement/epochs.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createUnlessThere } from '../kube/create-unless-there.ts';
 import { KubeError } from '../kube/errors.ts';
+import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS } from '../kube/resource-types.ts';
 import type { ScenarioName } from '../replication/scenario.ts';
-import { BINDINGS, POLICIES } from './kinds.ts';
 import { describeEnding, endPods, livePods } from './pods.ts';
 import { epochAnswer, gateBinding, gateName, gatePolicy, placementIn } from './policy.ts';
 
@@ -29,8 +29,8 @@ export async function readGate(
   signal: AbortSignal,
 ): Promise<Placement | undefined> {
   const key = { name: gateName(scenario) };
-  const policy = await cluster.get(POLICIES, key, signal);
-  return policy && (await cluster.get(BINDINGS, key, signal)) && placementIn(policy);
+  const policy = await cluster.get(ADMISSION_POLICIES, key, signal);
+  return policy && (await cluster.get(ADMISSION_POLICY_BINDINGS, key, signal)) && placementIn(policy);
 }
 
 /** Done when no Pod of `side` can start, and all have ended. @throws KubeError */
@@ -73,7 +73,7 @@ async function writeGate(
   signal: AbortSignal,
 ): Promise<GateOutcome | undefined> {
   const { cluster, scenario } = place;
-  const existing = await cluster.get(POLICIES, { name: gateName(scenario) }, signal);
+  const existing = await cluster.get(ADMISSION_POLICIES, { name: gateName(scenario) }, signal);
   const before = existing && placementIn(existing);
   if (!mayReplace(before, placement)) {
     const message = `the gate in ${side.region} is of a later move (epoch ${before?.epoch}, to ${before?.active.region}): see that no other installation acts on this scenario`;
@@ -84,7 +84,7 @@ async function writeGate(
   if (existing === undefined) await cluster.create(wanted, signal);
   else if (!isDeepStrictEqual(before, placementIn(wanted)))
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
-  if ((await cluster.get(BINDINGS, wanted.metadata, signal)) === undefined)
+  if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
     await createUnlessThere(gateBinding(scenario), cluster, signal);
   if (await isInForce(place, placement.epoch, side, signal)) return undefined;
   return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the gate` };

@@ -12,8 +12,9 @@ import { belongsTo } from '../domain/placement/side.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { createUnlessThere } from '../kube/create-unless-there.ts';
 import { inParallel } from '../kube/parallel.ts';
+import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
-import { AT_ONCE, JOBS, listIn, POD_CONTROLLERS, POD_TEMPLATES, PODS, removeExactly } from './kinds.ts';
+import { AT_ONCE, listIn, removeExactly } from './kinds.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './webhooks.ts';
 
 export const hasEnded = (pod: KubeObject): boolean =>

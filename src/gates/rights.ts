@@ -3,14 +3,14 @@
 import { at } from '../api/fields.ts';
 import { between, type Clock, seconds, type Tick } from '../domain/time.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
-import { BINDINGS, CLAIMS, PODS, POLICIES } from './kinds.ts';
+import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
 
 /** The first is what other accounts of the chart lack. */
 const NEEDED = [
-  ['delete', CLAIMS],
+  ['delete', PVCS],
   ['delete', PODS],
-  ['update', POLICIES],
-  ['create', BINDINGS],
+  ['update', ADMISSION_POLICIES],
+  ['create', ADMISSION_POLICY_BINDINGS],
 ] as const;
 const REMEMBERED = seconds(20);
 

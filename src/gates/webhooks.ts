@@ -8,7 +8,8 @@ import { PARKED_ANNOTATION } from '../api/ownership.ts';
 import type { Side } from '../api/v1alpha1/placement.ts';
 import { labelsAt, matches } from '../domain/graph/labels.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { listIn, MUTATING, SERVICES, VALIDATING } from './kinds.ts';
+import { MUTATING_WEBHOOKS, SERVICES, VALIDATING_WEBHOOKS } from '../kube/resource-types.ts';
+import { listIn } from './kinds.ts';
 
 const serviceOf = (webhook: unknown, field: 'namespace' | 'name'): string =>
   textAt(webhook, 'clientConfig', 'service', field) ?? '';
@@ -21,7 +22,9 @@ export async function webhookConfigurations(
   { namespaces }: Side,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const lists = await Promise.all([MUTATING, VALIDATING].map((type) => cluster.list(type, {}, signal)));
+  const lists = await Promise.all(
+    [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) => cluster.list(type, {}, signal)),
+  );
   return lists
     .flatMap(({ items }) => items)
     .filter((one) =>
@@ -94,5 +97,10 @@ function setPolicy(
     );
   const annotations = { [PARKED_ANNOTATION]: failurePolicy === 'Ignore' ? names.join() : null };
   const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations }, webhooks };
-  return cluster.mergePatch(kind === MUTATING.kind ? MUTATING : VALIDATING, metadata, patch, signal);
+  return cluster.mergePatch(
+    kind === MUTATING_WEBHOOKS.kind ? MUTATING_WEBHOOKS : VALIDATING_WEBHOOKS,
+    metadata,
+    patch,
+    signal,
+  );
 }

@@ -1,16 +1,9 @@
 /** What tells one cluster from every other: the uid of its kube-system namespace, which lives as long as the cluster. */
-import type { Cluster, ResourceType } from './cluster.ts';
+
+import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import type { Log } from './log.ts';
-
-export const NAMESPACES: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'namespaces',
-  kind: 'Namespace',
-  namespaced: false,
-  verbs: ['get'],
-};
+import { NAMESPACES } from './resource-types.ts';
 
 /** @throws KubeError, Forbidden when it may not be read */
 export async function readClusterUid(

@@ -4,6 +4,7 @@
  * that has much to say is held to a rate; whatever cannot be written is dropped,
  * logged and counted, because nothing may wait for an Event.
  */
+
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../api/object.ts';
 import {
@@ -15,19 +16,12 @@ import {
   toRfc3339,
   toSeconds,
 } from '../domain/time.ts';
-import type { Cluster, ResourceType } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import type { EventRecorder } from './events.ts';
 import { describeError, type Log } from './log.ts';
+import { EVENTS } from './resource-types.ts';
 
-const EVENTS: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'events',
-  kind: 'Event',
-  namespaced: true,
-  verbs: ['create', 'patch'],
-};
 /** Events of cluster-scoped objects live here, where kubectl describe looks for them. */
 const NAMESPACE_OF_CLUSTER_SCOPED = 'default';
 /** The same again within this time raises a count. */

@@ -1,22 +1,15 @@
 /** The record of leader election kept in a coordination.k8s.io Lease. */
+
 import { numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { fromRfc3339, type Instant, instant, seconds, toRfc3339, toSeconds } from '../domain/time.ts';
-import type { Cluster, ResourceType } from './cluster.ts';
+import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
+import { LEASES } from './resource-types.ts';
 
 /** Of the operator's own lease, in its namespace. */
 export const LEASE_NAME = 'antipode';
-
-const LEASE: ResourceType = {
-  group: 'coordination.k8s.io',
-  version: 'v1',
-  resource: 'leases',
-  kind: 'Lease',
-  namespaced: true,
-  verbs: ['get', 'create', 'update'],
-};
 
 export function leaseLock(
   cluster: Cluster,
@@ -25,7 +18,7 @@ export function leaseLock(
   return {
     name: `${key.namespace}/${key.name}`,
     read: async (signal) => {
-      const lease = await cluster.get(LEASE, key, signal);
+      const lease = await cluster.get(LEASES, key, signal);
       return lease === undefined ? undefined : observed(lease);
     },
     write: async (record, version, signal) => {

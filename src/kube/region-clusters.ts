@@ -24,8 +24,8 @@ import {
   type Unavailable,
 } from './region-access.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
+import { SECRETS } from './resource-types.ts';
 import { type Connected, createRetiredClients, type RetiredClients } from './retired-clients.ts';
-import { SECRETS } from './secrets.ts';
 
 const REGIONS: ResourceType = {
   group: GROUP,

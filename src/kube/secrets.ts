@@ -1,15 +1,8 @@
 /** Secrets, and reading those of one namespace one by one: for what is needed rarely and must be current when it is. */
-import { type Fields, fieldsAt } from '../api/fields.ts';
-import type { Cluster, ResourceType } from './cluster.ts';
 
-export const SECRETS: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'secrets',
-  kind: 'Secret',
-  namespaced: true,
-  verbs: ['get', 'list', 'watch'],
-};
+import { type Fields, fieldsAt } from '../api/fields.ts';
+import type { Cluster } from './cluster.ts';
+import { SECRETS } from './resource-types.ts';
 
 /** @returns a reader of a Secret's data, base64 as it is; undefined when there is no such Secret. It throws KubeError. */
 export function secretReader(

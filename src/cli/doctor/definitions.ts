@@ -6,10 +6,10 @@ import type { KubeObject } from '../../api/object.ts';
 import { GROUP, VERSION } from '../../api/v1alpha1/common.ts';
 import type { KindDefinition } from '../../api/v1alpha1/kind-definition.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
-import { DEFINITIONS } from '../../controllers/resources.ts';
 import { counted } from '../../domain/counted.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { CRDS } from '../../kube/resource-types.ts';
 import { type Finding, good } from './finding.ts';
 
 const ABOUT = 'definitions';
@@ -20,7 +20,7 @@ export async function checkDefinitions(objective: Cluster, signal: AbortSignal):
   const findings = await Promise.all(
     kinds.map(async (kind) => {
       const name = `${kind.plural}.${GROUP}`;
-      return judge(kind, name, await objective.get(DEFINITIONS, { name }, signal));
+      return judge(kind, name, await objective.get(CRDS, { name }, signal));
     }),
   );
   const wrong = findings.filter((finding) => finding !== undefined);

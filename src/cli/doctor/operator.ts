@@ -1,9 +1,11 @@
 /** Whether an operator runs and leads, of which version, and whether clocks agree. */
+
 import { textAt } from '../../api/fields.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, seconds } from '../../domain/time.ts';
-import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import type { Cluster } from '../../kube/cluster.ts';
 import type { ObservedLease } from '../../kube/lease.ts';
 import { LEASE_NAME, leaseLock } from '../../kube/lease-lock.ts';
+import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
 import { span } from '../span.ts';
 import { type Finding, good } from './finding.ts';
@@ -64,15 +66,6 @@ export async function checkClock(
   const theirs = await objective.time(signal);
   return theirs === undefined ? [] : clocksOf('of the API server', elapsed(theirs, clock.now()));
 }
-
-const DEPLOYMENTS: ResourceType = {
-  group: 'apps',
-  version: 'v1',
-  resource: 'deployments',
-  kind: 'Deployment',
-  namespaced: true,
-  verbs: ['list'],
-};
 
 /** Of the operator that the chart has installed. @throws KubeError */
 export async function checkVersion(

@@ -16,16 +16,16 @@ import {
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { seconds } from '../../domain/time.ts';
 import type { Cluster, Clusters, ResourceType } from '../../kube/cluster.ts';
-import { NAMESPACES } from '../../kube/cluster-uid.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
 import { after, done, type Next } from '../../kube/reconciler.ts';
+import { CRDS, NAMESPACES } from '../../kube/resource-types.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { StoreError } from '../../store/store.ts';
 import { executionsOf, useOf } from '../executions.ts';
-import { DEFINITIONS, resourceOf } from '../resources.ts';
+import { resourceOf } from '../resources.ts';
 import { readPointObjects } from './known-points.ts';
 import { say } from './say.ts';
 
@@ -103,7 +103,7 @@ async function deletedWith(
       : undefined;
   };
   try {
-    return (await ask(NAMESPACES, namespace)) ?? (await ask(DEFINITIONS, definition));
+    return (await ask(NAMESPACES, namespace)) ?? (await ask(CRDS, definition));
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     return `whether it was meant cannot be seen: ${error.message}`;

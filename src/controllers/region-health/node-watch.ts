@@ -10,7 +10,7 @@ import { type Millis, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { readClusterUid } from '../../kube/cluster-uid.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { NODES } from '../resources.ts';
+import { NODES } from '../../kube/resource-types.ts';
 
 /**
  * A watch that was silent for longer may be half dead; API servers send no bookmarks

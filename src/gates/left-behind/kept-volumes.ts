@@ -7,8 +7,9 @@ import type { KubeObject } from '../../api/object.ts';
 import { scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
+import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
 import type { GatePlace } from '../gate.ts';
-import { CLAIMS, PODS, removeExactly, VOLUMES } from '../kinds.ts';
+import { removeExactly } from '../kinds.ts';
 import { hasEnded } from '../pods.ts';
 
 const KEPT_LABEL = 'antipode.dev/kept-for';
@@ -28,7 +29,9 @@ export async function retireClaim(
 ): Promise<void> {
   const volumeName = textAt(claim, 'spec', 'volumeName');
   const volume =
-    volumeName === undefined ? undefined : await cluster.get(VOLUMES, { name: volumeName }, signal);
+    volumeName === undefined
+      ? undefined
+      : await cluster.get(PERSISTENT_VOLUMES, { name: volumeName }, signal);
   if (volume !== undefined) {
     const before = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? policyOf(volume);
     const metadata = {
@@ -36,14 +39,14 @@ export async function retireClaim(
       annotations: { [UNTIL_ANNOTATION]: until, [POLICY_ANNOTATION]: before },
     };
     const kept = await cluster.mergePatch(
-      VOLUMES,
+      PERSISTENT_VOLUMES,
       volume.metadata,
       { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } },
       signal,
     );
     if (policyOf(kept) !== 'Retain') return;
   }
-  await removeExactly(cluster, CLAIMS, claim, signal);
+  await removeExactly(cluster, PVCS, claim, signal);
 }
 
 /** Pods that name a claim keep it from going, also those that have ended. @returns one that has not. @throws KubeError */
@@ -72,7 +75,7 @@ export async function releaseVolumes(
   signal: AbortSignal,
 ): Promise<void> {
   const { items } = await cluster.list(
-    VOLUMES,
+    PERSISTENT_VOLUMES,
     { labelSelector: `${KEPT_LABEL}=${scenarioLabel(scenario)}` },
     signal,
   );
@@ -82,7 +85,7 @@ export async function releaseVolumes(
     if (until === undefined || until > now || textAt(volume, 'status', 'phase') !== 'Released') continue;
     const spec = { persistentVolumeReclaimPolicy: annotations[POLICY_ANNOTATION] };
     await cluster.mergePatch(
-      VOLUMES,
+      PERSISTENT_VOLUMES,
       volume.metadata,
       { metadata: { resourceVersion, labels: { [KEPT_LABEL]: null } }, spec },
       signal,

@@ -1,20 +1,13 @@
 /** Finds the Pods that a hook is for, and says in words why there is none. */
+
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import type { Cluster } from '../../kube/cluster.ts';
+import { PODS } from '../../kube/resource-types.ts';
 
 /** Pods that are named in a message. */
 export const TOLD = 3;
-
-const PODS: ResourceType = {
-  group: '',
-  version: 'v1',
-  resource: 'pods',
-  kind: 'Pod',
-  namespaced: true,
-  verbs: ['list'],
-};
 
 export const podsText = (number: number): string => (number === 1 ? '1 Pod' : `${number} Pods`);
 

@@ -18,9 +18,9 @@ import {
   drExecutionStatus,
 } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { resourceOf } from '../../../src/controllers/resources.ts';
-import { CLAIMS, PODS, POLICIES } from '../../../src/gates/kinds.ts';
 import { gateName } from '../../../src/gates/policy.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
+import { ADMISSION_POLICIES, PODS, PVCS } from '../../../src/kube/resource-types.ts';
 import { connect } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, aScenario, installOn } from '../support/antipode.ts';
@@ -54,7 +54,7 @@ async function writeIn(cluster: LabCluster): Promise<void> {
 }
 
 async function noteBirths(cluster: Cluster): Promise<void> {
-  for (const type of [PODS, CLAIMS, DEPLOYMENTS]) {
+  for (const type of [PODS, PVCS, DEPLOYMENTS]) {
     const transform = (object: KubeObject) => {
       const { namespace = '', name, uid } = object.metadata;
       if (namespace.endsWith(APP) && name.startsWith('db')) born.set(uid, `${cluster.name} ${type.kind}`);
@@ -67,7 +67,8 @@ async function noteBirths(cluster: Cluster): Promise<void> {
 const gateGenerations = () =>
   Promise.all(
     world.regions.map(
-      async (one) => (await one.get(POLICIES, { name: gateName(KEY) }, signal))?.metadata.generation ?? 0,
+      async (one) =>
+        (await one.get(ADMISSION_POLICIES, { name: gateName(KEY) }, signal))?.metadata.generation ?? 0,
     ),
   );
 

@@ -9,7 +9,7 @@ import { compareText } from '../../../domain/graph/sorting.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { between, type Clock, minutes, seconds, type Tick, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster, Clusters } from '../../../kube/cluster.ts';
-import { NAMESPACES } from '../../../kube/cluster-uid.ts';
+import { NAMESPACES } from '../../../kube/resource-types.ts';
 import type { WorkQueue } from '../../../kube/work-queue.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';

@@ -1,0 +1,47 @@
+/** Built-in resource types. Using these needs no discovery request, which matters for a region that has just returned. */
+import type { ResourceType } from './cluster.ts';
+
+const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];
+const ADMISSION = 'admissionregistration.k8s.io';
+
+const namespaced = (group: string, kind: string, resource = `${kind.toLowerCase()}s`): ResourceType => ({
+  group,
+  version: 'v1',
+  kind,
+  resource,
+  namespaced: true,
+  verbs: VERBS,
+});
+
+const clusterScoped = (group: string, kind: string, resource?: string): ResourceType => ({
+  ...namespaced(group, kind, resource),
+  namespaced: false,
+});
+
+export const EVENTS = namespaced('', 'Event');
+export const NAMESPACES = clusterScoped('', 'Namespace');
+export const NODES = clusterScoped('', 'Node');
+export const PERSISTENT_VOLUMES = clusterScoped('', 'PersistentVolume');
+export const PODS = namespaced('', 'Pod');
+export const POD_TEMPLATES = namespaced('', 'PodTemplate');
+export const PVCS = namespaced('', 'PersistentVolumeClaim');
+export const SECRETS = namespaced('', 'Secret');
+export const SERVICES = namespaced('', 'Service');
+export const DEPLOYMENTS = namespaced('apps', 'Deployment');
+export const JOBS = namespaced('batch', 'Job');
+export const LEASES = namespaced('coordination.k8s.io', 'Lease');
+export const CRDS = clusterScoped('apiextensions.k8s.io', 'CustomResourceDefinition');
+export const ADMISSION_POLICIES = clusterScoped(
+  ADMISSION,
+  'ValidatingAdmissionPolicy',
+  'validatingadmissionpolicies',
+);
+export const ADMISSION_POLICY_BINDINGS = clusterScoped(ADMISSION, 'ValidatingAdmissionPolicyBinding');
+export const MUTATING_WEBHOOKS = clusterScoped(ADMISSION, 'MutatingWebhookConfiguration');
+export const VALIDATING_WEBHOOKS = clusterScoped(ADMISSION, 'ValidatingWebhookConfiguration');
+export const POD_CONTROLLERS = [
+  namespaced('apps', 'ReplicaSet'),
+  namespaced('apps', 'StatefulSet'),
+  namespaced('apps', 'DaemonSet'),
+  namespaced('', 'ReplicationController'),
+];
