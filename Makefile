@@ -1,6 +1,6 @@
 # The few commands a contributor needs. Everything else is in package.json.
 .DEFAULT_GOAL := help
-.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-data bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
+.PHONY: help demo demo-down lab lab-down test test-unit test-e2e test-changed test-all test-kind bench bench-timing bench-data bench-dr-test bench-drill bench-region bench-replication bench-scenarios lab-binaries crds
 
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
@@ -49,8 +49,10 @@ bench-timing: node_modules/.installed ## Compare the times that tests record wit
 bench-data: node_modules/.installed ## Measure the mover beside VolSync and Velero, on kind (ARGS="live peers large pruning" selects parts)
 	@node --import tsx test/bench/data.ts $(ARGS)
 
-bench-drill: node_modules/.installed ## Measure tests of a recovery point beside a failover of it (ARGS="500" for 500 objects)
-	@node --import tsx test/bench/drill.ts $(ARGS)
+bench-dr-test: node_modules/.installed ## Measure tests of a recovery point beside a failover of it (ARGS="500" for 500 objects)
+	@node --import tsx test/bench/dr-test.ts $(ARGS)
+
+bench-drill: bench-dr-test
 
 bench-region: node_modules/.installed ## Measure the loss of a region with 100 shops beside kubectl apply (ARGS="20" for 20)
 	@node --import tsx test/bench/region.ts $(ARGS)

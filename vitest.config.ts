@@ -25,7 +25,12 @@ export default defineConfig({
           // Loading the modules again for each file takes longer than the tests. A test must undo global changes.
           isolate: false,
           unstubEnvs: true,
-          include: ['src/**/*.test.ts', 'hack/**/*.test.ts', 'console/**/*.test.ts'],
+          include: [
+            'src/**/*.test.ts',
+            'hack/**/*.test.ts',
+            'console/**/*.test.ts',
+            'test/support/**/*.test.ts',
+          ],
           maxWorkers: ALL_CORES,
           testTimeout: 60_000,
         },

@@ -9,7 +9,7 @@ import { schemasOf } from '../src/api/crd.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
 import { KIND_CONDITIONS, SIGN_CONDITIONS, SIGN_FIELDS } from '../src/domain/graph/readiness/known-signs.ts';
 import { kindReadiness } from '../src/domain/graph/readiness.ts';
-import { executionReport, REPORT_FORMAT } from '../src/evidence/report.ts';
+import { executionReport, REPORT_FORMAT } from '../src/report/report.ts';
 import { catalogues } from './generate/catalogues.ts';
 import { type GeneratedFile, writeOrCheck } from './generate/generated-files.ts';
 import { readinessPage } from './generate/readiness-page.ts';

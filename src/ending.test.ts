@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { recordingLog } from '../test/support/kube/recording-log.ts';
 import { endNow } from './ending.ts';
-import { recordingLog } from './kube/testing/recording-log.ts';
 
 class EndedError extends Error {
   override readonly name = 'EndedError';

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { partialCluster } from '../test/support/region.ts';
 import type { Fields } from './api/fields.ts';
 import type { KubeObject } from './api/object.ts';
 import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
 import type { Cluster, InformerOptions } from './kube/cluster.ts';
-import { partialCluster } from './testing/region.ts';
 import { startTriggers } from './triggers.ts';
 
 /** @returns what shows an object to the watches, and answers which scenarios and executions that wakes */

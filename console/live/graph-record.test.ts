@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shopRecord } from '../../src/domain/graph/render/testing/shop.ts';
+import { shopRecord } from '../../test/support/graph/render/shop.ts';
 import { graphOf } from './graph-record.ts';
 
 const SHOP = { namespace: 'dr', name: 'shop' };

@@ -34,7 +34,8 @@ image() {
 lab_program() {
   local version path
   read -r _ version path < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts "$1")
-  ln -sf "$path" "$LAB/bin/$1"
+  # A second run finds the link itself on PATH.
+  [ "$path" -ef "$LAB/bin/$1" ] || ln -sf "$path" "$LAB/bin/$1"
 }
 
 say() { printf '== %s  %s\n' "$(date +%T)" "$*"; }

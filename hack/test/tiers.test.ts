@@ -31,8 +31,8 @@ describe('test files', () => {
 
 it.each([
   [
-    ['src/gates/gate.ts', 'src/drill/checks.ts'],
-    ['drill', 'moves'],
+    ['src/fencing/fence.ts', 'src/dr-test/checks.ts'],
+    ['dr-test', 'moves'],
   ],
   [['test/e2e/dns/switching.test.ts'], ['dns']],
   [['src/kube/informer.test.ts', 'README.md'], []],

@@ -8,7 +8,7 @@ export const CORE_FILES: readonly string[] = [
   'api/examples',
   'api/released',
   'cli/cli',
-  'drill/drill',
+  'dr-test/dr-test',
   'engine/capture-restore',
   'engine/released-point',
   'failover/operator-killed',
@@ -38,7 +38,7 @@ export const AREAS = [
   'console',
   'csi',
   'dns',
-  'drill',
+  'dr-test',
   'engine',
   'execution',
   'failover',
@@ -67,16 +67,16 @@ export const areaOf = (path: string): Area | undefined =>
 
 /** The first matching pattern decides. A path that matches none can affect every area. */
 const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
-  [/^(src|hack|console)\/.*\.test\.ts$/, []],
+  [/^(src|hack|console|test\/support)\/.*\.test\.ts$/, []],
   [/^(test\/(bench|kind|precision)|hack\/(kind|test))\/|^[A-Z]+\.md$/, []],
   // These areas execute commands and manifests from the docs.
   [/^docs\//, ['api', 'chart', 'monitoring']],
   [/^(src\/|test\/)?console[/-]/, ['console', 'chart']],
   [/^src\/(cli|domain\/overview)\//, ['cli', 'console']],
   [/^src\/(domain\/)?dns\//, ['dns', 'failover', 'moves']],
-  [/^src\/(domain\/)?drill\//, ['drill']],
-  [/^src\/(evidence|notify|domain\/notify|controllers\/notifications)\//, ['cli', 'failover']],
-  [/^src\/(gates|domain\/placement)\//, ['moves']],
+  [/^src\/(domain\/)?dr-test\//, ['dr-test']],
+  [/^src\/(report|notify|domain\/notify|controllers\/notifications)\//, ['cli', 'failover']],
+  [/^src\/(fencing|domain\/fencing)\//, ['moves']],
   [/^src\/(probes|domain\/health|controllers\/region-health)\//, ['health', 'failover']],
   [/^src\/metrics\//, ['monitoring', 'failover']],
   [/^src\/store\//, ['store', 'points', 'execution', 'velero']],
@@ -84,7 +84,7 @@ const AREAS_BY_PATH: readonly (readonly [RegExp, readonly Area[]])[] = [
   [/^src\/(domain\/|replication\/volumes\/)?mover\//, ['mover']],
   [
     /^src\/(domain|replication)\/volumes\//,
-    ['volumes', 'mover', 'drill', 'moves', 'points', 'standby', 'velero'],
+    ['volumes', 'mover', 'dr-test', 'moves', 'points', 'standby', 'velero'],
   ],
   [/^src\/replication\/velero\//, ['velero', 'moves']],
   [/^src\/replication\/hooks\//, ['hooks', 'velero']],

@@ -1,10 +1,19 @@
 /** The commands that move a scenario on purpose, and what the others make of one that has moved. */
 import { describe, expect, it } from 'vitest';
+import {
+  fileOf,
+  published,
+  region,
+  run,
+  scenario,
+  secret,
+  spec,
+  status,
+} from '../../test/support/cli/program.ts';
+import { closable, fenced, givenUp, plannedMove, turnedRound } from '../../test/support/moves.ts';
+import { anObject } from '../../test/support/objects.ts';
+import { anEnded, plan } from '../../test/support/report/execution.ts';
 import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { anEnded, plan } from '../evidence/testing/execution.ts';
-import { closable, fenced, givenUp, plannedMove, turnedRound } from '../testing/moves.ts';
-import { anObject } from '../testing/objects.ts';
-import { fileOf, published, region, run, scenario, secret, spec, status } from './testing/program.ts';
 
 const home = scenario({ status: { ...status, conditions: [closable] } });
 const acceptedSpec = drScenarioSpec.parse(spec);

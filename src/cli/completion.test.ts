@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { run, scenario } from './testing/program.ts';
+import { run, scenario } from '../../test/support/cli/program.ts';
 
 const objective = [scenario(), scenario({ metadata: { name: 'blog' } })];
 const candidates = async (...words: readonly string[]) => {

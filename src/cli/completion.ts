@@ -11,8 +11,8 @@ import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import type { ResourceType } from '../kube/cluster.ts';
-import { line } from './said.ts';
 import type { Surroundings } from './surroundings.ts';
+import { line } from './terminal-escape.ts';
 import { type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
 /** What a shell asks with. */

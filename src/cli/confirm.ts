@@ -5,8 +5,8 @@ import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import { line } from './said.ts';
 import type { Surroundings } from './surroundings.ts';
+import { line } from './terminal-escape.ts';
 
 export interface Consent {
   readonly yes?: true;

@@ -1,12 +1,12 @@
 import { randomBytes } from 'node:crypto';
 import { EventEmitter, once } from 'node:events';
 import { describe, expect, it } from 'vitest';
+import { kubeconfigText } from '../../test/support/cli/clusters.ts';
+import { run } from '../../test/support/cli/program.ts';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { unobservedClient } from '../kube/observers.ts';
 import { createTransport } from '../kube/transport.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { type ConsoleOptions, runConsole } from './console-command.ts';
-import { kubeconfigText } from './testing/clusters.ts';
-import { run } from './testing/program.ts';
 
 function start(options: ConsoleOptions, pages: readonly string[] = ['index.html']) {
   const stop = new AbortController();

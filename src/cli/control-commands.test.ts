@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { run, scenario } from '../../test/support/cli/program.ts';
+import { anObject } from '../../test/support/objects.ts';
 import type { KubeObject } from '../api/object.ts';
-import { anObject } from '../testing/objects.ts';
-import { run, scenario } from './testing/program.ts';
 
 const step = { id: 'restore/Deployment.apps/shop/web', kind: 'Restore', phase: 'Running' };
 const execution = (name: string, status: object, spec: object = {}): KubeObject =>

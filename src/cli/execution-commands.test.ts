@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { anEnded } from '../evidence/testing/execution.ts';
-import { point, region, run, scenario, status, type World } from './testing/program.ts';
+import { point, region, run, scenario, status, type World } from '../../test/support/cli/program.ts';
+import { anEnded } from '../../test/support/report/execution.ts';
 
 const { status: succeeded } = anEnded();
 const step = { id: 'restore/Deployment.apps/shop/web', kind: 'Restore', phase: 'Running' } as const;

@@ -1,14 +1,14 @@
 /** `antipode report EXECUTION`: what came of an execution, from its status. */
 
 import { hasEnded } from '../domain/execution/ended.ts';
-import type { ExecutionRecord } from '../evidence/report.ts';
-import { recordOf } from '../evidence/report-of.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import type { ExecutionRecord } from '../report/report.ts';
+import { recordOf } from '../report/report-of.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
 import { reportText } from './report-text.ts';
-import { json } from './said.ts';
+import { json } from './terminal-escape.ts';
 import type { TextFormat } from './with-objective.ts';
 
 /** @throws KubeError */

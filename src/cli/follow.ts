@@ -8,9 +8,9 @@ import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import { line } from './said.ts';
 import { span } from './span.ts';
 import type { Surroundings } from './surroundings.ts';
+import { line } from './terminal-escape.ts';
 
 const PAUSE = seconds(1);
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { point, published, run, scenario, status } from './testing/program.ts';
+import { point, published, run, scenario, status } from '../../test/support/cli/program.ts';
 
 describe('antipode graph', () => {
   it.each([

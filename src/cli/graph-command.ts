@@ -1,11 +1,11 @@
 /** `antipode graph`: shows the published graph of a scenario. */
 import type { DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
+import { describeLack } from '../domain/feasibility/missing-dependencies/lack.ts';
 import { renderDot, renderJson, renderMermaid } from '../domain/graph/render/diagram.ts';
 import { count } from '../domain/graph/render/names.ts';
 import { type GraphRecord, omissionText } from '../domain/graph/render/record.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { renderTree } from '../domain/graph/render/tree.ts';
-import { describeLack } from '../domain/protection/lacking/lack.ts';
 import { newestFirst } from '../domain/protection/point-order.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { kubeconfigText } from '../../test/support/cli/clusters.ts';
 import { instant } from '../domain/time.ts';
 import { chooseConnection } from './objective.ts';
-import { kubeconfigText } from './testing/clusters.ts';
 
 const now = instant(Date.parse('2026-06-01T00:00:00Z'));
 const files: Readonly<Record<string, string>> = {

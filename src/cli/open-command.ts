@@ -4,15 +4,15 @@ import { type ExecutionView, executionsOf } from '../controllers/executions.ts';
 import { findCondition } from '../domain/conditions.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { moves } from '../domain/execution/move-kinds.ts';
-import { nextEpoch } from '../domain/placement/epochs.ts';
-import { aimOf, newestOf } from '../domain/placement/placement.ts';
+import { nextEpoch } from '../domain/fencing/epochs.ts';
+import { aimOf, newestOf } from '../domain/fencing/placement.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { announcement, askFor, type Consent, withConsent } from './confirm.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, SCENARIOS, type Scenario, type ScenarioKey } from './read-scenario.ts';
-import { json } from './said.ts';
 import { teller } from './start-execution.ts';
 import type { Surroundings } from './surroundings.ts';
+import { json } from './terminal-escape.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
 
 type OpenOptions = AnswerOptions & Consent;

@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { KubeError } from '../kube/errors.ts';
-import { anObject, aWorkload } from '../testing/objects.ts';
 import {
   type Files,
   fileOf,
@@ -11,7 +9,9 @@ import {
   scenario,
   secret,
   spec,
-} from './testing/program.ts';
+} from '../../test/support/cli/program.ts';
+import { anObject, aWorkload } from '../../test/support/objects.ts';
+import { KubeError } from '../kube/errors.ts';
 
 const bothNamespaces = { resources: { namespaces: ['shop', 'shop-data'] } };
 

@@ -1,12 +1,13 @@
 /** A plan in words and columns, and as JSON. Pure. */
+
+import { rpoFindings } from '../domain/feasibility/feasibility.ts';
+import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import { isSame, type PlanDiff, type Prediction } from '../domain/graph/diff/plan-diff.ts';
 import { NAMESPACE_RULE } from '../domain/graph/infer/namespace-rule.ts';
 import { bytesText, count, leftOutText, shortened, shortener } from '../domain/graph/render/names.ts';
 import type { Evidence } from '../domain/graph/render/record.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { ruleText, wrapped } from '../domain/graph/render/tree.ts';
-import { rpoFindings } from '../domain/protection/feasibility.ts';
-import type { Finding } from '../domain/protection/feasibility-finding.ts';
 import type { SpecChange } from '../domain/protection/spec-diff.ts';
 import { formatDuration, millis, parseDuration } from '../domain/time.ts';
 import { type TransformReport, transformLines } from './plan-transforms.ts';

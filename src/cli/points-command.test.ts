@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../testing/objects.ts';
-import { run, scenario } from './testing/program.ts';
+import { run, scenario } from '../../test/support/cli/program.ts';
+import { anObject } from '../../test/support/objects.ts';
 
 const aPoint = (name: string, status: object, spec: object = {}) =>
   anObject('RecoveryPoint', `dr/${name}`, {

@@ -13,9 +13,9 @@ import type { Instant } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, type ScenarioKey } from './read-scenario.ts';
-import { json, line } from './said.ts';
 import { since } from './span.ts';
 import { table } from './table.ts';
+import { json, line } from './terminal-escape.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
 
 const POINTS = resourceOf(recoveryPointKind);

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { run, scenario, type World } from './testing/program.ts';
+import { run, scenario, type World } from '../../test/support/cli/program.ts';
 
 describe('antipode', () => {
   it.each<[string, readonly string[]]>([

@@ -3,9 +3,9 @@
  * Everything from outside (files, terminal, clock, clusters) is passed in.
  */
 import { Command, CommanderError, Option } from 'commander';
-import { visible } from '../evidence/words.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
+import { visible } from '../report/words.ts';
 import { COMPLETE, complete } from './completion.ts';
 import { addCompletionCommand } from './completion-command.ts';
 import { addConsoleCommand } from './console-command.ts';
@@ -18,7 +18,6 @@ import {
   addTestCommand,
 } from './execution-commands.ts';
 import { GRAPH_FORMATS, type GraphFormat, showGraph } from './graph-command.ts';
-import { harmless } from './harmless.ts';
 import { addKeyCommand } from './key-command.ts';
 import { addOpenCommand } from './open-command.ts';
 import { explainFailure, type Outcome, problem } from './outcome.ts';
@@ -26,6 +25,7 @@ import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
+import { harmless } from './restricted-client.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
 import { type Surroundings, styleOf } from './surroundings.ts';

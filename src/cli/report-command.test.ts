@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { anEnded } from '../evidence/testing/execution.ts';
-import { run } from './testing/program.ts';
+import { run } from '../../test/support/cli/program.ts';
+import { anEnded } from '../../test/support/report/execution.ts';
 
 const { object, spec, status } = anEnded();
 const of = (changes: object = {}) => ({

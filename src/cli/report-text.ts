@@ -1,9 +1,9 @@
 /** The report of an execution for people at a terminal. Pure. */
 import { counted } from '../domain/counted.ts';
-import type { ExecutionRecord } from '../evidence/report.ts';
-import { headline, judged, moment, whoAsked } from '../evidence/words.ts';
-import { line } from './said.ts';
+import type { ExecutionRecord } from '../report/report.ts';
+import { headline, judged, moment, whoAsked } from '../report/words.ts';
 import { table } from './table.ts';
+import { line } from './terminal-escape.ts';
 
 /** What came of it, in few lines. */
 export function summaryOf(report: ExecutionRecord): string {

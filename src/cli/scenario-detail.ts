@@ -1,6 +1,6 @@
 /** One scenario with what is not well, what runs, and its last test. Pure. */
 import type { Condition } from '../api/v1alpha1/common.ts';
-import { type DivergenceStatus, type GateStatus } from '../api/v1alpha1/dr-scenario-gates.ts';
+import { type DivergenceStatus, type GateStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { conditionOf } from '../domain/overview/assessment.ts';
 import {

@@ -8,11 +8,11 @@ import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
-import type { Rights } from './harmless.ts';
 import { type Outcome, problem } from './outcome.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import { json } from './said.ts';
+import type { Rights } from './restricted-client.ts';
 import type { Surroundings } from './surroundings.ts';
+import { json } from './terminal-escape.ts';
 import { SELF_REVIEW, whoAmI } from './who-am-i.ts';
 import type { AnswerOptions, TextFormat } from './with-objective.ts';
 

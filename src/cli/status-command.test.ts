@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../testing/objects.ts';
-import { region, run, scenario, status } from './testing/program.ts';
+import { region, run, scenario, status } from '../../test/support/cli/program.ts';
+import { anObject } from '../../test/support/objects.ts';
 
 const because = (type: string, reason: string, message: string) => ({
   type,

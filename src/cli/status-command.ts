@@ -3,10 +3,10 @@ import { overviewOf } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
-import { json } from './said.ts';
 import { detailOf } from './scenario-detail.ts';
 import { detailText, overviewText } from './status-text.ts';
 import { type Surroundings, styleOf } from './surroundings.ts';
+import { json } from './terminal-escape.ts';
 import { watch } from './watch.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
 

@@ -5,11 +5,11 @@ import type { Style } from '../domain/graph/render/style.ts';
 import type { Urgency } from '../domain/overview/assessment.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/overview.ts';
 import { type Instant, millis } from '../domain/time.ts';
-import { moment } from '../evidence/words.ts';
-import { line } from './said.ts';
+import { moment } from '../report/words.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
 import { since, span } from './span.ts';
 import { table } from './table.ts';
+import { line } from './terminal-escape.ts';
 import { volumesText } from './volumes-text.ts';
 
 export interface Shown {

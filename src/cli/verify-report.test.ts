@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
-import { makeKeyPair, readPrivateKey } from '../evidence/keys.ts';
-import { recordOf } from '../evidence/report-of.ts';
-import { signReport } from '../evidence/signed-report.ts';
-import { anEnded } from '../evidence/testing/execution.ts';
+import { run } from '../../test/support/cli/program.ts';
+import { anEnded } from '../../test/support/report/execution.ts';
+import { makeKeyPair, readPrivateKey } from '../report/keys.ts';
+import { recordOf } from '../report/report-of.ts';
+import { signReport } from '../report/signed-report.ts';
 import { bytesOf } from './file-size.ts';
-import { run } from './testing/program.ts';
 
 const pair = makeKeyPair();
 const key = readPrivateKey(pair.privateKey);

@@ -1,7 +1,7 @@
 /** `antipode report verify`: what a report in a file is about, and whether it is genuine. Needs no cluster. */
-import { type PublicKey, readPublicKey } from '../evidence/keys.ts';
-import { readReport } from '../evidence/signed-report.ts';
-import { visible } from '../evidence/words.ts';
+import { type PublicKey, readPublicKey } from '../report/keys.ts';
+import { readReport } from '../report/signed-report.ts';
+import { visible } from '../report/words.ts';
 import { FileTooLargeError } from './file-size.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { summaryOf } from './report-text.ts';

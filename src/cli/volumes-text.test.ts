@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { run, scenario, status } from './testing/program.ts';
+import { run, scenario, status } from '../../test/support/cli/program.ts';
 
 test('status shows each PVC with its consistency, why it is not protected, and its transfers', async () => {
   const [db, files, logs] = ['db', 'files', 'logs'].map((name) => `PersistentVolumeClaim/shop/${name}`);

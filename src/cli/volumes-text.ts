@@ -4,9 +4,9 @@ import { describeProgress, formatBytes } from '../domain/mover/progress.ts';
 import type { VolumeLine } from '../domain/overview/volume-lines.ts';
 import type { Instant } from '../domain/time.ts';
 import { claimName } from '../domain/volumes/unprotected.ts';
-import { line } from './said.ts';
 import { since } from './span.ts';
 import { table } from './table.ts';
+import { line } from './terminal-escape.ts';
 
 const TITLES = ['PVC', 'METHOD', 'CONSISTENCY', 'SIZE', 'COPY AGE', 'PRE-FILL AGE'];
 

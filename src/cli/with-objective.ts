@@ -1,9 +1,9 @@
 /** What commands share that talk to the objective cluster: their options, and the connection. */
 import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
-import { harmless, type Rights } from './harmless.ts';
 import { chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
+import { harmless, type Rights } from './restricted-client.ts';
 import type { Surroundings } from './surroundings.ts';
 
 export interface CommonOptions {

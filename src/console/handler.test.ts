@@ -3,9 +3,9 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { buffer } from 'node:stream/consumers';
 import { gunzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
+import { send, startConsole, textOf } from '../../test/support/console/console.ts';
 import { seconds } from '../domain/time.ts';
 import { LONGEST_BODY } from './read-body.ts';
-import { send, startConsole, textOf } from './testing/console.ts';
 
 const SCENARIOS = '/api/kube/apis/antipode.dev/v1alpha1/drscenarios';
 const EXECUTIONS = '/api/kube/apis/antipode.dev/v1alpha1/namespaces/dr/drexecutions';

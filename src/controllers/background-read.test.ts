@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { breakOff, LONGEST_READ, type LongRead, readBeside, unread } from './background-read.ts';
 
 const never = new AbortController().signal;

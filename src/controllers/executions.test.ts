@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { partialCluster } from '../../test/support/region.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { type DRExecutionStatus, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
 import { KubeError } from '../kube/errors.ts';
-import { partialCluster } from '../testing/region.ts';
 import { type ExecutionView, executionsOf, useOf } from './executions.ts';
 
 const execution = (

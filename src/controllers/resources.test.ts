@@ -1,6 +1,6 @@
 import { expect, test, vi } from 'vitest';
+import { partialCluster } from '../../test/support/region.ts';
 import { type Cluster } from '../kube/cluster.ts';
-import { partialCluster } from '../testing/region.ts';
 import { publishStatus } from './resources.ts';
 
 const object = {

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
-import { manifestOf } from '../domain/execution/testing/manifest.ts';
+import { manifestOf } from '../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../test/support/memory-cluster.ts';
+import { anObject } from '../../test/support/objects.ts';
 import type { OpenPoint } from '../replication/engine.ts';
-import { memoryCluster } from '../testing/memory-cluster.ts';
-import { anObject } from '../testing/objects.ts';
 import { standingLacks } from './standing-lacks.ts';
 
 const signal = new AbortController().signal;

@@ -1,7 +1,7 @@
 /** Which of the things that an application will lack the recovery region has all the same: somebody has seen to them. */
 import { parseRefKey } from '../api/object.ts';
-import { missingHosts, type Places } from '../domain/protection/lacking/hosts.ts';
-import type { Lack } from '../domain/protection/lacking/lack.ts';
+import { missingHosts, type Places } from '../domain/feasibility/missing-dependencies/hosts.ts';
+import type { Lack } from '../domain/feasibility/missing-dependencies/lack.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { OpenPoint } from '../replication/engine.ts';

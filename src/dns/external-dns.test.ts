@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
+import { memoryCluster } from '../../test/support/memory-cluster.ts';
+import { partialCluster } from '../../test/support/region.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { DnsRecord } from '../domain/dns/desired.ts';
-import { memoryCluster } from '../testing/memory-cluster.ts';
-import { partialCluster } from '../testing/region.ts';
 import { announcedNames, announcement, externalDnsAnnouncer, serviceName } from './external-dns.ts';
 
 const scenario = { namespace: 'dr', name: 'shop' };

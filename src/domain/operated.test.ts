@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { anObject, aWorkload, controlledBy } from '../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../api/object.ts';
-import { anObject, aWorkload, controlledBy } from '../testing/objects.ts';
 import { isUnattended, operatedFor } from './operated.ts';
 import { seconds } from './time.ts';
 

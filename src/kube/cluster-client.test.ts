@@ -1,15 +1,20 @@
 import type { ServerResponse } from 'node:http';
 import { afterEach, expect, test } from 'vitest';
+import {
+  connectionFrom,
+  kubeconfigOf,
+  startServer,
+  type TestServer,
+} from '../../test/support/kube/api-server.ts';
+import { CERTIFICATE, KEY_OF_CERTIFICATE } from '../../test/support/kube/certificates.ts';
+import { silent } from '../../test/support/silent-log.ts';
 import { systemClock } from '../clock.ts';
 import { instant } from '../domain/time.ts';
-import { silent } from '../testing/silent-log.ts';
 import type { ResourceType } from './cluster.ts';
 import { createCluster } from './cluster-client.ts';
 import type { Connection } from './kubeconfig.ts';
 import { unobservedClient } from './observers.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
-import { connectionFrom, kubeconfigOf, startServer, type TestServer } from './testing/api-server.ts';
-import { CERTIFICATE, KEY_OF_CERTIFICATE } from './testing/certificates.ts';
 
 const IN_2026 = instant(Date.parse('2026-06-01T00:00:00Z'));
 const never = new AbortController().signal;

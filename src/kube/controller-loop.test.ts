@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { recordingLog } from '../../test/support/kube/recording-log.ts';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { runController } from './controller-loop.ts';
 import { orAborted } from './deadline.ts';
 import { unobservedReconciles } from './observers.ts';
 import { after, done, type Key, type Reconcile } from './reconciler.ts';
-import { recordingLog } from './testing/recording-log.ts';
 import { createWorkQueue } from './work-queue.ts';
 
 /** Waits until the run is cut off. */

@@ -1,7 +1,7 @@
 import { PassThrough } from 'node:stream';
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { orAborted } from './deadline.ts';
 import { exec } from './exec.ts';
 import type { Transport, UpgradedSocket } from './transport.ts';

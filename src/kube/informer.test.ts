@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { silent } from '../../test/support/silent-log.ts';
 import { type Millis, millis, minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
-import { silent } from '../testing/silent-log.ts';
 import type { ResourceType } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import { startInformer } from './informer.ts';

@@ -2,9 +2,9 @@ import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { expect, onTestFinished, test } from 'vitest';
+import { CERTIFICATE, KEY_OF_CERTIFICATE, OTHER_KEY } from '../../test/support/kube/certificates.ts';
 import { instant, toRfc3339 } from '../domain/time.ts';
 import { type KubeconfigOrigin, parseKubeconfig } from './kubeconfig.ts';
-import { CERTIFICATE, KEY_OF_CERTIFICATE, OTHER_KEY } from './testing/certificates.ts';
 
 const IN_2026 = instant(Date.parse('2026-06-01T00:00:00Z'));
 const fromSecret: KubeconfigOrigin = { kind: 'secret' };

@@ -1,7 +1,8 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { recordingLog } from '../../test/support/kube/recording-log.ts';
+import { type ManualClock, manualClock } from '../../test/support/manual-clock.ts';
 import { instant, type Millis, millis, seconds } from '../domain/time.ts';
-import { type ManualClock, manualClock } from '../testing/manual-clock.ts';
 import { orAborted } from './deadline.ts';
 import {
   DEFAULT_ELECTION_TIMING,
@@ -10,7 +11,6 @@ import {
   runAsLeader,
 } from './leader-election.ts';
 import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
-import { recordingLog } from './testing/recording-log.ts';
 
 type Link = 'up' | 'refusing' | 'hanging' | 'losing-answers';
 

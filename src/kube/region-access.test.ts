@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { CERTIFICATE, KEY_OF_CERTIFICATE } from '../../test/support/kube/certificates.ts';
 import type { KubeObject } from '../api/object.ts';
 import { instant } from '../domain/time.ts';
 import { expiry, kubeconfigText, regionConnection, secretPlace } from './region-access.ts';
-import { CERTIFICATE, KEY_OF_CERTIFICATE } from './testing/certificates.ts';
 
 const region: KubeObject = {
   apiVersion: 'antipode.dev/v1alpha1',

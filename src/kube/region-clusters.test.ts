@@ -1,16 +1,16 @@
 import { expect, test } from 'vitest';
+import { kubeconfigOf } from '../../test/support/kube/api-server.ts';
+import { CERTIFICATE } from '../../test/support/kube/certificates.ts';
+import { type ManualClock, manualClock } from '../../test/support/manual-clock.ts';
+import { partialCluster } from '../../test/support/region.ts';
+import { silent } from '../../test/support/silent-log.ts';
 import type { KubeObject } from '../api/object.ts';
 import { instant, millis, seconds } from '../domain/time.ts';
-import { type ManualClock, manualClock } from '../testing/manual-clock.ts';
-import { partialCluster } from '../testing/region.ts';
-import { silent } from '../testing/silent-log.ts';
 import type { Cluster, ClusterAccess, Informer, InformerOptions, ResourceType } from './cluster.ts';
 import type { Connection } from './kubeconfig.ts';
 import { startRegionClusters } from './region-clusters.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
 import { CLOSE_GRACE } from './retired-clients.ts';
-import { kubeconfigOf } from './testing/api-server.ts';
-import { CERTIFICATE } from './testing/certificates.ts';
 
 const never = new AbortController().signal;
 const WEST = 'https://west.test:6443';

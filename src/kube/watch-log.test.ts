@@ -1,8 +1,7 @@
 import { expect, test } from 'vitest';
+import { recordingLog } from '../../test/support/kube/recording-log.ts';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
-
-import { recordingLog } from './testing/recording-log.ts';
 import { watchLog } from './watch-log.ts';
 
 function listen() {

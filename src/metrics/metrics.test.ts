@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { sampleMetrics } from '../../test/support/metrics/sample-metrics.ts';
 import { instant, millis, minutes } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { createMetrics } from './metrics.ts';
-import { sampleMetrics } from './testing/sample-metrics.ts';
 
 test('of a scenario that is forgotten, no gauge is left', async () => {
   const metrics = sampleMetrics(manualClock());

@@ -6,9 +6,9 @@ import { collectDefaultMetrics, Registry } from 'prom-client';
 import type { Verdict, ZoneState } from '../api/v1alpha1/region-health.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
+import { type ProofFacts, proofMetrics } from './dr-test-metrics.ts';
 import { type MachineryMetrics, machineryMetrics } from './machinery-metrics.ts';
 import { executionMetrics, regionMetrics } from './operation-metrics.ts';
-import { type ProofFacts, proofMetrics } from './proof-metrics.ts';
 import { type ScenarioFacts, scenarioMetrics } from './scenario-metrics.ts';
 import { type ScenarioState, stateMetrics } from './state-metrics.ts';
 

@@ -3,9 +3,9 @@ import { readdirSync, readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { load } from 'js-yaml';
 import { beforeAll, describe, expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { sampleMetrics } from '../../test/support/metrics/sample-metrics.ts';
 import { arrayAt, textAt } from '../api/fields.ts';
-import { manualClock } from '../testing/manual-clock.ts';
-import { sampleMetrics } from './testing/sample-metrics.ts';
 
 const ROOT = join(import.meta.dirname, '../..');
 const RUNBOOKS = join(ROOT, 'docs/runbooks');

@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
+import { aRegion } from '../../test/support/notify/statuses.ts';
 import { saidBy } from '../domain/notify/said.ts';
-import { aRegion } from '../domain/notify/testing/statuses.ts';
 import { instant } from '../domain/time.ts';
 import { webhookMessage } from './messages.ts';
 

@@ -8,11 +8,11 @@ import { type AddressInfo, createServer as createTcpServer, type Server, type So
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { afterEach, describe, expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { recordTiming } from '../../test/support/timing.ts';
 import { systemClock } from '../clock.ts';
 import type { ProbeOutcome } from '../domain/health/probe-history.ts';
 import { millis, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
-import { recordTiming } from '../testing/timing.ts';
 import { proberFor } from './prober.ts';
 import { resolveHost } from './resolve.ts';
 

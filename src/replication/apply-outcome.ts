@@ -1,7 +1,7 @@
 /** How a point is restored or rehearsed, and what came of it for each object. */
 import type { KubeObject } from '../api/object.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
-import type { Finding } from '../domain/protection/feasibility-finding.ts';
+import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 
 /** Why an object was not applied, and what a person can do; the `message` beside it says both. */

@@ -23,9 +23,9 @@ import { nothingKnown } from './points/survey.ts';
 import { openTimed } from './points/timed-read.ts';
 import { wantedPoint } from './points/wanted-point.ts';
 import { type ClusterLimits, clusterLimits } from './restore/cluster-limits.ts';
+import { rehearse } from './restore/dry-run/rehearse.ts';
 import { handOver } from './restore/hand-over.ts';
 import { preflight } from './restore/preflight.ts';
-import { rehearse } from './restore/rehearsal/rehearse.ts';
 import { restoreObjects } from './restore/restore.ts';
 import { sessions } from './restore/sessions.ts';
 import { endStandby } from './restore/standby/remove.ts';
@@ -33,11 +33,11 @@ import { keepStandby } from './restore/standby/standby.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 import type { Mirrors } from './source/mirrors.ts';
 import { pointsInUse, removeSnapshotsOfNone } from './volumes/clean/clean.ts';
-import { createTrials } from './volumes/cut/trials.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
 import { placedClaims } from './volumes/place/placed-claims.ts';
-import { proveClaims } from './volumes/prove/prove.ts';
+import { createTrials } from './volumes/snapshot/trials.ts';
+import { proveClaims } from './volumes/verify/prove.ts';
 
 export interface NativeEngineDeps {
   readonly store: Store;

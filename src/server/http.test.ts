@@ -1,8 +1,8 @@
 import { request } from 'node:http';
 import { networkInterfaces } from 'node:os';
 import { afterEach, expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { createMetrics } from '../metrics/metrics.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { type RunningServer, serve } from './http.ts';
 import { parseListen } from './listen.ts';
 

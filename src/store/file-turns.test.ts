@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { millis, minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { createFileTurns, threadsFrom } from './file-turns.ts';
 
 const never = new AbortController().signal;

@@ -6,14 +6,14 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import fc from 'fast-check';
 import { afterEach, beforeEach, expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
+import { directoryStore } from '../../test/support/store/directory-store.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { createFileTurns, DEFAULT_THREADS } from './file-turns.ts';
 import { filesystemStore } from './filesystem.ts';
 import { explain } from './filesystem-errors.ts';
 import { createRateLimiter, LARGEST_CHUNK } from './rate-limit.ts';
 import { InvalidKeyError, type Store, StoreError } from './store.ts';
-import { directoryStore } from './testing/directory-store.ts';
 
 const signal = new AbortController().signal;
 const bytes = (text: string): Uint8Array => Buffer.from(text);

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { millis, type Tick, tick } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { createRateLimiter, LARGEST_CHUNK, limitedChunks, parseBandwidth, schedule } from './rate-limit.ts';
 
 test('however writes come, no stretch of time holds more than its share and one of them', () => {

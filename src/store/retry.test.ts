@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { ATTEMPTS, retrying } from './retry.ts';
 
 const random = (): number => 0.5;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { seconds } from '../domain/time.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { s3Access } from './s3-access.ts';
 import { StoreError } from './store.ts';
 

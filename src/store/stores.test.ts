@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { manualClock } from '../testing/manual-clock.ts';
 import { createStores, placeKey } from './stores.ts';
 
 const stores = createStores('/var/lib/antipode', {

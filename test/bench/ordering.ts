@@ -9,7 +9,7 @@ import { type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
 import { buildGraph } from '../../src/domain/graph/order.ts';
 import { servingOf } from '../../src/domain/graph/serving.ts';
 import { nextReferences } from '../../src/domain/graph/support.ts';
-import { anObject } from '../../src/testing/objects.ts';
+import { anObject } from '../support/objects.ts';
 import type { Figure } from './figures.ts';
 
 /** Sizes, and the limit in milliseconds: closure and order of 5,000 objects in half a second, the others in proportion. */

@@ -12,8 +12,8 @@ import { systemClock } from '../../src/clock.ts';
 import { millis } from '../../src/domain/time.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
 import { nativeEngine } from '../../src/replication/native.ts';
-import { directoryStore } from '../../src/store/testing/directory-store.ts';
 import { connect, quiet } from '../e2e/connect.ts';
+import { directoryStore } from '../support/store/directory-store.ts';
 import { scenarioToMeasure } from './restore-execution.ts';
 import { bareClient, mixedLoad, pointOf, restoreUnits } from './restore-load.ts';
 

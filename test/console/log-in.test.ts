@@ -5,7 +5,7 @@ import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import { systemClock } from '../../src/clock.ts';
 import { pagesIn } from '../../src/console/pages.ts';
-import { startClusterConsole } from '../../src/console/testing/cluster-console.ts';
+import { startClusterConsole } from '../support/console/cluster-console.ts';
 import { openPage, picture, problemsOf, SIZES, THEMES } from './browser.ts';
 import { bundled } from './bundled.ts';
 

@@ -1,6 +1,6 @@
 /** Planned moves in the console, and a scenario that has moved. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { aCondition, closable, fenced, givenUp, turnedRound } from '../../src/testing/moves.ts';
+import { aCondition, closable, fenced, givenUp, turnedRound } from '../support/moves.ts';
 import { openPage, problemsOnScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { ODD, object } from './sample-object.ts';

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../src/api/object.ts';
 import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import type { GraphRecord } from '../../src/domain/graph/render/record.ts';
-import { shopRecord } from '../../src/domain/graph/render/testing/shop.ts';
+import { shopRecord } from '../support/graph/render/shop.ts';
 import { ODD } from './sample-object.ts';
 
 export function graphOf(scenario: string, record: GraphRecord): KubeObject {

@@ -5,9 +5,9 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { z } from 'zod';
 import { ADD_ON_TIMEOUT_MS } from '../../hack/harness/add-on.ts';
 import { waitFor } from '../../hack/harness/wait.ts';
-import { sampleMetrics } from '../../src/metrics/testing/sample-metrics.ts';
 import { type RunningServer, serve } from '../../src/server/http.ts';
-import { manualClock } from '../../src/testing/manual-clock.ts';
+import { manualClock } from '../support/manual-clock.ts';
+import { sampleMetrics } from '../support/metrics/sample-metrics.ts';
 import { type Prometheus, startPrometheus } from './prometheus.ts';
 
 const FILES = join(import.meta.dirname, '../../charts/antipode/files');

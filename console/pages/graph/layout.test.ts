@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { shopRecord } from '../../../src/domain/graph/render/testing/shop.ts';
+import { shopRecord } from '../../../test/support/graph/render/shop.ts';
 import type { Area } from './drawing.ts';
 import { draw } from './layout.ts';
 import { sketchOf } from './sketch.ts';

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
-import { shopRecord } from '../../../src/domain/graph/render/testing/shop.ts';
+import { shopRecord } from '../../../test/support/graph/render/shop.ts';
 import { type Sketch, sketchOf } from './sketch.ts';
 
 /** `from` needs all of `to`. */

@@ -1,5 +1,5 @@
 /** After a move: which region is closed, and what that had of its own. */
-import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-gates.ts';
+import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';

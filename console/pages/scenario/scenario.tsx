@@ -1,8 +1,9 @@
 /** One scenario: what would be lost now, what there is to recover from, and what proves it. */
+
+import { oriented } from '../../../src/domain/fencing/reverse.ts';
 import { isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
-import { oriented } from '../../../src/domain/placement/reverse.ts';
 import { type ExecutionNow, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { type World } from '../../live/world.ts';

@@ -1,10 +1,10 @@
 /** What comes of a scenario as it is filled in: its forecast, and what differs from the one that is in force. Pure. */
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import { measuredDurations } from '../../../src/domain/feasibility/durations.ts';
+import { forecast } from '../../../src/domain/feasibility/forecast.ts';
 import { nothing, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import type { ExecutionObject } from '../../../src/domain/overview/facts.ts';
-import { measuredDurations } from '../../../src/domain/protection/durations.ts';
-import { forecast } from '../../../src/domain/protection/forecast.ts';
 
 interface Facts {
   readonly record: GraphRecord;

@@ -4,7 +4,7 @@ import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
 import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
-import { divergenceStatus, gatesStatus, movedBy } from './dr-scenario-gates.ts';
+import { divergenceStatus, gatesStatus, movedBy } from './dr-scenario-fencing.ts';
 import { notify } from './dr-scenario-notify.ts';
 import { missingStatus, pointStatus, pointsStatus, vanishedStatus } from './dr-scenario-points.ts';
 import { replication } from './dr-scenario-replication.ts';

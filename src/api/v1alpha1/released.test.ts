@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { RELEASED_OBJECT_FILES, releasedObjects } from '../../testing/released.ts';
+import { RELEASED_OBJECT_FILES, releasedObjects } from '../../../test/support/released.ts';
 import { kinds } from './kinds.ts';
 
 describe.each(RELEASED_OBJECT_FILES)('%s/%s', async (version, file) => {

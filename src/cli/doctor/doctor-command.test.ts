@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { region, run, scenario, status, type World } from '../../../test/support/cli/program.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { toCrd } from '../../api/crd.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
-import { anObject } from '../../testing/objects.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
-import { region, run, scenario, status, type World } from '../testing/program.ts';
 
 const definitions = kinds.flatMap((kind): readonly KubeObject[] => {
   const made = toCrd(kind);

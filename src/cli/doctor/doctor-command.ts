@@ -4,8 +4,8 @@ import type { Style } from '../../domain/graph/render/style.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { type Outcome, problem } from '../outcome.ts';
 import { readFacts } from '../read-overview.ts';
-import { json, line } from '../said.ts';
 import { type Surroundings, styleOf } from '../surroundings.ts';
+import { json, line } from '../terminal-escape.ts';
 import {
   type AddCommand,
   type AnswerOptions,

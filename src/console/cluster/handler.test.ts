@@ -1,8 +1,8 @@
 import type { IncomingHttpHeaders } from 'node:http';
 import { afterEach, describe, expect, it } from 'vitest';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { startClusterConsole } from '../testing/cluster-console.ts';
-import { type Asked, send, textOf } from '../testing/console.ts';
+import { startClusterConsole } from '../../../test/support/console/cluster-console.ts';
+import { type Asked, send, textOf } from '../../../test/support/console/console.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
 
 const SCENARIOS = '/api/kube/apis/antipode.dev/v1alpha1/drscenarios';
 const HOST = 'console.example';

@@ -1,5 +1,5 @@
 /** The page that asks for a token. It works without scripts, and has the looks of the console. */
-import { html, type Markup, toText } from '../../evidence/page/markup.ts';
+import { html, type Markup, toText } from '../../report/page/markup.ts';
 
 export interface LogInPage {
   /** Why somebody sees it who has asked for something else. */

@@ -1,10 +1,11 @@
 import { describe, expect, test } from 'vitest';
+import { clockOf, depsOf, engineOf, openPoint, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { transforms as transformsSchema } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { hooks as hooksSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Observation, runningSteps } from '../../domain/execution/reducer.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { tick } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../../replication/apply-outcome.ts';
@@ -13,7 +14,6 @@ import type { HookOutcome } from '../../replication/hooks/run-hooks.ts';
 import { StoreError } from '../../store/store.ts';
 import { act, dueSteps } from './act.ts';
 import { type ExecutionDeps, emptyCache } from './deps.ts';
-import { clockOf, depsOf, engineOf, openPoint, worldOf } from './testing/world.ts';
 
 const never = new AbortController().signal;
 const prepare: StepStatus = { id: 'prepare', kind: 'Prepare', phase: 'Running' };

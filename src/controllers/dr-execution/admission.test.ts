@@ -1,8 +1,14 @@
 import { expect, it } from 'vitest';
+import {
+  clockOf,
+  depsOf,
+  engineOf,
+  scenarioSpec,
+  worldOf,
+} from '../../../test/support/dr-execution/world.ts';
 import { admission } from './admission.ts';
 import { emptyCache } from './deps.ts';
 import type { AdmissionWorld } from './gather-admission.ts';
-import { clockOf, depsOf, engineOf, scenarioSpec, worldOf } from './testing/world.ts';
 
 const { execution } = worldOf([]);
 const TIME = '2026-11-23T13:05:59Z';

@@ -13,7 +13,7 @@ import { reduce } from '../../domain/execution/reducer.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
-import { hasFinalizer } from '../gates-finalizer.ts';
+import { hasFinalizer } from '../fencing-finalizer.ts';
 import { admission } from './admission.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';

@@ -1,18 +1,18 @@
 /** Whole executions, driven by the loop as in the operator, through what takes its time. */
 import { afterEach, describe, expect, test } from 'vitest';
+import { type Driven, driven } from '../../../test/support/dr-execution/driven.ts';
+import { engineOf, openPoint, scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { announcement } from '../../dns/external-dns.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { type Clock, type Millis, minutes, seconds } from '../../domain/time.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { type Engine, PointDamagedError } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import { StoreError } from '../../store/store.ts';
-import { anObject } from '../../testing/objects.ts';
-import { type Driven, driven } from './testing/driven.ts';
-import { engineOf, openPoint, scenarioSpec, worldOf } from './testing/world.ts';
 
 let operator: Driven | undefined;
 afterEach(() => operator?.stop());

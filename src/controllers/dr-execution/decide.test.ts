@@ -1,13 +1,13 @@
 import { describe, expect, test } from 'vitest';
+import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { fromRfc3339, instant } from '../../domain/time.ts';
 import { abandonedStatus, nextStatus, refusedStatus } from './decide.ts';
 import { freezePlan } from './plan-execution.ts';
-import { scenarioSpec, worldOf } from './testing/world.ts';
 
 const now = fromRfc3339('2026-01-01T00:01:30.000Z') ?? instant(0);
 const step = (

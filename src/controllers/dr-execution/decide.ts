@@ -8,7 +8,7 @@ import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execut
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
-import { checkTimeout } from '../../domain/drill/check-timeout.ts';
+import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
 import { type ExecutionPlan, isMove, isPutBack } from '../../domain/execution/plan-kind.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';

@@ -20,7 +20,7 @@ import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { type LongRead, unread } from '../background-read.ts';
-import type { FailoverTurns } from '../failover-turns/turns.ts';
+import type { FailoverTurns } from '../failover-queue/turns.ts';
 import { type Watched } from '../notifications/audience.ts';
 import type { HookRuns } from './hook-runs.ts';
 import { type FoundScenario } from './scenario-of.ts';

@@ -9,7 +9,7 @@ import { unfinishedOf } from '../../domain/execution/earlier.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
 import { MOVES } from '../../domain/execution/move-kinds.ts';
 import { lastEndedMove } from '../../domain/execution/wait-period.ts';
-import { oriented } from '../../domain/placement/reverse.ts';
+import { oriented } from '../../domain/fencing/reverse.ts';
 import { claimsOf } from '../../domain/protection/data-at-risk.ts';
 import { openQuestion } from '../../domain/protection/vanished.ts';
 import type { Clock } from '../../domain/time.ts';

@@ -1,11 +1,11 @@
 import { describe, expect, it } from 'vitest';
+import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import { OPEN_TO_ALL } from '../../domain/access.ts';
 import { instant } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { gather } from './gather.ts';
 import { gatherAdmission } from './gather-admission.ts';
-import { scenarioSpec, worldOf } from './testing/world.ts';
 
 const key = { namespace: 'dr', name: 'fire' };
 const signal = new AbortController().signal;

@@ -1,4 +1,7 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { hooks as hooksSchema } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Millis, millis, seconds } from '../../domain/time.ts';
@@ -6,9 +9,6 @@ import type { ExecResult } from '../../kube/cluster.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { keyFromText } from '../../kube/reconciler.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { createHookRuns } from './hook-runs.ts';
 
 const never = new AbortController().signal;

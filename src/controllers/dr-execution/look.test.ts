@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import type { ListOptions, ResourceType } from '../../kube/cluster.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { lookAt } from './look.ts';
 
 const signal = new AbortController().signal;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { depsOf, worldOf } from '../../../test/support/dr-execution/world.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { StoreError } from '../../store/store.ts';
 import { emptyCache } from './deps.ts';
 import { openPoint, reasonOf } from './open-point.ts';
-import { depsOf, worldOf } from './testing/world.ts';
 
 it('knows what ends an execution and what it waits for, also of a backup that the rules in force put in no order', () => {
   expect(reasonOf(new StoreError('StoreUnavailable', 'no answer'))).toBe('StoreUnavailable');

@@ -8,7 +8,7 @@ import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis } from '../../domain/time.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
 import { asItRan } from '../../replication/points/as-it-ran.ts';
-import { pointToRestore } from '../../replication/points/drill-point.ts';
+import { pointToRestore } from '../../replication/points/dr-test-point.ts';
 import { homePoint } from '../../replication/points/home-point.ts';
 import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { chosenPoint, keysNamed } from '../../replication/points/wanted-point.ts';

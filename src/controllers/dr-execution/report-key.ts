@@ -5,11 +5,11 @@
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { type KeyTexts, readPrivateKey, type SigningKey } from '../../evidence/keys.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { createUnlessThere } from '../../kube/create-unless-there.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { secretReader } from '../../kube/secrets.ts';
+import { type KeyTexts, readPrivateKey, type SigningKey } from '../../report/keys.ts';
 
 export const REPORT_KEY_SECRET = 'antipode-report-key';
 const PRIVATE = 'private.pem';

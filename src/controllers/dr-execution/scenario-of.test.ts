@@ -1,8 +1,8 @@
 import { expect, test, vi } from 'vitest';
+import { scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import { type Cluster } from '../../kube/cluster.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { readOnChange } from './scenario-of.ts';
-import { scenarioSpec, worldOf } from './testing/world.ts';
 
 const signal = new AbortController().signal;
 const version = (resourceVersion: string, uid = 'uid-1') => ({

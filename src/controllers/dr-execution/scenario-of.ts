@@ -9,7 +9,7 @@ import {
 } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { isGone } from '../gates-finalizer.ts';
+import { isGone } from '../fencing-finalizer.ts';
 import { resourceOf } from '../resources.ts';
 
 export interface FoundScenario {

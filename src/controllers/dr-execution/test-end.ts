@@ -1,10 +1,10 @@
 /** The end of a test for its report: what it did without, and after a failure what is otherwise than when it last succeeded. */
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { changesSince } from '../../domain/drill/changes.ts';
-import { drillFindings } from '../../domain/drill/findings.ts';
+import { changesSince } from '../../domain/dr-test/changes.ts';
+import { drillFindings } from '../../domain/dr-test/findings.ts';
 import { outcomeOf } from '../../domain/execution/reducer.ts';
-import { isDrillPoint } from '../../replication/points/drill-point.ts';
+import { isDrillPoint } from '../../replication/points/dr-test-point.ts';
 import { StoreError } from '../../store/store.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';

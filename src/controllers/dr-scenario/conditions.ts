@@ -11,7 +11,7 @@ import { rpoState } from '../../domain/protection/schedule.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision, refusalIn } from './decide.ts';
-import type { Look, Seen } from './look/look.ts';
+import type { Look, Seen } from './preview/preview.ts';
 import type { ScenarioWorld } from './world.ts';
 
 const condition = (

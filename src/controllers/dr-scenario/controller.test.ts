@@ -1,12 +1,18 @@
 /** The whole reconcile of a scenario, against an objective in memory and an engine that answers as told. */
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
+import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { partialEngine } from '../../../test/support/partial-engine.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import { type DRScenarioStatus, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { OPEN_TO_ALL } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { seconds, toRfc3339 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { orAborted } from '../../kube/deadline.ts';
@@ -16,18 +22,12 @@ import type { Rehearsal } from '../../replication/apply-outcome.ts';
 import type { PublishedPoint } from '../../replication/engine.ts';
 import type { KeptPoint, PointSummary } from '../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { partialEngine } from '../../testing/partial-engine.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
-import { createAppearances } from './capture/appearances.ts';
 import { createCaptures } from './capture/captures.ts';
+import { createAppearances } from './capture/namespace-poller.ts';
 import { runCapture } from './capture/run-capture.ts';
 import { drScenarioReconciler } from './controller.ts';
 import { createReviews } from './feasibility/feasible-reviews.ts';
 import { createDiscovery } from './points/discovery.ts';
-import { shopSpec } from './testing/world.ts';
 
 const key = { namespace: 'dr', name: 'shop' };
 const summaryOf = ({ manifest, digest }: PublishedPoint, scenario: ScenarioIdentity): PointSummary => ({

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { anExecution, aRegion, aWorld, shopSpec } from '../../../test/support/dr-scenario/world.ts';
 import { afterAttempt, nothingRemembered } from '../../domain/protection/past-captures.ts';
 import { instant, millis, minutes, seconds, type Tick, tick } from '../../domain/time.ts';
 import { type Decision, decide } from './decide.ts';
-import { anExecution, aRegion, aWorld, shopSpec } from './testing/world.ts';
 
 const now = { tick: 1_000_000 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const decideOn = (world: Parameters<typeof decide>[0], cache = nothingRemembered): Decision =>

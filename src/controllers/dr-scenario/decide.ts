@@ -7,7 +7,7 @@ import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
-import { oriented } from '../../domain/placement/reverse.ts';
+import { oriented } from '../../domain/fencing/reverse.ts';
 import { type Acceptance, accept, needsTrial, REFUSALS } from '../../domain/protection/acceptance.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
@@ -18,7 +18,7 @@ import { type CaptureDecision, type Now, scheduled } from './capture/capture-due
 import type { Judged } from './capture/outcome.ts';
 import { failoverFacts } from './failover/failover-facts.ts';
 import { type NameAway, namesAway } from './failover/names-away.ts';
-import { isClosedIn } from './gates/view.ts';
+import { isClosedIn } from './fencing/view.ts';
 import { rightsOf, type ScenarioWorld } from './world.ts';
 
 export interface Decision {

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
 import { seconds } from '../../domain/time.ts';
 import { nextLook } from './next-look.ts';
-import { shopSpec } from './testing/world.ts';
 
 test.each([
   ['FailedOver', 3, 10],

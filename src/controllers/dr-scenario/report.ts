@@ -11,8 +11,8 @@ import { type Key, keyText } from '../../kube/reconciler.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision } from './decide.ts';
+import { proofFacts } from './dr-test/schedule.ts';
 import type { Stored } from './points/stored.ts';
-import { proofFacts } from './proof/tests.ts';
 import { stateForMetrics } from './state-for-metrics.ts';
 import { type ScenarioWorld } from './world.ts';
 

@@ -1,12 +1,12 @@
 /** Whatever clusters, stores and commands say, and at whatever length, the API server takes the status that tells it. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
+import { anExecution, aRegion, aWorld } from '../../../test/support/dr-scenario/world.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { nothingRemembered } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
 import { statusFor } from './status.ts';
-import { anExecution, aRegion, aWorld } from './testing/world.ts';
 
 const now = { tick: 0 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const anyText = fc.nat({ max: 12_000 }).map((length) => 'E'.repeat(length));

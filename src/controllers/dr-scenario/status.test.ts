@@ -1,13 +1,13 @@
 import { describe, expect, it } from 'vitest';
+import { aRegion, aWorld, shopSpec } from '../../../test/support/dr-scenario/world.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { afterAttempt, nothingRemembered } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
-import type { Announcement } from './names/dns-condition.ts';
+import type { Announcement } from './dns/dns-condition.ts';
 import type { Stored } from './points/stored.ts';
 import { statusFor } from './status.ts';
-import { aRegion, aWorld, shopSpec } from './testing/world.ts';
 
 const noon = instant(Date.parse('2026-03-01T12:00:00Z'));
 const now = { tick: 0 as Tick, instant: noon };

@@ -27,14 +27,14 @@ import {
   volumesCondition,
 } from './conditions.ts';
 import type { Decision } from './decide.ts';
+import { dnsCondition, type NamesOutcome } from './dns/dns-condition.ts';
+import { proofOf } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/feasible-view.ts';
 import { lastExecution } from './last-execution.ts';
-import { type Look, type Seen, seenBy } from './look/look.ts';
-import { dnsCondition, type NamesOutcome } from './names/dns-condition.ts';
 import type { Discovered } from './points/discovery.ts';
 import { pointsAfter } from './points/points-after.ts';
 import { intactCondition, vanishedAfter } from './points/vanished.ts';
-import { proofOf } from './proof/tests.ts';
+import { type Look, type Seen, seenBy } from './preview/preview.ts';
 import type { StandbyView } from './standby/standby-view.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';

@@ -1,14 +1,14 @@
 /** What becomes of a RecoveryPoint that people keep or delete, against an objective in memory and an engine that answers as told. */
 import { beforeEach, describe, expect, it } from 'vitest';
+import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialEngine } from '../../../test/support/partial-engine.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { StoreError } from '../../store/store.ts';
-import { type MemoryCluster, memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialEngine } from '../../testing/partial-engine.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
-import { shopSpec } from '../dr-scenario/testing/world.ts';
 import { recoveryPointReconciler } from './controller.ts';
 
 const { signal } = new AbortController();

@@ -19,7 +19,7 @@ import { StoreError } from '../../store/store.ts';
 import { departurePoint } from '../departure.ts';
 import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
-import { say } from './say.ts';
+import { say } from './status.ts';
 
 const LATER = after(minutes(1));
 

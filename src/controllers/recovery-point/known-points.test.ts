@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { knownPoints, readPointObjects } from './known-points.ts';
 
 const { signal } = new AbortController();

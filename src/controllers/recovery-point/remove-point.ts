@@ -27,7 +27,7 @@ import { StoreError } from '../../store/store.ts';
 import { executionsOf, useOf } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
 import { readPointObjects } from './known-points.ts';
-import { say } from './say.ts';
+import { say } from './status.ts';
 
 export interface RemovalDeps {
   readonly objective: Cluster;

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { partialCluster } from '../../../test/support/region.ts';
 import { findCondition, withConditions } from '../../domain/conditions.ts';
 import { instant, tick } from '../../domain/time.ts';
 import type { ClusterAccess } from '../../kube/cluster.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { accessConditions } from './access-conditions.ts';
 import type { ControlPlaneSight } from './control-plane.ts';
 

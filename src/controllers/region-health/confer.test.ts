@@ -1,10 +1,10 @@
 import { beforeEach, describe, expect, test } from 'vitest';
+import { type ManualClock, manualClock } from '../../../test/support/manual-clock.ts';
+import { specOf, testSite } from '../../../test/support/region-health/site.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import type { Reading } from '../../domain/health/hearing.ts';
 import { seconds, toRfc3339 } from '../../domain/time.ts';
-import { type ManualClock, manualClock } from '../../testing/manual-clock.ts';
 import type { ObserverLinks } from './observer-links.ts';
-import { specOf, testSite } from './testing/site.ts';
 
 type Site = ReturnType<typeof testSite>;
 let clock: ManualClock;

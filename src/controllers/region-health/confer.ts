@@ -3,10 +3,10 @@
  * and where there is a quorum, puts its verdict in the place of this cluster's. Pure.
  */
 import type { QuorumStatus, SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
+import { voicesOf } from '../../domain/health/eligible-voters.ts';
 import { type Attendance, attendance, explainCount } from '../../domain/health/explain-quorum.ts';
 import { hear, type Reading } from '../../domain/health/hearing.ts';
 import { type Ballot, countVotes } from '../../domain/health/quorum.ts';
-import { voicesOf } from '../../domain/health/voices.ts';
 import { type Millis, type Tick, toSeconds } from '../../domain/time.ts';
 import type { Update } from './access-conditions.ts';
 import type { Decision } from './decide.ts';

@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import { seconds } from '../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { type ControlPlaneSight, lookAtControlPlane } from './control-plane.ts';
 
 const never = new AbortController().signal;

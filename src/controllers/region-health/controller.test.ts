@@ -1,12 +1,6 @@
 import { pino } from 'pino';
 import { beforeEach, describe, expect, test } from 'vitest';
-import type { Verdict } from '../../api/v1alpha1/region-health.ts';
-import { OPEN_TO_ALL } from '../../domain/access.ts';
-import { findCondition } from '../../domain/conditions.ts';
-import { type Millis, millis, seconds } from '../../domain/time.ts';
-import type { ClusterAccess } from '../../kube/cluster.ts';
-import type { Next, Reconcile } from '../../kube/reconciler.ts';
-import { type ManualClock, manualClock } from '../../testing/manual-clock.ts';
+import { type ManualClock, manualClock } from '../../../test/support/manual-clock.ts';
 import {
   available,
   type TestObjective,
@@ -14,7 +8,13 @@ import {
   testObjective,
   testProber,
   testRegion,
-} from '../../testing/region.ts';
+} from '../../../test/support/region.ts';
+import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import { OPEN_TO_ALL } from '../../domain/access.ts';
+import { findCondition } from '../../domain/conditions.ts';
+import { type Millis, millis, seconds } from '../../domain/time.ts';
+import type { ClusterAccess } from '../../kube/cluster.ts';
+import type { Next, Reconcile } from '../../kube/reconciler.ts';
 import { regionHealthReconciler } from './controller.ts';
 
 const never = new AbortController().signal;

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import { instant } from '../../domain/time.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { type RegionCache, recall, type Subject } from './cache.ts';
 import { collect } from './evidence.ts';
 import type { Sights } from './gather.ts';

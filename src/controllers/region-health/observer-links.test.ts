@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { anObject } from '../../testing/objects.ts';
 import { createObserverLinks } from './observer-links.ts';
 
 const never = new AbortController().signal;

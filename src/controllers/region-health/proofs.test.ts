@@ -1,9 +1,9 @@
 import { readFileSync } from 'node:fs';
 import { load } from 'js-yaml';
 import { expect, test } from 'vitest';
+import { partialCluster } from '../../../test/support/region.ts';
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { toObject } from '../../kube/wire.ts';
-import { partialCluster } from '../../testing/region.ts';
 import { readSubject } from './gather.ts';
 import { proofOf, provenIn, provenStatus } from './proofs.ts';
 

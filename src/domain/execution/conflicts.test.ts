@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import { conflictsOf, type InTheWay } from './conflicts.ts';
 
 const units: Readonly<Record<string, readonly KubeObject[]>> = {

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, minutes } from '../time.ts';
 import type { Request } from './control.ts';
 import { planSteps } from './plan.ts';
 import { type Observation, outcomeOf, reduce } from './reducer.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
 const done: Observation = { kind: 'done', message: 'ready' };

@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, toRfc3339 } from '../time.ts';
 import { criticalPath, describePath, MOST_CRITICAL } from './critical-path.ts';
 import { planSteps } from './plan.ts';
 import { STEP_KINDS } from './step-kinds.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 /** The journal as it is when each step begins with the end of what it needs, and takes as long as told. */
 function ran(planned: readonly StepStatus[], tookOf: (id: string) => number): readonly StepStatus[] {

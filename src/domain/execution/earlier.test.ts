@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { aWorkload } from '../../testing/objects.ts';
 import { pointToGoOnWith, ranBefore, unfinishedOf } from './earlier.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 

@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import { keysLeftOut, type LeavingOut, strangersIn } from './left-out.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 const objects = [
   anObject('Namespace', 'shop'),

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DnsRecordSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import { nameNeeds } from './name-needs.ts';
 
 const ingress = (name: string, ...hosts: readonly string[]) =>

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { planSteps } from './plan.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 describe('planSteps', () => {
   test('makes a step per unit and per name, between prepare and report', () => {

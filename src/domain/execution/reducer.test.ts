@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, minutes } from '../time.ts';
 import { planSteps } from './plan.ts';
 import { type Observation, outcomeOf, pauseBefore, reduce, runningSteps } from './reducer.ts';
 import { restoreStepId, subjectOf } from './step-kinds.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
 const now = instant(1_000_000);

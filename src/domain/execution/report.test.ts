@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { fromRfc3339, instant } from '../time.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 import { reportOf } from './report.ts';
-import { manifestOf } from './testing/manifest.ts';
 
 const plan: ExecutionPlan = {
   scenarioUid: 'uid-1',

@@ -11,7 +11,7 @@ import { firstFew } from '../first-few.ts';
 import { isDataRequested } from '../protection/data-at-risk.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
-import { asBeforeWarnings } from '../standing/reported.ts';
+import { asBeforeWarnings } from '../readiness-baseline/reported.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../time.ts';
 import { claimStates } from '../volumes/claim-states.ts';
 import { claimWarnings, emptyClaims } from '../volumes/claim-warnings.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { journalAt } from '../../../test/support/fencing/executed.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { journalAt } from '../placement/testing/executed.ts';
 import { instant } from '../time.ts';
 import { heeded, withRollback } from './rollback.ts';
 

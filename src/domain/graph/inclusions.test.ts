@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload, controlledBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { anObject, aWorkload, controlledBy } from '../../testing/objects.ts';
 import { inclusions } from './inclusions.ts';
 import { servingOf } from './serving.ts';
 

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { definedKinds, namingKinds } from './kind-names.ts';
 
 const kindOf = (text: string) => {

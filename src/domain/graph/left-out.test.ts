@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, ownedBy } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
-import { anObject, ownedBy } from '../../testing/objects.ts';
 import { leavingOut } from './left-out.ts';
 
 const condition = (type: string, status: string) => ({ conditions: [{ type, status }] });

@@ -1,7 +1,15 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import {
+  config,
+  graph,
+  secret,
+  service,
+  unitsOf,
+  WEB,
+  web,
+} from '../../../test/support/graph/shop-objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { buildGraph } from './order.ts';
-import { config, graph, secret, service, unitsOf, WEB, web } from './testing/shop-objects.ts';
 import { compileReadiness } from './user-rules/compile.ts';
 
 const namespace = anObject('Namespace', 'shop');

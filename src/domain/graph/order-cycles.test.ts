@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { anObject, aWorkload, ownedBy } from '../../testing/objects.ts';
+import { API, api, DB, secret, unitsOf, using, WEB, web } from '../../../test/support/graph/shop-objects.ts';
+import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
 import { buildGraph } from './order.ts';
-import { API, api, DB, secret, unitsOf, using, WEB, web } from './testing/shop-objects.ts';
 
 describe('cycles', () => {
   it('are shown with their path and what causes them', () => {

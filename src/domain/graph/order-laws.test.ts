@@ -1,13 +1,20 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import {
+  autoscaler,
+  budget,
+  ingress,
+  mounting,
+  secret,
+  service,
+} from '../../../test/support/graph/shop-objects.ts';
+import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { anObject, aWorkload, ownedBy } from '../../testing/objects.ts';
 import type { ExplicitEdge } from './explicit-edges.ts';
 import { OWNER_RULE } from './infer/structure.ts';
 import { buildGraph, graphOfEdges, startable } from './order.ts';
 import { edgesIn, references } from './references.ts';
 import { compareEdges } from './sorting.ts';
-import { autoscaler, budget, ingress, mounting, secret, service } from './testing/shop-objects.ts';
 import type { Graph, GraphResult, ObjectEdge } from './types.ts';
 import { type CompiledRule, compileRules } from './user-rules/compile.ts';
 import { worldOf } from './world.ts';

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { aWorkload } from '../../testing/objects.ts';
+import { API, DB, graph, service, WEB } from '../../../test/support/graph/shop-objects.ts';
+import { aWorkload } from '../../../test/support/objects.ts';
 import { buildGraph } from './order.ts';
-import { API, DB, graph, service, WEB } from './testing/shop-objects.ts';
 
 describe('likely edges', () => {
   const calling = (kind: string, where: string, host: string) =>

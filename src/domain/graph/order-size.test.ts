@@ -1,9 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { aWorkload } from '../../testing/objects.ts';
-import { recordTiming } from '../../testing/timing.ts';
+import {
+  budget,
+  config,
+  graph,
+  mounting,
+  secret,
+  service,
+} from '../../../test/support/graph/shop-objects.ts';
+import { aWorkload } from '../../../test/support/objects.ts';
+import { recordTiming } from '../../../test/support/timing.ts';
 import { buildGraph } from './order.ts';
 import { references } from './references.ts';
-import { budget, config, graph, mounting, secret, service } from './testing/shop-objects.ts';
 
 /** Workloads of five objects each, about four edges an object, among them shared Secrets and a chain of explicit edges. */
 function aShop(workloads: number) {

@@ -1,6 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { anObject, aWorkload, ownedBy } from '../../testing/objects.ts';
-import { buildGraph, startable } from './order.ts';
 import {
   API,
   api,
@@ -17,7 +15,9 @@ import {
   using,
   WEB,
   web,
-} from './testing/shop-objects.ts';
+} from '../../../test/support/graph/shop-objects.ts';
+import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
+import { buildGraph, startable } from './order.ts';
 
 describe('units', () => {
   it('have a token Secret after its account, also when that lists it, and before what mounts it', () => {

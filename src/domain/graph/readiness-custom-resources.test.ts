@@ -1,9 +1,17 @@
 import { describe, expect, it } from 'vitest';
+import {
+  condition,
+  context,
+  custom,
+  inWords,
+  live,
+  type ReadinessRow,
+  UNSEEN,
+} from '../../../test/support/graph/readiness.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { anObject } from '../../testing/objects.ts';
 import { shownBy } from './readiness/signs.ts';
 import { readinessOf } from './readiness.ts';
-import { condition, context, custom, inWords, live, type ReadinessRow, UNSEEN } from './testing/readiness.ts';
 import { compiledReadiness } from './user-rules/compiled.ts';
 
 const rows: readonly ReadinessRow[] = [

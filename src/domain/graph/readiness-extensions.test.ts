@@ -1,7 +1,13 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import {
+  condition,
+  context,
+  inWords,
+  plain,
+  type ReadinessRow,
+} from '../../../test/support/graph/readiness.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
-import { condition, context, inWords, plain, type ReadinessRow } from './testing/readiness.ts';
 
 const ADMISSION = 'admissionregistration.k8s.io/v1';
 /** @param services of the webhooks; one with a question mark need not be asked */

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { context, inWords, plain, type ReadinessRow } from '../../../test/support/graph/readiness.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
-import { context, inWords, plain, type ReadinessRow } from './testing/readiness.ts';
 
 const rows: readonly ReadinessRow[] = [
   ['claim, bound', plain('PersistentVolumeClaim', {}, { phase: 'Bound' }), 'ready'],

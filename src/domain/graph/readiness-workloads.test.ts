@@ -1,5 +1,4 @@
 import { describe, expect, it } from 'vitest';
-import { readinessOf } from './readiness.ts';
 import {
   all3,
   condition,
@@ -9,7 +8,8 @@ import {
   plain,
   type ReadinessRow,
   UNSEEN,
-} from './testing/readiness.ts';
+} from '../../../test/support/graph/readiness.ts';
+import { readinessOf } from './readiness.ts';
 
 const rows: readonly ReadinessRow[] = [
   ['Deployment, all there', live('Deployment', { replicas: 3 }, all3), 'ready'],

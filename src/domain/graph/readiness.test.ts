@@ -1,7 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import {
+  all3,
+  context,
+  inWords,
+  live,
+  plain,
+  type ReadinessRow,
+} from '../../../test/support/graph/readiness.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
-import { all3, context, inWords, live, plain, type ReadinessRow } from './testing/readiness.ts';
 import { compiledReadiness } from './user-rules/compiled.ts';
 
 const accountToken = (data: object) =>

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { anObject, type ObjectParts } from '../../testing/objects.ts';
+import { anObject, type ObjectParts } from '../../../test/support/objects.ts';
 import { hostnamesRoutedBy, routesOf } from './routed-hostnames.ts';
 
 const GATEWAY = 'gateway.networking.k8s.io/v1';

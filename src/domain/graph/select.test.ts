@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload, controlledBy, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { anObject, aWorkload, controlledBy, ownedBy } from '../../testing/objects.ts';
 import { exclusion } from './exclusion.ts';
 import { type Resources, select } from './select.ts';
 import type { LeftOutReason } from './types.ts';

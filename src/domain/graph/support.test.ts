@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload, controlledBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey, refKey } from '../../api/object.ts';
-import { anObject, aWorkload, controlledBy } from '../../testing/objects.ts';
 import { servingOf } from './serving.ts';
 import { beyondReach, nextReferences, type SupportOptions } from './support.ts';
 

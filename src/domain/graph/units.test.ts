@@ -1,11 +1,19 @@
 /** What a user orders, or has a rule of readiness for, is waited for: hence it is never inside the unit of what waits. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import {
+  autoscaler,
+  ingress,
+  secret,
+  service,
+  using,
+  WEB,
+  web,
+} from '../../../test/support/graph/shop-objects.ts';
+import { aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { aWorkload } from '../../testing/objects.ts';
 import { buildGraph } from './order.ts';
 import { references } from './references.ts';
-import { autoscaler, ingress, secret, service, using, WEB, web } from './testing/shop-objects.ts';
 import type { Graph } from './types.ts';
 import { type CompiledRule, compileRules, type UserReadiness, type UserRule } from './user-rules/compile.ts';
 import { compiledReadiness } from './user-rules/compiled.ts';

@@ -2,8 +2,8 @@
 import type { ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
 import { firstFew } from '../first-few.ts';
 import { formatDuration, seconds } from '../time.ts';
+import type { Voice } from './eligible-voters.ts';
 import type { Ballot, Count } from './quorum.ts';
-import type { Voice } from './voices.ts';
 
 const NAMED_ZONES = 4;
 

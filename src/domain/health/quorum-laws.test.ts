@@ -6,9 +6,9 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../time.ts';
+import { voicesOf } from './eligible-voters.ts';
 import { type Heard, hear, type Reading } from './hearing.ts';
 import { type Ballot, countVotes } from './quorum.ts';
-import { voicesOf } from './voices.ts';
 
 const HISTORIES = 100_000;
 const ROUNDS = 10;

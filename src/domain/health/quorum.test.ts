@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../time.ts';
+import { voicesOf } from './eligible-voters.ts';
 import { attendance, explainCount } from './explain-quorum.ts';
 import { type Heard, hear } from './hearing.ts';
 import { type Ballot, countVotes } from './quorum.ts';
-import { voicesOf } from './voices.ts';
 
 type Said = Partial<SharedView>;
 const NOW = 100;

@@ -13,7 +13,7 @@
  */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Millis, seconds } from '../time.ts';
-import type { Voice } from './voices.ts';
+import type { Voice } from './eligible-voters.ts';
 
 export interface Ballot {
   readonly voices: readonly Voice[];

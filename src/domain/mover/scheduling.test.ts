@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
 import { arrayAt } from '../../api/fields.ts';
-import { anObject } from '../../testing/objects.ts';
 import { firstPodScheduling, isMisplaced, workloadOf } from './scheduling.ts';
 
 const HOST = 'kubernetes.io/hostname';

@@ -4,9 +4,9 @@
  */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { exclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
 import { matches, selectorAt } from '../graph/labels.ts';
 import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
-import { exclusion, taintsOf } from '../protection/capacity-nodes.ts';
 
 export interface Workload {
   /** Undefined if no workload of the recovery point mounts the PVC. */

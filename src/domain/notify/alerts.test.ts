@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
+import { anExecution, aRegion, minute } from '../../../test/support/notify/statuses.ts';
 import { fromRfc3339, instant } from '../time.ts';
 import { alertsOf, withResolved } from './alerts.ts';
 import { saidBy } from './said.ts';
-import { anExecution, aRegion, minute } from './testing/statuses.ts';
 
 const at = (count: number) => fromRfc3339(minute(count)) ?? instant(0);
 const namesOf = (alerts: ReturnType<typeof alertsOf>) => alerts.map(({ labels }) => labels['alertname']);

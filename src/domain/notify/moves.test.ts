@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { givenUp, turnedRound } from '../../../test/support/moves.ts';
+import { anExecution, aScenario } from '../../../test/support/notify/statuses.ts';
 import { fieldsAt } from '../../api/fields.ts';
-import { givenUp, turnedRound } from '../../testing/moves.ts';
 import { executionNews } from './execution-news.ts';
 import { scenarioNews } from './scenario-news.ts';
-import { anExecution, aScenario } from './testing/statuses.ts';
 
 it('a planned move is told by its own name, and that the application is down', () => {
   const news = executionNews(anExecution({ kind: 'Failback', phase: 'Succeeded', names: [1], finished: 2 }));

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
 import { notify } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { instant } from '../time.ts';
 import { dueTo, type Letter, lettersOf, withinSize, withoutAddressee } from './outbox.ts';
 import { saidBy } from './said.ts';
 import { subscriptionsOf } from './subscriptions.ts';
-import { anExecution, aRegion, aScenario, minute } from './testing/statuses.ts';
 
 const webhook = { url: 'https://hooks.example.com/dr' };
 const receivers = (...given: readonly object[]) => notify.parse(given);

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { saidBy } from './said.ts';
-import { anExecution, aRegion, aScenario, minute } from './testing/statuses.ts';
 
 const eventsOf = (object: KubeObject) => saidBy(object).map(({ event }) => event);
 

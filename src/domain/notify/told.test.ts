@@ -1,10 +1,10 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { fromRfc3339, instant, minutes } from '../time.ts';
 import type { News } from './news.ts';
 import { saidBy } from './said.ts';
-import { anExecution, aRegion, aScenario, minute } from './testing/statuses.ts';
 import { type Told, whatIsNew } from './told.ts';
 
 const at = (count: number) => fromRfc3339(minute(count)) ?? instant(0);

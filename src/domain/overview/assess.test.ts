@@ -1,9 +1,17 @@
 import { expect, it } from 'vitest';
+import {
+  ago,
+  anExecution,
+  aScenario,
+  NOW,
+  proven,
+  regions,
+  type Told,
+} from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { assess } from './assess.ts';
 import type { Assessment } from './assessment.ts';
 import { type ExecutionObject, survey } from './facts.ts';
-import { ago, anExecution, aScenario, NOW, proven, regions, type Told } from './testing.ts';
 
 const DAY = 86_400;
 const none = { recoveryPoint: undefined };

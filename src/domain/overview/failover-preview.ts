@@ -1,6 +1,6 @@
 /** What a failover would do now, for whoever is about to start one. Pure. */
 import { choosePoint } from '../execution/choose-point.ts';
-import { oriented } from '../placement/reverse.ts';
+import { oriented } from '../fencing/reverse.ts';
 import { claimsOf } from '../protection/data-at-risk.ts';
 import type { Millis } from '../time.ts';
 import { conditionOf } from './assessment.ts';

@@ -1,9 +1,17 @@
 import { expect, it } from 'vitest';
+import {
+  ago,
+  anExecution,
+  aScenario,
+  NOW,
+  point,
+  regions,
+  type Told,
+} from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ExecutionObject, RegionObject, ScenarioObject } from './facts.ts';
 import { failoversDue } from './failovers-due.ts';
 import { judgeAll } from './overview.ts';
-import { ago, anExecution, aScenario, NOW, point, regions, type Told } from './testing.ts';
 
 const verified = { ...point, verifiedAt: ago(290) };
 const usable: DRScenarioStatus = { recoveryPoint: verified, recoveryPoints: [verified] };

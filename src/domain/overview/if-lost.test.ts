@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
+import { ago, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import { ifLost, isRecoverable } from './if-lost.ts';
-import { ago, aScenario, NOW, point, regions } from './testing.ts';
 
 it('counts who would wait for a person, who of them could not come back, and names the largest loss', () => {
   const scenarios = [

@@ -1,5 +1,5 @@
 /** What a planned move would do now, for whoever is about to start one. The operator has the last word (admit-move.ts). Pure. */
-import { oriented } from '../placement/reverse.ts';
+import { oriented } from '../fencing/reverse.ts';
 import { claimsOf, describeAtRisk, emptyVolumes } from '../protection/data-at-risk.ts';
 import { conditionOf } from './assessment.ts';
 import { activeRegionOf, isLost, isMoved, type Surveyed } from './facts.ts';

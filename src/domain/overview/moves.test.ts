@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { givenUp, turnedRound } from '../../testing/moves.ts';
+import { givenUp, turnedRound } from '../../../test/support/moves.ts';
+import { anExecution, aScenario, NOW, regions, type Told } from '../../../test/support/overview/fixtures.ts';
 import { type ExecutionObject, type ScenarioObject, survey } from './facts.ts';
 import { previewMove } from './move-preview.ts';
 import { lineOf } from './overview.ts';
-import { anExecution, aScenario, NOW, regions, type Told } from './testing.ts';
 
 const closable: Told = ['Closable', 'MayClose', 'True'];
 const turned = turnedRound('west', 'north');

@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
+import { ago, anExecution, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ExecutionObject } from './facts.ts';
 import { overviewOf } from './overview.ts';
-import { ago, anExecution, aScenario, NOW, point, regions } from './testing.ts';
 
 const confirmed = (seconds: number): DRScenarioStatus => ({
   recoveryPoint: { ...point, confirmedAt: ago(seconds) },

@@ -4,8 +4,9 @@
  * monotonic clock. They are lost with that process, and then only a capture comes
  * early.
  */
+
+import { nearestRank } from '../feasibility/forecast-quantile.ts';
 import { type Millis, millis, type Tick } from '../time.ts';
-import { nearestRank } from './forecast-quantile.ts';
 
 export interface Attempt {
   /** The copy is as of this moment: the start of the attempt, or somewhat before. */

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { manifestOf } from '../execution/testing/manifest.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { PointVolume } from './point.ts';
 import { isDataElsewhere, pointData } from './point-data.ts';
 

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
-import { manifestOf } from '../execution/testing/manifest.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { instant, toRfc3339 } from '../time.ts';
 import type { PointManifest } from './point.ts';
 import { answered, asking, comparedWith, isAsking, MISTAKE, outlineOf, vanishedSince } from './vanished.ts';

@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { anObject } from '../../testing/objects.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { inert, revert } from './inert.ts';
 import { changesOf, isStandby, STANDBY_ANNOTATION } from './mark.ts';

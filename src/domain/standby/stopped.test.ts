@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { anObject, aWorkload } from '../../testing/objects.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { STANDBY_ANNOTATION } from './mark.ts';
 import { stoppingOf } from './stopped.ts';
 

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { transforms as transformsSchema } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import { compileTransforms } from './compile.ts';
 import { renamedKey } from './namespaces.ts';
 import { transformObjects } from './transform-objects.ts';

@@ -1,12 +1,12 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import {
   type TransformSpec,
   transforms as transformsSchema,
 } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import { compileTransforms } from './compile.ts';
 import { renamedKey } from './namespaces.ts';
 import type { Transformed } from './transform-object.ts';

@@ -2,9 +2,9 @@
 import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { hasEnded } from '../feasibility/capacity-owner.ts';
 import { matches } from '../graph/labels.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
-import { hasEnded } from '../protection/capacity-owner.ts';
 
 /** @param pods of the PVC's namespace */
 export const usersOf = (claim: string, pods: readonly KubeObject[]): readonly KubeObject[] =>

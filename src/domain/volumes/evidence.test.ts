@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { type Chain, classifyEvidence, DATA_ANNOTATION, noteOf } from './evidence.ts';
 
 const expected = {

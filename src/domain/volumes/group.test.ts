@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { groupLabels } from './group.ts';
 
 const claim = (name: string, labels: Readonly<Record<string, string>>) =>

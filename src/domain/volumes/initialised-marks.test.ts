@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { withoutMarks } from './initialised-marks.ts';
 
 const marked = (annotations: Readonly<Record<string, string>>) =>

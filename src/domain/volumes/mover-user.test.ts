@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { hasPrivilegedMovers, userOf } from './mover-user.ts';
 
 interface Using {

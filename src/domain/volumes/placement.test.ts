@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { type PlacementFacts, placementOf } from './placement.ts';
 
 const letters = { nfs: { server: 'files', path: '/letters' }, accessModes: ['ReadWriteMany'] };

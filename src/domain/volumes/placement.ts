@@ -6,9 +6,9 @@
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { parseQuantity } from '../feasibility/capacity-quantity.ts';
 import { matches, selectorAt } from '../graph/labels.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
-import { parseQuantity } from '../protection/capacity-quantity.ts';
 import type { SourceVolume } from '../protection/point.ts';
 import { standardClass } from './sample-place.ts';
 import { storageOf } from './storage.ts';

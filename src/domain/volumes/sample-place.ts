@@ -5,9 +5,9 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { taintsOf, takesPods } from '../feasibility/capacity-nodes.ts';
+import { isDefaultStorageClass } from '../feasibility/feasibility-classes.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
-import { taintsOf, takesPods } from '../protection/capacity-nodes.ts';
-import { isDefaultStorageClass } from '../protection/feasibility-classes.ts';
 
 /** `message`: a clause that names the region, with the remedy. */
 export interface NotThere {

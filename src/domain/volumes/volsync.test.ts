@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
-import { anObject } from '../../testing/objects.ts';
 import { connectionOf, destinationOf, isFree, originOf, syncState } from './volsync.ts';
 
 const API = 'volsync.backube/v1alpha1';

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import type { PointObject } from '../../domain/protection/point.ts';
 import { tick } from '../../domain/time.ts';
 import {

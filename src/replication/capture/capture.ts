@@ -7,7 +7,7 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import type { Look } from '../../domain/standing/standing.ts';
+import type { Look } from '../../domain/readiness-baseline/standing.ts';
 import { instant } from '../../domain/time.ts';
 import { spreadWarnings } from '../../domain/volumes/spread.ts';
 import type { Log } from '../../kube/log.ts';
@@ -24,7 +24,7 @@ import { areUnchanged } from '../source/mirror-reader.ts';
 import { areStillDenied } from '../source/source.ts';
 import { type View, type ViewDeps, viewOf, viewText } from '../source/view.ts';
 import { NO_DATA } from '../volumes/choose/choose.ts';
-import type { VolumeDeps } from '../volumes/cut/plan-cut.ts';
+import type { VolumeDeps } from '../volumes/snapshot/plan-cut.ts';
 import {
   type CachedCapture,
   type CaptureCache,

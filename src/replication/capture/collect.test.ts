@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { archiveReader } from '../velero/backup/archive-reader.ts';
 import { collectFrom, evidenceOf } from './collect.ts';

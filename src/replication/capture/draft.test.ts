@@ -1,8 +1,8 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../domain/time.ts';
-import { anObject } from '../../testing/objects.ts';
 import { draftOf } from './draft.ts';
 import { NOTHING_KNOWN, standingsNow } from './standings.ts';
 

@@ -2,13 +2,13 @@
 
 import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { missingBeyond } from '../../domain/feasibility/missing-dependencies/beyond.ts';
+import { missingBalancers } from '../../domain/feasibility/missing-dependencies/hosts.ts';
+import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
 import { shownBy } from '../../domain/graph/readiness/signs.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
-import { missingBeyond } from '../../domain/protection/lacking/beyond.ts';
-import { missingBalancers } from '../../domain/protection/lacking/hosts.ts';
-import { missingInjectors } from '../../domain/protection/lacking/injectors.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/protection/point.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';

@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { LASTING } from '../../domain/standing/standing.ts';
+import { LASTING } from '../../domain/readiness-baseline/standing.ts';
 import { instant } from '../../domain/time.ts';
-import { anObject } from '../../testing/objects.ts';
 import {
   areDue,
   NOTHING_KNOWN,

@@ -9,9 +9,14 @@ import { grouped } from '../../domain/graph/grouped.ts';
 import { shownBy } from '../../domain/graph/readiness/signs.ts';
 import type { ReadinessContext } from '../../domain/graph/types.ts';
 import type { PointManifest, PointObject } from '../../domain/protection/point.ts';
-import { ranBy } from '../../domain/standing/ran.ts';
-import { hasLasted, type Look, type Standing, standingAfter } from '../../domain/standing/standing.ts';
-import { stoodOf } from '../../domain/standing/stood.ts';
+import { ranBy } from '../../domain/readiness-baseline/ran.ts';
+import {
+  hasLasted,
+  type Look,
+  type Standing,
+  standingAfter,
+} from '../../domain/readiness-baseline/standing.ts';
+import { stoodOf } from '../../domain/readiness-baseline/stood.ts';
 import type { Found } from '../source/source.ts';
 import type { Collection } from './collect.ts';
 

@@ -18,8 +18,8 @@ import { areUnchanged } from '../source/mirror-reader.ts';
 import { type View, type ViewDeps, viewOf, viewText } from '../source/view.ts';
 import { confirmation } from '../volumes/methods/method.ts';
 import type { Mover } from '../volumes/mover/access.ts';
-import { confirmData } from '../volumes/prove/confirm.ts';
-import type { Samples } from '../volumes/prove/samples.ts';
+import { confirmData } from '../volumes/verify/confirm.ts';
+import type { Samples } from '../volumes/verify/samples.ts';
 import { type CaptureCache, forgetPoint, markVerified, questionText, scenarioKey } from './capture-cache.ts';
 import { collectFrom } from './collect.ts';
 

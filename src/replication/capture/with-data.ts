@@ -17,10 +17,10 @@ import type { Known } from '../points/survey.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { type View, type ViewDeps, viewOf } from '../source/view.ts';
 import { excluded, pairOf, type VolumeData } from '../volumes/choose/choose.ts';
-import type { Cut } from '../volumes/cut/cut.ts';
-import { cutBetweenHooks } from '../volumes/cut/cut-between-hooks.ts';
-import type { CutRequest, VolumeDeps } from '../volumes/cut/plan-cut.ts';
 import { hasVolume } from '../volumes/kinds.ts';
+import type { Cut } from '../volumes/snapshot/cut.ts';
+import { cutBetweenHooks } from '../volumes/snapshot/cut-between-hooks.ts';
+import type { CutRequest, VolumeDeps } from '../volumes/snapshot/plan-cut.ts';
 import { type Collection, collectFrom } from './collect.ts';
 
 export interface DataCapture {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
+import { done, type Exec, hooks, never, pod, region } from '../../../test/support/hooks/region.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { seconds } from '../../domain/time.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
 import { aroundCapture } from './around-capture.ts';
-import { done, type Exec, hooks, never, pod, region } from './testing/region.ts';
 
 const deps = { clock: manualClock(), log: silent };
 const around = hooks(

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { bounded, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { prepare } from '../restore/prepare.ts';
 import { type Decision, decide, type Known } from './decide.ts';
 

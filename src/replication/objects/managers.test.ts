@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { slim, withWholeManagers } from './managers.ts';
 
 const fields = { manager: 'kubectl', operation: 'Apply', fieldsV1: { 'f:data': {} } };

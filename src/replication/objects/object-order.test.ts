@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { anObject } from '../../testing/objects.ts';
 import type { OpenPoint } from '../engine.ts';
 import { waitsFor } from './object-order.ts';
 

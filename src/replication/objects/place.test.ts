@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { placeDifference } from './place.ts';
 
 const namespace = (labels: object, annotations: object = {}) =>

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { anObject } from '../../testing/objects.ts';
 import { type Needs, useShared } from './shared.ts';
 
 const definition = (versions: readonly object[], spec: object = {}): KubeObject =>

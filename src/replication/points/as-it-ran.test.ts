@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { anObject } from '../../testing/objects.ts';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { asItRan } from './as-it-ran.ts';
 
 const NEWEST = { spec: { containers: [{ image: 'web:2' }] } };

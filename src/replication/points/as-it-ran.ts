@@ -5,7 +5,7 @@
  */
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { Ran } from '../../domain/standing/ran.ts';
+import type { Ran } from '../../domain/readiness-baseline/ran.ts';
 import type { OpenPoint } from '../engine.ts';
 
 export function asItRan(point: OpenPoint): OpenPoint {

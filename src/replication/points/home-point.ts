@@ -2,8 +2,8 @@
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { merge } from '../../domain/fencing/merge.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import { merge } from '../../domain/placement/merge.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { type TransformedPoint, transformedPoint, withoutFailures } from './transformed-point.ts';

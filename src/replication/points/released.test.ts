@@ -2,9 +2,9 @@
 import { readdir, readFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { describe, expect, test } from 'vitest';
+import { RELEASED } from '../../../test/support/released.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { isFields } from '../../api/fields.ts';
-import { directoryStore } from '../../store/testing/directory-store.ts';
-import { RELEASED } from '../../testing/released.ts';
 import { MANIFESTS } from './layout.ts';
 import { openPoint } from './points.ts';
 

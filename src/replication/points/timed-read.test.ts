@@ -1,9 +1,9 @@
 import { readdir } from 'node:fs/promises';
 import { join } from 'node:path';
 import { expect, test } from 'vitest';
+import { RELEASED } from '../../../test/support/released.ts';
+import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { instant, tick } from '../../domain/time.ts';
-import { directoryStore } from '../../store/testing/directory-store.ts';
-import { RELEASED } from '../../testing/released.ts';
 import { MANIFESTS } from './layout.ts';
 import { openTimed } from './timed-read.ts';
 

@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { objectKey } from '../../api/object.ts';
 import { transforms as transformsSchema } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import {

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { StoreError } from '../../store/store.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
 import { nativeEngine } from '../native.ts';
 
 test('a store that cannot be written is said before the source is read', async () => {

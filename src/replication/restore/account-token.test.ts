@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject } from '../../testing/objects.ts';
-import { silent } from '../../testing/silent-log.ts';
 import { restoreObjects } from './restore.ts';
 import { Target } from './target.ts';
 

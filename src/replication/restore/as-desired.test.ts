@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { anObject } from '../../testing/objects.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { asScaled, isAsDesired, withDesiredDigest } from './as-desired.ts';
 
 const web = (replicas: number, metadata: object = {}) =>

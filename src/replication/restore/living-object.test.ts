@@ -1,11 +1,11 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { type Fields, isFields } from '../../api/fields.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject } from '../../testing/objects.ts';
-import { silent } from '../../testing/silent-log.ts';
 import { changesTo, unreadableData } from './living-object.ts';
 import { restoreObjects } from './restore.ts';
 import { Target } from './target.ts';

@@ -1,13 +1,13 @@
 /** What a restore makes of a region that lives: operators that run there, classes and namespaces that exist. */
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject, aWorkload, controlledBy, ownedBy } from '../../../test/support/objects.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject, aWorkload, controlledBy, ownedBy } from '../../testing/objects.ts';
-import { silent } from '../../testing/silent-log.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
 import { restoreObjects } from './restore.ts';

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL } from '../../api/ownership.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
-import { anObject } from '../../testing/objects.ts';
 import { prepare, withDataNotes } from './prepare.ts';
 
 const shop = { namespace: 'dr', name: 'shop' };

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { tick } from '../../domain/time.ts';
 import type { Cluster, RemoveOptions, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
 import type { RestoreOptions } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
 import { makeWay } from './recreate.ts';

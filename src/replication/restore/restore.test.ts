@@ -1,13 +1,13 @@
 /** What an object that is not applied means for the others of the same restore. */
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject, aWorkload } from '../../../test/support/objects.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject, aWorkload } from '../../testing/objects.ts';
-import { silent } from '../../testing/silent-log.ts';
 import type { OpenPoint } from '../engine.ts';
 import { restoreObjects } from './restore.ts';
 import { sessions } from './sessions.ts';

@@ -1,15 +1,15 @@
 import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { SERVED } from '../../../test/support/volumes/served.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { manifestOf } from '../../domain/execution/testing/manifest.ts';
 import { seconds, tick } from '../../domain/time.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { memoryCluster } from '../../testing/memory-cluster.ts';
-import { anObject } from '../../testing/objects.ts';
-import { partialCluster } from '../../testing/region.ts';
 import type { OpenPoint } from '../engine.ts';
 import { SNAPSHOT } from '../volumes/kinds.ts';
-import { SERVED } from '../volumes/testing/served.ts';
 import { sessions } from './sessions.ts';
 
 const signal = new AbortController().signal;

@@ -9,7 +9,7 @@ import type { Cluster } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 import { type ClaimData, claimData } from '../volumes/fill/claim-data.ts';
 import type { Maker } from '../volumes/kinds.ts';
-import { type SharedLists, sharedLists } from '../volumes/prove/shared-lists.ts';
+import { type SharedLists, sharedLists } from '../volumes/verify/shared-lists.ts';
 import { type Patience, patience } from './patience.ts';
 import { Target } from './target.ts';
 

@@ -1,12 +1,12 @@
 /** A mirror whose watches are told what to have heard: what it may call current, and what it must ask for. */
 import { describe, expect, test } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis, minutes, seconds } from '../../domain/time.ts';
 import type { Cluster, Informer, InformerOptions, ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { manualClock } from '../../testing/manual-clock.ts';
-import { partialCluster } from '../../testing/region.ts';
-import { silent } from '../../testing/silent-log.ts';
 import { createMirror } from './mirror.ts';
 import { areUnchanged, mirrorReader, partKey } from './mirror-reader.ts';
 

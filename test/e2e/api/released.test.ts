@@ -2,7 +2,7 @@
 import { afterAll, beforeAll, describe, expect, it } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
-import { RELEASED_OBJECT_FILES, releasedObjects } from '../../../src/testing/released.ts';
+import { RELEASED_OBJECT_FILES, releasedObjects } from '../../support/released.ts';
 import { getLab } from '../lab.ts';
 import { applyCrds } from './kubectl.ts';
 

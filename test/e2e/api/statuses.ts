@@ -30,6 +30,7 @@ export const scenarioStatus: Whole<Omit<DRScenarioStatus, 'acceptedSpec'>> &
   recoveryPoint: point,
   recoveryPoints: [point],
   missingPoints: [point],
+  failoverDeniedBy: 'MaxDataLoss',
   vanished: { point: point.name, message: 'much', marker: 'deleted by mistake?', isTold: true, accepted: 3 },
   proven: { at: time, execution: 'audit', recoveryPoint: point.name },
   replication: {

@@ -10,7 +10,7 @@ import type { KubeObject } from '../../../src/api/object.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
 import { CLAIMS, MANIFESTS } from '../../../src/replication/points/layout.ts';
 import { pointDigest } from '../../../src/replication/points/publish.ts';
-import { RELEASED, releasedObjects } from '../../../src/testing/released.ts';
+import { RELEASED, releasedObjects } from '../../support/released.ts';
 import { aNamespace, apply, aRegionHealth } from '../support/antipode.ts';
 
 const VERSION = '6e551e5';

@@ -10,7 +10,7 @@ import { nativeEngine } from '../../../src/replication/native.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
 import { publish } from '../../../src/replication/points/publish.ts';
 import { StoreError } from '../../../src/store/store.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { clock, silent } from './support.ts';
 
 const [directory = ''] = process.argv.slice(2);

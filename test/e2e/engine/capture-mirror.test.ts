@@ -18,8 +18,8 @@ import type { CaptureResult, Engine, PublishedPoint } from '../../../src/replica
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';
 import { createMirrors } from '../../../src/replication/source/mirrors.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { testClient } from '../kube/client.ts';
 import { getLab } from '../lab.ts';
 import { definition, widget } from './shop.ts';

@@ -12,7 +12,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { CaptureResult, Engine, OpenPoint, PublishedPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { SECRET_DATA, shop, widget } from './shop.ts';
 import { apply, clock, connect, pointOf, restoreAll, silent, specFor } from './support.ts';

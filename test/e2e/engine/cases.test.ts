@@ -13,7 +13,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { ApplyOutcome, RestoreOptions } from '../../../src/replication/apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { application } from '../execution/application.ts';
 import { drive, setUp } from '../execution/bench.ts';
 import { getLab } from '../lab.ts';

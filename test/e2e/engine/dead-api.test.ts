@@ -8,7 +8,7 @@ import { untilEstablished } from '../../../hack/harness/definitions.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import type { Cluster, FailedApi } from '../../../src/kube/cluster.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { definition, widget } from './shop.ts';
 import { apply, clock, connect, pointOf, silent, specFor } from './support.ts';

@@ -8,7 +8,7 @@ import { arrayAt, at, textAt } from '../../../src/api/fields.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Engine } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { helm } from '../chart/helm.ts';
 import { getLab } from '../lab.ts';
 import { apply, clock, connect, pointOf, restoreAll, silent, specFor } from './support.ts';

@@ -11,7 +11,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
 import type { Engine } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { aQuota, namespaceWithQuota } from '../support/quota.ts';
 import { definition, widget } from './shop.ts';

@@ -3,8 +3,8 @@ import { join } from 'node:path';
 import { afterAll, beforeEach, expect, test } from 'vitest';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
-import { RELEASED } from '../../../src/testing/released.ts';
+import { RELEASED } from '../../support/released.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { clock, connect, restoreUnits, silent } from './support.ts';
 

@@ -16,7 +16,7 @@ import type { OpenPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { killAtEachWrite, killedAtWrite, untilKilled } from '../support/killed-process.ts';
 import { type Awkward, awkward } from './awkward.ts';

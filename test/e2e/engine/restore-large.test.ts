@@ -11,7 +11,7 @@ import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Engine, OpenPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { definition } from './shop.ts';
 import { apply, clock, connect, pointOf, restoreAll, silent, specFor, untilServed } from './support.ts';

@@ -14,7 +14,7 @@ import {
   transformedPoint,
   withoutFailures,
 } from '../../../src/replication/points/transformed-point.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { apply, clock, connect, pointOf, restoreAll, silent, specFor } from './support.ts';
 

@@ -28,7 +28,7 @@ import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Key, Reconcile } from '../../../src/kube/reconciler.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { applyCrds } from '../api/kubectl.ts';
 import { connect, quiet } from '../connect.ts';
 

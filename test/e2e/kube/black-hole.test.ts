@@ -7,9 +7,9 @@ import { millis, seconds } from '../../../src/domain/time.ts';
 import { runController } from '../../../src/kube/controller-loop.ts';
 import { unobservedReconciles } from '../../../src/kube/observers.ts';
 import { after, type Key } from '../../../src/kube/reconciler.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
 import { createWorkQueue } from '../../../src/kube/work-queue.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import { CONFIG_MAPS, core, type TestClient, testClient } from './client.ts';
 

@@ -14,9 +14,9 @@ import { discoverAll } from '../../../src/kube/discovery.ts';
 import { KubeError } from '../../../src/kube/errors.ts';
 import { inClusterConnection } from '../../../src/kube/in-cluster.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import {
   CONFIG_MAPS,

@@ -6,8 +6,8 @@ import { systemClock } from '../../../src/clock.ts';
 import type { Cluster, ResourceType } from '../../../src/kube/cluster.ts';
 import { type ClusterOptions, createCluster } from '../../../src/kube/cluster-client.ts';
 import { type Connection, parseKubeconfig } from '../../../src/kube/kubeconfig.ts';
-import type { LogLine } from '../../../src/kube/testing/recording-log.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
+import type { LogLine } from '../../support/kube/recording-log.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
 
 export interface TestClient {
   readonly cluster: Cluster;

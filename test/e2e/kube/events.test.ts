@@ -4,7 +4,7 @@ import type { LabCluster } from '../../../hack/lab/types.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { createEventRecorder } from '../../../src/kube/event-recorder.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
 import { getLab } from '../lab.ts';
 import {
   configMap,

@@ -7,8 +7,8 @@ import { millis, seconds } from '../../../src/domain/time.ts';
 import { orAborted } from '../../../src/kube/deadline.ts';
 import { type ElectionTiming, type Leadership, runAsLeader } from '../../../src/kube/leader-election.ts';
 import { leaseLock } from '../../../src/kube/lease-lock.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, testClient } from './client.ts';
 

@@ -8,7 +8,7 @@ import type { Cluster, ClusterAccess } from '../../../src/kube/cluster.ts';
 import { createCluster } from '../../../src/kube/cluster-client.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
 import { type RegionClusters, startRegionClusters } from '../../../src/kube/region-clusters.ts';
-import { recordingLog } from '../../../src/kube/testing/recording-log.ts';
+import { recordingLog } from '../../support/kube/recording-log.ts';
 import { getLab } from '../lab.ts';
 import { directKubeconfig, freshNamespace, SECRETS, testClient, withParts } from './client.ts';
 

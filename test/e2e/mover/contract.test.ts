@@ -7,7 +7,7 @@ import { systemClock as clock } from '../../../src/clock.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { createSlots } from '../../../src/replication/volumes/mover/slots.ts';
 import { createTransfers } from '../../../src/replication/volumes/transfers.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { quiet as log } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { expectMethodContract } from '../volumes/contract.ts';

@@ -18,7 +18,7 @@ import {
   drExecutionStatus,
 } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { resourceOf } from '../../../src/controllers/resources.ts';
-import { gateName } from '../../../src/gates/policy.ts';
+import { gateName } from '../../../src/fencing/policy.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { ADMISSION_POLICIES, PODS, PVCS } from '../../../src/kube/resource-types.ts';
 import { connect } from '../connect.ts';

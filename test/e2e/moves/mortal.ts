@@ -19,7 +19,7 @@ import { KubeError } from '../../../src/kube/errors.ts';
 import type { Key } from '../../../src/kube/reconciler.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { quiet } from '../connect.ts';
 
 export interface Surroundings {

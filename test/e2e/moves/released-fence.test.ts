@@ -1,8 +1,8 @@
 /** Fencing policies written by a released version are still recognised, enforced and replaced. */
 import { expect, onTestFinished, test } from 'vitest';
-import { closeGate, openGate, readGate } from '../../../src/gates/gate.ts';
-import { gateName } from '../../../src/gates/policy.ts';
-import { releasedObjects } from '../../../src/testing/released.ts';
+import { closeGate, openGate, readGate } from '../../../src/fencing/fence.ts';
+import { gateName } from '../../../src/fencing/policy.ts';
+import { releasedObjects } from '../../support/released.ts';
 import { connect } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import { aNamespace, apply } from '../support/antipode.ts';

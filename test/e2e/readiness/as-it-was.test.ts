@@ -11,7 +11,7 @@ import type { Fields } from '../../../src/api/fields.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { asItRan } from '../../../src/replication/points/as-it-ran.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { apply, clock, connect, restoreAll, silent, specFor } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 

@@ -13,7 +13,7 @@ import type { Engine } from '../../../src/replication/engine.ts';
 import type { PruneRequest } from '../../../src/replication/kept-points.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { getLab } from '../lab.ts';
 import { bucketStore, KilledError, killedAt, makePoint, shop, silent, wallClock } from './support.ts';
 

@@ -6,7 +6,7 @@ import { type ExecutionSight, untilExecuted } from '../../../hack/harness/execut
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { apply as applyObjects } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import {

@@ -6,7 +6,7 @@ import { ensureCsi } from '../../../hack/harness/csi.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { PublishedPoint } from '../../../src/replication/engine.ts';
 import { CONTENT, GROUP, listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import { countFor, snapshotsOf } from './left.ts';
 import {

@@ -20,7 +20,7 @@ import { lossOf } from '../../../hack/harness/writer-rows.ts';
 import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt } from '../../../src/api/fields.ts';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { recordTiming } from '../../../src/testing/timing.ts';
+import { recordTiming } from '../../support/timing.ts';
 import { getLab } from '../lab.ts';
 import {
   type Antipode,

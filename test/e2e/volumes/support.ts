@@ -23,7 +23,7 @@ import { nativeEngine } from '../../../src/replication/native.ts';
 import type { ScenarioIdentity } from '../../../src/replication/scenario.ts';
 import { listOf, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import type { Store } from '../../../src/store/store.ts';
-import { directoryStore } from '../../../src/store/testing/directory-store.ts';
+import { directoryStore } from '../../support/store/directory-store.ts';
 import { connect, quiet } from '../connect.ts';
 
 export const signal = new AbortController().signal;

@@ -1,9 +1,9 @@
 /** A planned move and its scenario stay until the application is open somewhere: deleting either cancels the move. */
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
-import { placementBy } from '../../../domain/placement/placement.ts';
+import { placementBy } from '../../../domain/fencing/placement.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { setFinalizer } from '../../gates-finalizer.ts';
+import { setFinalizer } from '../../fencing-finalizer.ts';
 import { type Execution } from '../gather.ts';
 import { scenarioOf } from '../scenario-of.ts';
 

@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { openPoint, scenarioSpec, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
+import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import type { Unfinished } from '../../../domain/execution/earlier.ts';
 import { instant } from '../../../domain/time.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
-import { openPoint, scenarioSpec, worldOf } from '../testing/world.ts';
 import { planMove } from './plan-move.ts';
 
 const from = { region: 'eu-west', namespaces: ['shop'] };

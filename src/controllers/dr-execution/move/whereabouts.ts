@@ -1,12 +1,12 @@
 /** What a new move has to know of those before it. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-gates.ts';
+import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Reversed } from '../../../api/v1alpha1/placement.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import type { ScenarioFacts } from '../../../domain/execution/admit.ts';
-import { nextEpoch } from '../../../domain/placement/epochs.ts';
-import { type Executed, placementAfter } from '../../../domain/placement/placement.ts';
-import { reversalOf } from '../../../domain/placement/reverse.ts';
+import { nextEpoch } from '../../../domain/fencing/epochs.ts';
+import { type Executed, placementAfter } from '../../../domain/fencing/placement.ts';
+import { reversalOf } from '../../../domain/fencing/reverse.ts';
 
 export interface Whereabouts {
   /** Of the new move. */

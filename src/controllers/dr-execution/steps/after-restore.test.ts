@@ -1,19 +1,19 @@
 import { describe, expect, test } from 'vitest';
+import { worldOf } from '../../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { objectKey } from '../../../api/object.ts';
 import { transforms as transformsSchema } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import type { ExecResult } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { createHookRuns } from '../hook-runs.ts';
-import { worldOf } from '../testing/world.ts';
 import { afterAll, afterRestore, type HookContext } from './after-restore.ts';
 
 const never = new AbortController().signal;

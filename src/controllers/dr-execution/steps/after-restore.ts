@@ -6,7 +6,7 @@
  * process may run a hook again.
  */
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { drillNamespace } from '../../../domain/drill/names.ts';
+import { drillNamespace } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
+import { openPoint } from '../../../../test/support/dr-execution/world.ts';
 import type { CaptureResult } from '../../../replication/engine.ts';
-import { openPoint } from '../testing/world.ts';
 import { captureAnew } from './capture.ts';
 
 const fresh: CaptureResult = { kind: 'captured', point: openPoint() };

@@ -3,14 +3,14 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
-import { livePods } from '../../../gates/pods.ts';
+import { livePods } from '../../../fencing/pods.ts';
 import { type CaptureResult } from '../../../replication/engine.ts';
 import { breakOff, readBeside } from '../../background-read.ts';
 import { refusedCapture } from '../../dr-scenario/capture/capture-by.ts';
 import type { LastCopy } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
-import { type AtGate, gateStep } from './gates.ts';
+import { type AtGate, gateStep } from './fencing.ts';
 import type { StepContext } from './step.ts';
 
 /** Points are named by their second. */

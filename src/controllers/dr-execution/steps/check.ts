@@ -1,14 +1,14 @@
 /** A check of a test: asked again until it is good, or its time is up. */
 
-import { checkTimeout } from '../../../domain/drill/check-timeout.ts';
-import { drillNamespace } from '../../../domain/drill/names.ts';
+import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
+import { drillNamespace } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { millis } from '../../../domain/time.ts';
-import { ask, mayPass } from '../../../drill/check.ts';
+import { ask, mayPass } from '../../../dr-test/check.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { rights } from './prepare-drill.ts';
+import { rights } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 
 export const check: StepActions = {

@@ -1,14 +1,14 @@
 import { expect, test } from 'vitest';
+import { depsOf, engineOf, openPoint, worldOf } from '../../../../test/support/dr-execution/world.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { act } from '../act.ts';
 import { type Cache, emptyCache } from '../deps.ts';
-import { depsOf, engineOf, openPoint, worldOf } from '../testing/world.ts';
 
 const never = new AbortController().signal;
 const cleanup: StepStatus = { id: 'cleanup', kind: 'Cleanup', phase: 'Running' };

@@ -1,7 +1,7 @@
 /** The end of a test, however it went: what it made in the recovery region is removed. */
 
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { removeDrill } from '../../../drill/remove.ts';
+import { removeDrill } from '../../../dr-test/remove.ts';
 import { lastLook } from './last-look.ts';
 import type { StepActions, StepContext } from './step.ts';
 

@@ -2,11 +2,11 @@
 import { parseRefKey } from '../../../api/object.ts';
 import { counted } from '../../../domain/counted.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { closeGate } from '../../../gates/gate.ts';
-import { clearingFor, clear as clearRegion } from '../../../gates/left-behind/clear.ts';
-import { keptUntil } from '../../../gates/left-behind/kept-volumes.ts';
-import { liveObjects } from '../../../gates/left-behind/objects.ts';
-import { type AtGate, gateStep } from './gates.ts';
+import { clearingFor, clear as clearRegion } from '../../../fencing/divergence/clear.ts';
+import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
+import { liveObjects } from '../../../fencing/divergence/objects.ts';
+import { closeGate } from '../../../fencing/fence.ts';
+import { type AtGate, gateStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { awaiting, describe, isObstacle, named } from './obstacle.ts';
 

@@ -1,4 +1,5 @@
 import { describe, expect, test } from 'vitest';
+import { clockOf, depsOf, scenarioSpec, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DnsRecordSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { AnnounceResult } from '../../../dns/external-dns.ts';
@@ -7,7 +8,6 @@ import type { ServerReply, ServerView } from '../../../domain/dns/classify-answe
 import type { Claim } from '../../../domain/dns/owner.ts';
 import { millis } from '../../../domain/time.ts';
 import { emptyCache } from '../deps.ts';
-import { clockOf, depsOf, scenarioSpec, worldOf } from '../testing/world.ts';
 import { switchName } from './dns.ts';
 
 const hostname = 'shop.example.com';

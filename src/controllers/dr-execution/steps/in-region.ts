@@ -1,5 +1,5 @@
 /** What steps that work on the recovery region need: its cluster, and the recovery point as it is to be there. */
-import { drillIdentity } from '../../../domain/drill/names.ts';
+import { drillIdentity } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';

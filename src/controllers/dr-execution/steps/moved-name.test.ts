@@ -1,11 +1,11 @@
 import { expect, test } from 'vitest';
+import { depsOf, worldOf } from '../../../../test/support/dr-execution/world.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { type AnnounceResult, announcement } from '../../../dns/external-dns.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { act } from '../act.ts';
 import { emptyCache } from '../deps.ts';
-import { depsOf, worldOf } from '../testing/world.ts';
 
 const hostname = 'shop.example.com';
 const step: StepStatus = { id: `dns/${hostname}`, kind: 'DNS', phase: 'Running' };

@@ -10,7 +10,7 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { minutes } from '../../../domain/time.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
 import { describe, isObstacle, named, type Obstacle } from './obstacle.ts';
-import { prepareDrill } from './prepare-drill.ts';
+import { prepareDrill } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 import { stopElsewhere } from './stop-elsewhere.ts';
 

@@ -1,7 +1,7 @@
 /** The last step of an execution: hooks that are for no unit in particular, and what its report needs to know. */
 import { isMove } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { describeLack } from '../../../domain/protection/lacking/lack.ts';
+import { describeLack } from '../../../domain/feasibility/missing-dependencies/lack.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import { StoreError } from '../../../store/store.ts';

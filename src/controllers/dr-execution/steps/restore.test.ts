@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
+import { depsOf, engineOf, openPoint, worldOf } from '../../../../test/support/dr-execution/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { runningSteps } from '../../../domain/execution/reducer.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import type { PointObject } from '../../../domain/protection/point.ts';
 import { act } from '../act.ts';
 import { emptyCache } from '../deps.ts';
-import { depsOf, engineOf, openPoint, worldOf } from '../testing/world.ts';
 
 const KEY = 'Deployment.apps/shop/web';
 const withReplicas = (availableReplicas: number): KubeObject => ({

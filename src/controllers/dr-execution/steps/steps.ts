@@ -5,7 +5,7 @@ import { check } from './check.ts';
 import { cleanup } from './cleanup.ts';
 import { clear } from './clear.ts';
 import { dns } from './dns.ts';
-import { close, open, reopen, withdraw } from './gates.ts';
+import { close, open, reopen, withdraw } from './fencing.ts';
 import { prepare } from './prepare.ts';
 import { report } from './report.ts';
 import { restore } from './restore.ts';

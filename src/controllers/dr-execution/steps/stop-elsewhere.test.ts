@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { stopElsewhere } from './stop-elsewhere.ts';
 
 const signal = new AbortController().signal;

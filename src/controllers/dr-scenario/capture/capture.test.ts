@@ -1,13 +1,13 @@
 import { expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialEngine } from '../../../../test/support/partial-engine.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import { instant } from '../../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 import type { Engine, PublishedPoint } from '../../../replication/engine.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { partialEngine } from '../../../testing/partial-engine.ts';
-import { partialCluster } from '../../../testing/region.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { capture, type Subject } from './capture.ts';
 
 const { signal } = new AbortController();

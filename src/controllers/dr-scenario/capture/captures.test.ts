@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { Length } from '../../../domain/protection/earliest-deadline.ts';
 import { instant, type Millis, millis, minutes, tick } from '../../../domain/time.ts';
 import { orAborted } from '../../../kube/deadline.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { createCaptures, type DesiredCapture } from './captures.ts';
 
 const signal = new AbortController().signal;

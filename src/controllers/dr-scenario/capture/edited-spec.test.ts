@@ -1,12 +1,12 @@
 /** An edit of what is protected, or in which order, from pass to pass: what is in force, and what is said of it. */
 import { expect, it } from 'vitest';
+import { aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { afterAttempt, nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { instant, seconds, tick } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
 import { statusFor } from '../status.ts';
-import { aRegion, aWorld, shopSpec } from '../testing/world.ts';
 import type { CaptureOutcome, Judged } from './outcome.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };

@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import { unpack } from '../../../domain/graph/render/unpack.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { recordingLog } from '../../../kube/testing/recording-log.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { recordGraph } from './graph-record.ts';
 
 const scenario = anObject('DRScenario', 'dr/shop', { metadata: { uid: 'uid-1' } });

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { externalDnsAnnouncer } from '../../../dns/external-dns.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { memoryCluster } from '../../../testing/memory-cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { silent } from '../../../testing/silent-log.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { runCapture } from './run-capture.ts';
 
 const { signal } = new AbortController();

@@ -9,7 +9,7 @@ import { between } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
 import type { ActDeps } from '../deps.ts';
-import type { Announcement } from '../names/dns-condition.ts';
+import type { Announcement } from '../dns/dns-condition.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 import { capture, type Subject } from './capture.ts';
 import type { CaptureOutcome } from './outcome.ts';

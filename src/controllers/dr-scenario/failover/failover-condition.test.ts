@@ -1,4 +1,5 @@
 import { expect, test } from 'vitest';
+import { anExecution, aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { executionName } from '../../../domain/protection/automatic-failover.ts';
@@ -6,7 +7,6 @@ import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { instant, tick } from '../../../domain/time.ts';
 import { failoverCondition } from '../conditions.ts';
 import { decide } from '../decide.ts';
-import { anExecution, aRegion, aWorld, shopSpec } from '../testing/world.ts';
 
 const failedAt = instant(1_800_000_000_000);
 const name = executionName('shop', failedAt);

@@ -1,5 +1,6 @@
 /** Names that a failover has moved never go back by themselves, and nothing is captured of a source they have left. */
 import { describe, expect, it } from 'vitest';
+import { anExecution, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { AnnouncedName } from '../../../dns/external-dns.ts';
 import { findCondition } from '../../../domain/conditions.ts';
@@ -9,7 +10,6 @@ import { instant, type Tick } from '../../../domain/time.ts';
 import type { ExecutionView } from '../../executions.ts';
 import { type Decision, decide } from '../decide.ts';
 import { statusFor } from '../status.ts';
-import { anExecution, aWorld, shopSpec } from '../testing/world.ts';
 import type { ScenarioWorld } from '../world.ts';
 
 const now = { tick: 0 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };

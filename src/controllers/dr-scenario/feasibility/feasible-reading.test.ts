@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
+import { engineOf, openPoint } from '../../../../test/support/dr-execution/world.ts';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { type Millis, minutes, seconds } from '../../../domain/time.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { partialCluster } from '../../../testing/region.ts';
-import { silent } from '../../../testing/silent-log.ts';
-import { engineOf, openPoint } from '../../dr-execution/testing/world.ts';
 import { decide } from '../decide.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { review } from './feasible.ts';
 import { questionOf } from './question.ts';
 

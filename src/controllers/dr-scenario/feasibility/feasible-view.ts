@@ -2,17 +2,17 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
-import { measuredDurations } from '../../../domain/protection/durations.ts';
+import { measuredDurations } from '../../../domain/feasibility/durations.ts';
 import {
   decideFeasibility,
   type Feasibility,
   type Rehearsed,
-} from '../../../domain/protection/feasibility.ts';
-import { type Forecast, forecast } from '../../../domain/protection/forecast.ts';
-import type { Lack } from '../../../domain/protection/lacking/lack.ts';
+} from '../../../domain/feasibility/feasibility.ts';
+import { type Forecast, forecast } from '../../../domain/feasibility/forecast.ts';
+import type { Lack } from '../../../domain/feasibility/missing-dependencies/lack.ts';
+import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
+import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-place.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
-import { planFindings } from '../../../domain/protection/plan-findings.ts';
-import { snapshotFindings, storeFindings } from '../../../domain/protection/store-place.ts';
 import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
 import type { Decision } from '../decide.ts';

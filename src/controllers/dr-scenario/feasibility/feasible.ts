@@ -5,11 +5,11 @@
  * unknown. When passes run is the business of feasible-reviews.ts, and what
  * follows from the answers is decided in feasible-view.ts.
  */
-import type { Rehearsed } from '../../../domain/protection/feasibility.ts';
-import type { Finding } from '../../../domain/protection/feasibility-finding.ts';
-import { withUnits } from '../../../domain/protection/feasibility-units.ts';
-import type { Places } from '../../../domain/protection/lacking/hosts.ts';
-import type { Lack } from '../../../domain/protection/lacking/lack.ts';
+import type { Rehearsed } from '../../../domain/feasibility/feasibility.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
+import type { Places } from '../../../domain/feasibility/missing-dependencies/hosts.ts';
+import type { Lack } from '../../../domain/feasibility/missing-dependencies/lack.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { between, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';

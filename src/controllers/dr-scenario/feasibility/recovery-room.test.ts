@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { openPoint } from '../../../../test/support/dr-execution/world.ts';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
-import { openPoint } from '../../dr-execution/testing/world.ts';
 import { recoveryRoom } from './recovery-room.ts';
 
 const web = aWorkload('Deployment', 'shop/web', {}, { replicas: 20 });

@@ -4,11 +4,11 @@
  * may not be read is named, not taken for enough.
  */
 import type { KubeObject } from '../../../api/object.ts';
-import { capacityFindings } from '../../../domain/protection/capacity.ts';
-import { demandsOf } from '../../../domain/protection/capacity-demand.ts';
-import { roomOf } from '../../../domain/protection/capacity-nodes.ts';
-import { quotaFindings } from '../../../domain/protection/capacity-quota.ts';
-import type { Finding } from '../../../domain/protection/feasibility-finding.ts';
+import { capacityFindings } from '../../../domain/feasibility/capacity.ts';
+import { demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
+import { roomOf } from '../../../domain/feasibility/capacity-nodes.ts';
+import { quotaFindings } from '../../../domain/feasibility/capacity-quota.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Rehearsal } from '../../../replication/apply-outcome.ts';

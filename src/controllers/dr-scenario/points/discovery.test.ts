@@ -1,13 +1,13 @@
 import { beforeEach, expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { type ManualClock, manualClock } from '../../../../test/support/manual-clock.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { instant, minutes, seconds, tick } from '../../../domain/time.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
 import { StoreError } from '../../../store/store.ts';
-import { type ManualClock, manualClock } from '../../../testing/manual-clock.ts';
-import { silent } from '../../../testing/silent-log.ts';
 import { decide } from '../decide.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { createDiscovery, type Discovery, type DiscoveryRequest, discoveryRequestOf } from './discovery.ts';
 
 const signal = new AbortController().signal;

@@ -1,10 +1,10 @@
 import { expect, it } from 'vitest';
+import { shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import { minutes } from '../../../domain/time.ts';
 import type { Clusters } from '../../../kube/cluster.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { partialCluster } from '../../../testing/region.ts';
-import { shopSpec } from '../testing/world.ts';
 import { createGarbage } from './garbage.ts';
 
 const signal = new AbortController().signal;

@@ -1,9 +1,10 @@
 /** An edit of the store from pass to pass: which points are listed, and where each of them is. */
 import { describe, expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { instant, seconds, tick } from '../../../domain/time.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
@@ -11,7 +12,6 @@ import { decide } from '../decide.ts';
 import { questionOf } from '../feasibility/question.ts';
 import { standbyRequestOf } from '../standby/standby.ts';
 import { statusFor } from '../status.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import type { Stored, StoredPoint } from './stored.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };

@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { partialEngine } from '../../../../test/support/partial-engine.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointUse, Pruned, PruneRequest } from '../../../replication/kept-points.ts';
 import { StoreError } from '../../../store/store.ts';
-import { partialEngine } from '../../../testing/partial-engine.ts';
-import { partialCluster } from '../../../testing/region.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import { storedAfterPrune } from './prune.ts';
 
 const listed = (name: string, verifiedAt?: string, sequence?: number) => ({

@@ -1,10 +1,10 @@
 import { describe, expect, it } from 'vitest';
+import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
 import { instant, type Tick } from '../../../domain/time.ts';
 import type { StandbyReport } from '../../../replication/standby-report.ts';
 import { decide } from '../decide.ts';
-import { aWorld, shopSpec } from '../testing/world.ts';
 import type { ScenarioWorld } from '../world.ts';
 import { type StandbyAnswer, type StandbyCache, standbyRequestOf } from './standby.ts';
 import { standbyView } from './standby-view.ts';

@@ -6,7 +6,7 @@ import { firstFew } from '../../../domain/first-few.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Difference, StandbyReport } from '../../../replication/standby-report.ts';
 import type { Decision } from '../decide.ts';
-import { isLeft } from '../gates/view.ts';
+import { isLeft } from '../fencing/view.ts';
 import type { ScenarioWorld } from '../world.ts';
 import { isWanted, type StandbyCache } from './standby.ts';
 

@@ -18,7 +18,7 @@ import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import type { ActDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { isLeft } from '../gates/view.ts';
+import { isLeft } from '../fencing/view.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
 interface Wanted {

@@ -11,7 +11,7 @@ import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
 import { isCopied } from '../../../domain/volumes/shared.ts';
 import type { ExecutionView } from '../../executions.ts';
-import type { Seen } from '../look/look.ts';
+import type { Seen } from '../preview/preview.ts';
 import type { MaintenanceResult } from './maintenance.ts';
 
 export interface VolumeNews {

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { millis } from '../../time.ts';
-import { shopRecord } from '../render/testing/shop.ts';
 import { type Compared, type Forecast, isSame, nothing, planDiff } from './plan-diff.ts';
 
 const unknown: Forecast = () => undefined;

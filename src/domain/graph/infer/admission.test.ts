@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload, ownedBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject, aWorkload, ownedBy } from '../../../testing/objects.ts';
 import { buildGraph } from '../order.ts';
 import { references } from '../references.ts';
 

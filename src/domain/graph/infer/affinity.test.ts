@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
 import { buildGraph } from '../order.ts';
 import { references } from '../references.ts';
 

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { objectKey } from '../../../api/object.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
 import { buildGraph } from '../order.ts';
 
 const web = aWorkload('Deployment', 'shop/web');

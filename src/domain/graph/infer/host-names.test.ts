@@ -1,8 +1,8 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { recordTiming } from '../../../../test/support/timing.ts';
 import { refKey } from '../../../api/object.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { recordTiming } from '../../../testing/timing.ts';
 import { worldOf } from '../world.ts';
 import { hostOf, hostsIn, hostsInCommand, serviceNamed } from './host-names.ts';
 

@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { refKey } from '../../../api/object.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { references } from '../references.ts';
 
 const istio = (kind: string, spec: object) =>

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
 import { references } from '../references.ts';
 
 const CONTAINER = 'spec.template.spec.containers[0]';

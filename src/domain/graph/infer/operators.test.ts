@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import { anObject, aWorkload, controlledBy } from '../../../testing/objects.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { operatorReferences } from '../operators.ts';
 import { references } from '../references.ts';

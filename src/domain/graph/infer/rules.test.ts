@@ -1,21 +1,21 @@
 import { describe, expect, it } from 'vitest';
+import { outside, policy, promotion, volume, web } from '../../../../test/support/graph/infer/row.ts';
+import { inAccess } from '../../../../test/support/graph/infer/rows-access.ts';
+import { inConfines } from '../../../../test/support/graph/infer/rows-confines.ts';
+import { inCustomResources } from '../../../../test/support/graph/infer/rows-custom-resources.ts';
+import { backend, crd, guard, inExtensions } from '../../../../test/support/graph/infer/rows-extensions.ts';
+import { inNetwork } from '../../../../test/support/graph/infer/rows-network.ts';
+import { inPods } from '../../../../test/support/graph/infer/rows-pods.ts';
+import { inScaling } from '../../../../test/support/graph/infer/rows-scaling.ts';
+import { inStorage } from '../../../../test/support/graph/infer/rows-storage.ts';
+import { inStructure } from '../../../../test/support/graph/infer/rows-structure.ts';
+import { anObject, ownedBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { objectKey, refKey } from '../../../api/object.ts';
-import { anObject, ownedBy } from '../../../testing/objects.ts';
 import type { KindLookup } from '../kinds.ts';
 import { operatorReferences } from '../operators.ts';
 import { references } from '../references.ts';
 import { ruleCatalogue } from './rules.ts';
-import { outside, policy, promotion, volume, web } from './testing/row.ts';
-import { inAccess } from './testing/rows-access.ts';
-import { inConfines } from './testing/rows-confines.ts';
-import { inCustomResources } from './testing/rows-custom-resources.ts';
-import { backend, crd, guard, inExtensions } from './testing/rows-extensions.ts';
-import { inNetwork } from './testing/rows-network.ts';
-import { inPods } from './testing/rows-pods.ts';
-import { inScaling } from './testing/rows-scaling.ts';
-import { inStorage } from './testing/rows-storage.ts';
-import { inStructure } from './testing/rows-structure.ts';
 
 /** Serves one custom kind and knows which built-in owners are cluster-scoped. */
 const lookup: KindLookup = (group, kind) => {

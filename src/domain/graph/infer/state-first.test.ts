@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { graph, secret, using } from '../../../../test/support/graph/shop-objects.ts';
+import { anObject, aWorkload, controlledBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject, aWorkload, controlledBy } from '../../../testing/objects.ts';
-import { graph, secret, using } from '../testing/shop-objects.ts';
 
 const database = anObject('Database', 'shop/db', { apiVersion: 'tools.example/v1' });
 const DATABASE = 'Database.tools.example/shop/db';

@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject, aWorkload } from '../../../../test/support/objects.ts';
 import { refKey } from '../../../api/object.ts';
-import { anObject, aWorkload } from '../../../testing/objects.ts';
 import { references } from '../references.ts';
 
 const setOf = (replicas: number, start = 0, templates: readonly string[] = ['data']) =>

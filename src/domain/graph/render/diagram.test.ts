@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
+import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { renderDot, renderJson, renderMermaid } from './diagram.ts';
 import { graphRecord } from './record.ts';
-import { shopRecord } from './testing/shop.ts';
 
 /** Two units with every character that could end a quoted text; no real name has them. */
 const [A, B] = ['Odd/a"]-->b', 'Odd/c\\|{}<script>#;&'];

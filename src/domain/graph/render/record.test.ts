@@ -1,9 +1,9 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { manifestOf } from '../../execution/testing/manifest.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { essenceOf, type GraphRecord, recordOf } from './record.ts';
 import { pack } from './record-codec.ts';
-import { shopRecord } from './testing/shop.ts';
 import { unpack } from './unpack.ts';
 
 const text = fc.string({ maxLength: 40 });

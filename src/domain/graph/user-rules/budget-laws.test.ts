@@ -1,9 +1,9 @@
 /** That a step is a step: no function and no text makes the budget mean more work than it says. */
 
 import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { recordTiming } from '../../../../test/support/timing.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { recordTiming } from '../../../testing/timing.ts';
 import { applyRules } from './apply.ts';
 import { parseExpression } from './cel.ts';
 import { compileRules } from './compile.ts';

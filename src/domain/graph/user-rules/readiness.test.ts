@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject } from '../../../testing/objects.ts';
 import type { UserReadiness } from './compile.ts';
 import { compiledReadiness } from './compiled.ts';
 import { type Budget, DEFAULT_BUDGET } from './meter.ts';

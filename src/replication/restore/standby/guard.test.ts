@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { marked } from '../../../domain/standby/mark.ts';
 import type { ResourceType } from '../../../kube/cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { onlyStandby } from './guard.ts';
 
 const signal = new AbortController().signal;

@@ -1,10 +1,10 @@
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes } from '../../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { manifestKey } from '../../points/layout.ts';
-import { shop, specWith, type VeleroWorld, veleroWorld } from '../testing/world.ts';
 
 let world: VeleroWorld;
 beforeEach(async () => {

@@ -1,10 +1,10 @@
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, describe, expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { shop, specWith, type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { writeArchive } from '../../points/archive.ts';
 import { archiveKey, backupKey, extraKey } from '../../points/layout.ts';
-import { shop, specWith, type VeleroWorld, veleroWorld } from '../testing/world.ts';
 import { typeOf } from './archive-reader.ts';
 import { importVeleroBackup } from './import.ts';
 

@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { minutes, seconds } from '../../../domain/time.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { untilIdle } from './until-idle.ts';
 
 const { signal } = new AbortController();

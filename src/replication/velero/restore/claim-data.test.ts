@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Store } from '../../../store/store.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { writeArchive } from '../../points/archive.ts';
 import { archiveKey } from '../../points/layout.ts';
 import { claimsOfNoMover, movedDataOf, placeIn, withUpload } from './claim-data.ts';

@@ -1,10 +1,10 @@
 import { gzipSync } from 'node:zlib';
 import { expect, test } from 'vitest';
+import { anObject } from '../../../../test/support/objects.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { classifyMoved } from '../../../domain/volumes/moved.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { partialCluster } from '../../../testing/region.ts';
 import { restoreFile, waveName } from '../settings.ts';
 import { noteClaims, unfilled } from './moved-claims.ts';
 

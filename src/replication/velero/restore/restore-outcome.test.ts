@@ -1,11 +1,11 @@
 import { gzipSync } from 'node:zlib';
 import { afterEach, beforeEach, expect, test } from 'vitest';
-import { anObject } from '../../../testing/objects.ts';
-import { silent } from '../../../testing/silent-log.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
+import { type VeleroWorld, veleroWorld } from '../../../../test/support/velero/world.ts';
 import type { ApplyOutcome } from '../../apply-outcome.ts';
 import { restoreFile } from '../settings.ts';
 import type { End } from '../stage.ts';
-import { type VeleroWorld, veleroWorld } from '../testing/world.ts';
 import { withWarnings } from './restore.ts';
 import { outcome } from './restore-outcome.ts';
 

@@ -6,7 +6,7 @@
 import { gunzipSync } from 'node:zlib';
 import { arrayAt, at, type Fields, fieldsAt, isFields } from '../../../api/fields.ts';
 import { groupOf, type ObjectRef, refKey } from '../../../api/object.ts';
-import { harmless } from './harmless.ts';
+import { harmless } from './redact.ts';
 
 /** One error or warning. */
 export interface Complaint {

@@ -6,7 +6,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import { parseJson, textAt } from '../../../api/fields.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
-import { harmless } from './harmless.ts';
+import { harmless } from './redact.ts';
 
 /** Of different ones, the last. */
 const TOLD = 3;

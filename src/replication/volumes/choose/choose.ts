@@ -4,9 +4,9 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
 import { type Choice, chooseStrategy, chosenMethod, snapshotFor } from '../../../domain/volumes/strategy.ts';
 import type { Regions } from '../../engine.ts';
-import type { Wanted } from '../cut/snapshots.ts';
-import type { Pair, Trials } from '../cut/trials.ts';
 import type { Assignment, Copies } from '../methods/method.ts';
+import type { Wanted } from '../snapshot/snapshots.ts';
+import type { Pair, Trials } from '../snapshot/trials.ts';
 import type { Surveyed, VolumeFacts } from './facts.ts';
 
 /** The keys are refKeys of the claims. */

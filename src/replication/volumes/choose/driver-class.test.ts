@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../../testing/objects.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { anyClassOf, classesOf } from './driver-class.ts';
 
 const aClass = (name: string, driver: string, annotations: Record<string, string> = {}) =>

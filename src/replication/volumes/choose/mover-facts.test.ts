@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { anObject } from '../../../testing/objects.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { moverObstacle } from './mover-facts.ts';
 
 const claimWith = (spec: object) =>

@@ -8,7 +8,7 @@ import type { ClaimFacts } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
 import { CSI_DRIVER, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS, typeOf } from '../kinds.ts';
-import { unlessUnreachable } from '../prove/unless-unreachable.ts';
+import { unlessUnreachable } from '../verify/unless-unreachable.ts';
 
 interface There {
   readonly drivers: ReadonlySet<string>;

@@ -11,9 +11,9 @@ import type { Log } from '../../../kube/log.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { MANIFESTS, nameOfKey, nameStem } from '../../points/layout.ts';
-import type { Trials } from '../cut/trials.ts';
 import { isOfFormer, listOf, type Maker, pointOf, selectorOf } from '../kinds.ts';
 import { METHODS } from '../methods/methods.ts';
+import type { Trials } from '../snapshot/trials.ts';
 import { removeChecks } from './checks.ts';
 import type { LateContents } from './late-contents.ts';
 import {

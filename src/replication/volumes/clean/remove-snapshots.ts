@@ -8,8 +8,8 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
-import { membersOf } from '../cut/groups.ts';
 import { CONTENT, GROUP, GROUP_CONTENT, getOne, type KindName, SNAPSHOT, typeOf } from '../kinds.ts';
+import { membersOf } from '../snapshot/groups.ts';
 import type { LateContents } from './late-contents.ts';
 
 const PARALLEL = 16;

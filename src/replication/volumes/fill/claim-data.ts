@@ -5,7 +5,7 @@
  */
 import { type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
-import { parseQuantity } from '../../../domain/protection/capacity-quantity.ts';
+import { parseQuantity } from '../../../domain/feasibility/capacity-quantity.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { contentName, type Maker, marksOf, restoredName, SNAPSHOT, SNAPSHOT_GROUP } from '../kinds.ts';

@@ -10,8 +10,8 @@ import type { Clock, Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { anyClassOf } from '../choose/driver-class.ts';
-import { follow } from '../cut/follow.ts';
 import { CONTENT, listOf, type Marks, SNAPSHOT, SNAPSHOT_API, SNAPSHOT_CLASS, typeOf } from '../kinds.ts';
+import { follow } from '../snapshot/follow.ts';
 import { createContent } from './occupied.ts';
 
 const PARALLEL = 32;

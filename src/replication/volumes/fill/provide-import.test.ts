@@ -1,15 +1,15 @@
 import { beforeEach, expect, test } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { type MemoryCluster, memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { textAt } from '../../../api/fields.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Evidence } from '../../../domain/volumes/evidence.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { type MemoryCluster, memoryCluster } from '../../../testing/memory-cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { CLAIM, CONTENT, GROUP_CONTENT, GROUP_GROUP, SNAPSHOT } from '../kinds.ts';
-import { proveClaims } from '../prove/prove.ts';
-import { sharedLists } from '../prove/shared-lists.ts';
-import { SERVED } from '../testing/served.ts';
+import { proveClaims } from '../verify/prove.ts';
+import { sharedLists } from '../verify/shared-lists.ts';
 import { claimData } from './claim-data.ts';
 
 const signal = new AbortController().signal;

@@ -14,14 +14,14 @@ import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { OpenPoint, Regions } from '../../engine.ts';
 import type { Surveyed } from '../choose/facts.ts';
-import type { Taken } from '../cut/snapshots.ts';
-import type { Trials } from '../cut/trials.ts';
 import type { ClaimData } from '../fill/claim-data.ts';
 import type { Occupied } from '../fill/occupied.ts';
 import type { Maker } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
-import type { Samples } from '../prove/samples.ts';
-import type { ProofTarget } from '../prove/shared-lists.ts';
+import type { Taken } from '../snapshot/snapshots.ts';
+import type { Trials } from '../snapshot/trials.ts';
+import type { Samples } from '../verify/samples.ts';
+import type { ProofTarget } from '../verify/shared-lists.ts';
 
 /** All methods throw KubeError and StoreError. */
 export interface ReplicationMethod {

@@ -2,11 +2,11 @@
 import { objectKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { pairOf } from '../choose/choose.ts';
-import { snapshotVolume } from '../cut/snapshots.ts';
 import { givenAnotherVolume } from '../place/own-volume.ts';
 import { placeClaim } from '../place/place-claim.ts';
-import { confirmSnapshots } from '../prove/confirm-snapshots.ts';
-import { proveSnapshot } from '../prove/prove-snapshot.ts';
+import { snapshotVolume } from '../snapshot/snapshots.ts';
+import { confirmSnapshots } from '../verify/confirm-snapshots.ts';
+import { proveSnapshot } from '../verify/prove-snapshot.ts';
 import { finishingWith, type ReplicationMethod } from './method.ts';
 
 export const snapshotHandleMethod: ReplicationMethod = {

@@ -13,7 +13,6 @@ import {
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
 import { parseBandwidth } from '../../../store/rate-limit.ts';
 import { removeTheseSnapshots } from '../clean/remove-snapshots.ts';
-import type { Taken } from '../cut/snapshots.ts';
 import { getOne, SNAPSHOT } from '../kinds.ts';
 import {
   type Assignment,
@@ -24,6 +23,7 @@ import {
   problemsIn,
   type Snapshots,
 } from '../methods/method.ts';
+import type { Taken } from '../snapshot/snapshots.ts';
 import { moverAccess } from './access.ts';
 import { backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';

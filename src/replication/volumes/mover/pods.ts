@@ -2,6 +2,7 @@
 import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { parseQuantity } from '../../../domain/feasibility/capacity-quantity.ts';
 import { moverPod, type PodRequest, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import {
@@ -11,7 +12,6 @@ import {
   moverProgress,
   TASK_FILE,
 } from '../../../domain/mover/task.ts';
-import { parseQuantity } from '../../../domain/protection/capacity-quantity.ts';
 import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createUnlessThere } from '../../../kube/create-unless-there.ts';

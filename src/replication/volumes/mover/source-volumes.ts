@@ -8,11 +8,11 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { omit } from '../../objects/editing.ts';
-import type { Taken } from '../cut/snapshots.ts';
 import { fill } from '../fill/claim-data.ts';
 import type { Occupied } from '../fill/occupied.ts';
 import { provideImport } from '../fill/provide-import.ts';
 import { getOne, type Marks, VOLUME } from '../kinds.ts';
+import type { Taken } from '../snapshot/snapshots.ts';
 
 /** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
 export const ALIAS_LABEL = 'antipode.dev/alias';

@@ -8,11 +8,11 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import { takesPods } from '../../../domain/feasibility/capacity-nodes.ts';
+import { parseQuantity } from '../../../domain/feasibility/capacity-quantity.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { takesPods } from '../../../domain/protection/capacity-nodes.ts';
-import { parseQuantity } from '../../../domain/protection/capacity-quantity.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { placementOf } from '../../../domain/volumes/placement.ts';
 import { classFor } from '../../../domain/volumes/sample-place.ts';

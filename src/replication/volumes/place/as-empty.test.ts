@@ -1,17 +1,17 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { tick } from '../../../domain/time.ts';
-import { memoryCluster } from '../../../testing/memory-cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
-import { silent } from '../../../testing/silent-log.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { restoreObjects } from '../../restore/restore.ts';
 import { Target } from '../../restore/target.ts';
 import { claimData } from '../fill/claim-data.ts';
-import { sharedLists } from '../prove/shared-lists.ts';
+import { sharedLists } from '../verify/shared-lists.ts';
 import { placedClaims } from './placed-claims.ts';
 
 const signal = new AbortController().signal;

@@ -10,7 +10,7 @@ import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts
 import { isCopied, isShared } from '../../../domain/volumes/shared.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { type KindName, STORAGE_CLASS, VOLUME } from '../kinds.ts';
-import type { SharedLists } from '../prove/shared-lists.ts';
+import type { SharedLists } from '../verify/shared-lists.ts';
 
 export interface PlaceRequest {
   /** The claim is as it is to be in the region, or as it is there. */

@@ -1,15 +1,15 @@
 import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { type MemoryCluster, memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { SERVED } from '../../../../test/support/volumes/served.ts';
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { manifestOf } from '../../../domain/execution/testing/manifest.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { tick } from '../../../domain/time.ts';
-import { type MemoryCluster, memoryCluster } from '../../../testing/memory-cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { claimData } from '../fill/claim-data.ts';
-import { proveClaims } from '../prove/prove.ts';
-import { sharedLists } from '../prove/shared-lists.ts';
-import { SERVED } from '../testing/served.ts';
+import { proveClaims } from '../verify/prove.ts';
+import { sharedLists } from '../verify/shared-lists.ts';
 import { placedClaims } from './placed-claims.ts';
 
 const { signal } = new AbortController();

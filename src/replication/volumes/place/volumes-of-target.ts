@@ -1,14 +1,14 @@
 /** What a region lacks of the volumes of a point's claims, or has too much: to be said before they are restored there. */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
-import type { Finding } from '../../../domain/protection/feasibility-finding.ts';
 import { tick } from '../../../domain/time.ts';
 import { describeMissing } from '../../../domain/volumes/missing-volume.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
-import { type SharedLists, sharedLists } from '../prove/shared-lists.ts';
+import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
 import { describeGiven } from './own-volume.ts';
 import { placeClaim } from './place-claim.ts';
 

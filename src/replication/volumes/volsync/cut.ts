@@ -8,8 +8,8 @@ import { between, type Clock, formatDuration, type Millis, millis, type Tick } f
 import { syncState } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
-import { errorOf, hasReached } from '../cut/follow.ts';
 import { getOne, listOf, SNAPSHOT } from '../kinds.ts';
+import { errorOf, hasReached } from '../snapshot/follow.ts';
 import { type Key, originKey, REPLICATION_SOURCE } from './kinds.ts';
 
 const PARALLEL = 8;

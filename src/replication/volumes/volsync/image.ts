@@ -11,9 +11,9 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
 import { KEEP_IMAGE_LABEL } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { follow } from '../cut/follow.ts';
-import { protect, takenOf } from '../cut/snapshots.ts';
 import { CONTENT, getOne, type Maker, marksOf, modeOf, SNAPSHOT, typeOf } from '../kinds.ts';
+import { follow } from '../snapshot/follow.ts';
+import { protect, takenOf } from '../snapshot/snapshots.ts';
 
 export interface Image {
   readonly namespace: string;

@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
+import { anObject } from '../../../../test/support/objects.ts';
 import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { memoryCluster } from '../../../testing/memory-cluster.ts';
-import { anObject } from '../../../testing/objects.ts';
 import { claimData } from '../fill/claim-data.ts';
-import { proveClaims } from '../prove/prove.ts';
-import { sharedLists } from '../prove/shared-lists.ts';
+import { proveClaims } from '../verify/prove.ts';
+import { sharedLists } from '../verify/shared-lists.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
 const signal = new AbortController().signal;

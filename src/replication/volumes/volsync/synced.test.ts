@@ -1,7 +1,5 @@
 import { expect, test } from 'vitest';
-import type { KubeObject } from '../../../api/object.ts';
-import { minutes } from '../../../domain/time.ts';
-import { anObject, ownedBy } from '../../../testing/objects.ts';
+import { anObject, ownedBy } from '../../../../test/support/objects.ts';
 import {
   CLAIM,
   complete,
@@ -10,7 +8,9 @@ import {
   sync,
   type VolSyncWorld,
   volSyncWorld,
-} from '../testing/volsync-world.ts';
+} from '../../../../test/support/volumes/volsync-world.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { minutes } from '../../../domain/time.ts';
 
 const signal = new AbortController().signal;
 /** As VolSync's objects are from the moment they are taken up until their mover is done. */

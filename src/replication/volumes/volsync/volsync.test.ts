@@ -1,11 +1,6 @@
 import { expect, test } from 'vitest';
-import { at } from '../../../api/fields.ts';
-import type { KubeObject } from '../../../api/object.ts';
-import { manualClock } from '../../../testing/manual-clock.ts';
-import { anObject, ownedBy } from '../../../testing/objects.ts';
-import { removeSnapshots } from '../clean/clean.ts';
-import { lateContents } from '../clean/late-contents.ts';
-import { marksOf } from '../kinds.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { anObject, ownedBy } from '../../../../test/support/objects.ts';
 import {
   CLAIM,
   complete,
@@ -17,7 +12,12 @@ import {
   sync,
   VOLSYNC,
   volSyncWorld,
-} from '../testing/volsync-world.ts';
+} from '../../../../test/support/volumes/volsync-world.ts';
+import { at } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { removeSnapshots } from '../clean/clean.ts';
+import { lateContents } from '../clean/late-contents.ts';
+import { marksOf } from '../kinds.ts';
 
 const signal = new AbortController().signal;
 const late = lateContents(manualClock());

@@ -1,0 +1,73 @@
+import { expect, test } from 'vitest';
+import { aWorld } from '../../../../test/support/dr-scenario/world.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import type { AnnouncedName } from '../../../dns/external-dns.ts';
+import type { ServerView } from '../../../domain/dns/classify-answers.ts';
+import { seconds } from '../../../domain/time.ts';
+import { createNameLooks, namesRequestOf } from './dns-checks.ts';
+
+const { signal } = new AbortController();
+const key = { namespace: 'dr', name: 'shop' };
+const hostname = 'shop.example.com';
+const record = { hostname, source: { addresses: ['192.0.2.1'] }, recovery: { addresses: ['198.51.100.1'] } };
+
+function answering(first: string) {
+  const served = { address: first };
+  let asked = 0;
+  const clock = manualClock();
+  const looks = createNameLooks({
+    names: { add: () => undefined },
+    scenarios: { add: () => undefined },
+    authority: {
+      ask: async (): Promise<ServerView[]> => {
+        asked += 1;
+        const records = { A: [served.address], AAAA: [], CNAME: [] };
+        return [{ server: 'ns1', reply: { kind: 'answers', records, ttl: 30 } }];
+      },
+      claims: async () => [],
+    },
+    resolveHost: async () => ({ kind: 'unresolved', message: 'nobody asks for hosts here' }),
+    clock,
+  });
+  /** What is known after a look, of names that are announced with `address`. */
+  const look = async (address: string, region = 'eu-west') => {
+    const name: AnnouncedName = {
+      hostname,
+      service: 'antipode-shop',
+      region,
+      targets: [{ type: 'A', value: address }],
+    };
+    const world = aWorld({ spec: { dns: { records: [record] } }, names: new Map([[hostname, name]]) });
+    if (world.parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
+    const request = namesRequestOf(world, { inForce: world.parsed.spec, running: undefined });
+    looks.start(key, request);
+    await looks.reconcile(key, signal);
+    return looks.start(key, request)?.names.map(({ state }) => state);
+  };
+  return { look, clock, served, asked: () => asked };
+}
+
+test('servers are asked once a minute while all is well, and soon again while it is not', async () => {
+  const { look, clock, served, asked } = answering('192.0.2.1');
+  expect(await look('192.0.2.1')).toEqual(['ready']);
+  await clock.advance(seconds(20));
+  await look('192.0.2.1');
+  expect(asked()).toBe(1);
+
+  served.address = '203.0.113.9';
+  await clock.advance(seconds(41));
+  expect(await look('192.0.2.1')).toEqual(['not-served']);
+  served.address = '192.0.2.1';
+  await clock.advance(seconds(11));
+  expect(await look('192.0.2.1')).toEqual(['ready']);
+  expect(asked()).toBe(3);
+});
+
+test('what was answered before a name was moved says nothing of it afterwards', async () => {
+  const { look, served, asked } = answering('192.0.2.1');
+  await look('192.0.2.1');
+  served.address = '198.51.100.1';
+
+  expect(await look('198.51.100.1', 'eu-north')).toEqual(['ready']);
+  expect(asked()).toBe(2);
+});

@@ -1,0 +1,65 @@
+import { expect, test } from 'vitest';
+import { aWorld } from '../../../../test/support/dr-scenario/world.ts';
+import type { SeenName } from '../../../domain/dns/movable.ts';
+import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { instant, tick } from '../../../domain/time.ts';
+import { decide } from '../decide.ts';
+import { dnsCondition } from './dns-condition.ts';
+
+const record = (hostname: string) => ({
+  hostname,
+  source: { addresses: ['192.0.2.1'] },
+  recovery: { addresses: ['198.51.100.1'] },
+});
+const name = (hostname: string, state: SeenName['state']): SeenName => ({
+  hostname,
+  state,
+  message: `${hostname} is ${state}`,
+});
+
+function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isAnnounced = true) {
+  const told =
+    before === undefined
+      ? []
+      : [
+          {
+            type: 'DNSReady',
+            status: 'True' as const,
+            reason: before,
+            message: '',
+            lastTransitionTime: '2026-03-01T12:00:00Z',
+          },
+        ];
+  const world = aWorld({
+    spec: { dns: { records: [record('a.test'), record('b.test')] } },
+    status: { conditions: told },
+  });
+  const decision = decide(world, nothingRemembered, { tick: tick(0), instant: instant(0) });
+  const { parsed } = world;
+  if (parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
+  const announcements = isAnnounced ? [{ hostname: 'a.test' }, { hostname: 'b.test' }] : undefined;
+  return dnsCondition(world, decision, parsed.spec, { announcements, seen });
+}
+
+test.each([
+  ['all are served', ['ready', 'ready'], 'True', 'RecordsServed', 'a.test is ready; b.test is ready'],
+  ['one is not', ['unclear', 'not-served'], 'False', 'RecordsNotServed', 'b.test is not-served'],
+  ['one could not be moved', ['stuck', 'ready'], 'False', 'DNSTypesMixed', 'a.test is stuck'],
+  ['one cannot be asked for', ['ready', 'unclear'], 'Unknown', 'RecordsUnclear', 'b.test is unclear'],
+] as const)('names are as ready as the worst of them: %s', (_what, [a, b], status, reason, message) => {
+  const condition = conditionOf([name('a.test', a), name('b.test', b)]);
+
+  expect(condition).toMatchObject({ status, reason, message });
+});
+
+test('what the servers have answered stands after a restart, until they are asked again', () => {
+  expect(conditionOf(undefined, 'RecordsServed')).toBeUndefined();
+  expect(conditionOf(undefined, 'RecordsServed', false)).toBeUndefined();
+  expect(conditionOf(undefined, 'RecordsAnnounced')).toMatchObject({ status: 'Unknown' });
+});
+
+test('a record that could not be announced stays told until it is, whatever its servers answer', () => {
+  const seen = [name('a.test', 'ready')];
+  expect(conditionOf(seen, 'AnnouncementFailed', false)).toBeUndefined();
+  expect(conditionOf(seen, 'AnnouncementFailed')).toMatchObject({ reason: 'RecordsServed' });
+});

@@ -1,0 +1,104 @@
+import { expect, it } from 'vitest';
+import { aRegion, aWorld } from '../../../../test/support/dr-scenario/world.ts';
+import { manifestOf } from '../../../../test/support/execution/manifest.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { anObject } from '../../../../test/support/objects.ts';
+import { partialEngine } from '../../../../test/support/partial-engine.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
+import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { minutes } from '../../../domain/time.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { done } from '../../../kube/reconciler.ts';
+import type { SurveyResult } from '../../../replication/engine.ts';
+import { decide } from '../decide.ts';
+import { answerTo, createLooks, lookRequestOf } from './preview.ts';
+
+const key = { namespace: 'dr', name: 'shop' };
+const { signal } = new AbortController();
+
+/** A suspended scenario, and what a look at its source gives each time. */
+function suspended(resources: object, survey: () => Promise<SurveyResult>) {
+  const clock = manualClock();
+  const access = [
+    { scenariosIn: ['dr'], namespaces: ['shop*', 'kube-*'], into: ['*'], hooks: false, patches: false },
+  ];
+  const world = aWorld({
+    spec: { suspend: true, resources },
+    regions: new Map([
+      ['eu-west', aRegion('eu-west-1', { access })],
+      ['eu-north', aRegion('eu-north-1')],
+    ]),
+  });
+  const names = ['shop-data', 'shop', 'payroll', 'kube-system'];
+  const source = partialCluster('eu-west', {
+    list: async () => ({ items: names.map((name) => anObject('Namespace', name)), resourceVersion: '1' }),
+  });
+  let asked = 0;
+  const looks = createLooks({
+    clock,
+    clusters: { region: () => ({ kind: 'available', cluster: source }) },
+    engine: () =>
+      partialEngine({
+        survey: () => {
+          asked += 1;
+          return survey();
+        },
+      }),
+    looks: { add: () => undefined },
+    scenarios: { add: () => undefined },
+  });
+  const request = () =>
+    lookRequestOf(world, decide(world, nothingRemembered, { tick: clock.tick(), instant: clock.now() }));
+  return {
+    clock,
+    asked: () => asked,
+    look: async () => {
+      looks.start(key, request());
+      expect(await looks.reconcile(key, signal)).toEqual(done);
+      return answerTo(request(), looks.start(key, request()));
+    },
+  };
+}
+
+const seen = async (): Promise<SurveyResult> => ({
+  kind: 'seen',
+  draft: manifestOf({ units: ['Secret/shop/a'] }),
+});
+
+it('a suspended scenario is told what would be copied, and again a minute later', async () => {
+  const { look, clock, asked } = suspended({ namespaces: ['shop'] }, seen);
+
+  expect(await look()).toMatchObject({ kind: 'seen', record: { units: [{ id: 'Secret/shop/a' }] } });
+  await look();
+  expect(asked()).toBe(1);
+  await clock.advance(minutes(1));
+  await look();
+  expect(asked()).toBe(2);
+});
+
+it('one without a namespace is told of those that it may protect', async () => {
+  const { look } = suspended({ namespaces: [] }, seen);
+
+  expect(await look()).toMatchObject({
+    kind: 'seen',
+    record: { objects: [{ key: 'Namespace/shop' }, { key: 'Namespace/shop-data' }] },
+  });
+});
+
+it.each([
+  [
+    'the source cannot be reached',
+    () => Promise.reject(new KubeError('Unreachable', 'no route to eu-west', { cluster: 'eu-west' })),
+    { reason: 'SourceUnavailable', message: 'no route to eu-west' },
+  ],
+  [
+    'nothing is selected',
+    async (): Promise<SurveyResult> => ({ kind: 'nothing-selected', missingNamespaces: ['shop'] }),
+    { reason: 'NothingSelected' },
+  ],
+])('that %s is said', async (_, survey, failure) => {
+  expect(await suspended({ namespaces: ['shop'] }, survey).look()).toMatchObject({
+    kind: 'failed',
+    ...failure,
+  });
+});

@@ -1,0 +1,117 @@
+import { describe, expect, it } from 'vitest';
+import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { type Instant, instant, minutes, parseDuration, toRfc3339 } from '../time.ts';
+import { dueTest, newestProof, outdatedTests, provenCondition, type TestView } from './results.ts';
+
+const hour = minutes(60);
+const begin = Date.parse('2026-03-01T00:00:00Z');
+const at = (hours: number): Instant => instant(begin + hours * hour);
+const plan = {
+  scenarioUid: 'uid-1',
+  sourceRegion: 'eu-west',
+  recoveryRegion: 'eu-north',
+  recoveryPoint: 'p-1',
+  pointDigest: 'sha256:p',
+  pointCapturedAt: toRfc3339(at(0)),
+  stepTimeout: '5m',
+  dnsTimeout: '2m',
+};
+
+/** One that began at that hour and took a minute. */
+function aTest(
+  name: string,
+  hours: number,
+  phase: DRExecutionStatus['phase'],
+  reason = 'StepsFailed',
+): TestView {
+  const conditions = [
+    {
+      type: 'Complete',
+      status: 'False' as const,
+      reason,
+      message: '',
+      lastTransitionTime: toRfc3339(at(hours)),
+    },
+  ];
+  const finishedAt = phase === 'Running' ? {} : { finishedAt: toRfc3339(instant(at(hours) + minutes(1))) };
+  return {
+    name,
+    spec: { kind: 'Test' },
+    status: {
+      phase,
+      plan,
+      startedAt: toRfc3339(at(hours)),
+      message: 'the shop does not answer',
+      conditions,
+      ...finishedAt,
+    },
+  };
+}
+
+describe('the proof of a scenario', () => {
+  it('is that of the newest test that succeeded, also when its record is gone', () => {
+    const executions = [
+      aTest('one', 1, 'Succeeded'),
+      aTest('two', 2, 'Succeeded'),
+      aTest('three', 3, 'Failed'),
+    ];
+    const proven = newestProof(executions, 'uid-1', undefined);
+    expect(proven).toMatchObject({ execution: 'two', recoveryPoint: 'p-1' });
+    expect(newestProof([], 'uid-1', proven)).toBe(proven);
+    expect(newestProof(executions, 'of another scenario of that name', undefined)).toBeUndefined();
+  });
+
+  it('is not asked for by who has no interval and no test', () => {
+    expect(provenCondition([], 'uid-1', undefined, undefined, at(0))).toBeUndefined();
+    expect(provenCondition([], 'uid-1', undefined, hour, at(0))).toMatchObject({ reason: 'NeverProven' });
+  });
+
+  it.each([
+    ['after a failure', [aTest('good', 1, 'Succeeded'), aTest('bad', 2, 'Failed')], 'ProofFailed'],
+    ['after a success', [aTest('bad', 1, 'Failed'), aTest('good', 2, 'Succeeded')], 'ProofSucceeded'],
+    [
+      'after a test that gave way to a failover',
+      [aTest('good', 1, 'Succeeded'), aTest('ended', 2, 'Failed', 'FailoverBegan')],
+      'ProofSucceeded',
+    ],
+  ])('says what the last answer was %s', (_, executions, reason) => {
+    const proven = newestProof(executions, 'uid-1', undefined);
+    expect(provenCondition(executions, 'uid-1', proven, parseDuration('24h'), at(3))).toMatchObject({
+      reason,
+    });
+  });
+
+  it('is too old after twice the interval', () => {
+    const executions = [aTest('good', 1, 'Succeeded')];
+    const proven = newestProof(executions, 'uid-1', undefined);
+    const reasonAt = (hours: number) => provenCondition(executions, 'uid-1', proven, hour, at(hours))?.reason;
+    expect([reasonAt(2), reasonAt(4)]).toEqual(['ProofSucceeded', 'ProofTooOld']);
+  });
+});
+
+describe('a test by schedule', () => {
+  const verification = { every: '6h', checks: [], customResources: [], withoutIsolation: false };
+  const facts = { scenarioName: 'shop', spec: { verification }, scenarioUid: 'uid-1', isReady: true };
+  const due = (executions: readonly TestView[], hours: number, isReady = true) =>
+    dueTest({ ...facts, executions, isReady, now: at(hours) })?.name;
+
+  it('is due when there is something to test, and then in its interval, whoever made the last', () => {
+    expect(due([], 1)).toBe('shop-test-2026030100');
+    expect(due([], 1, false)).toBeUndefined();
+    expect(due([aTest('by-hand', 1, 'Failed')], 6)).toBeUndefined();
+    expect(due([aTest('by-hand', 1, 'Failed')], 7)).toBe('shop-test-2026030106');
+  });
+
+  it('waits for whatever runs', () => {
+    expect(due([aTest('long', 1, 'Running')], 20)).toBeUndefined();
+  });
+
+  it('leaves the records of the last ten, and of all that people have asked for', () => {
+    const scheduled = Array.from({ length: 13 }, (_, index) => ({
+      ...aTest(`t-${index}`, index, 'Succeeded'),
+      isScheduled: true,
+    }));
+    const executions = [...scheduled, aTest('by-hand', 0, 'Succeeded')];
+    expect(outdatedTests(executions)).toEqual(['t-2', 't-1', 't-0']);
+  });
+});

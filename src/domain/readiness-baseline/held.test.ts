@@ -1,0 +1,97 @@
+import { expect, it } from 'vitest';
+import {
+  all3,
+  condition,
+  context,
+  custom,
+  inWords,
+  live,
+  plain,
+} from '../../../test/support/graph/readiness.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { readinessOf } from '../graph/readiness.ts';
+import { heldAgainst } from './held.ts';
+import { stoodOf } from './stood.ts';
+
+const deployment = (available: number, status: object = {}) =>
+  live('Deployment', { replicas: 3 }, { ...all3, availableReplicas: available, ...status });
+const claim = (phase: string) => plain('PersistentVolumeClaim', { storageClassName: 'fast' }, { phase });
+const balancer = (...ingress: readonly object[]) =>
+  plain('Service', { type: 'LoadBalancer' }, { loadBalancer: { ingress } });
+const job = (status: object) => plain('Job', {}, status);
+const AS = 'ready, is as in the source:';
+
+/** What it is about, the object in the source, the same after a restore, and the verdict in words. */
+const rows: readonly (readonly [string, KubeObject, KubeObject, string])[] = [
+  ['all were there, and are', deployment(3), deployment(3), 'ready'],
+  [
+    'all were there, and one is missing',
+    deployment(3),
+    deployment(2),
+    'progressing: 2 of 3 replicas available',
+  ],
+  ['two were there, and are', deployment(2), deployment(2), `${AS} 2 of 3 replicas available`],
+  ['two were there, and all are now', deployment(2), deployment(3), 'ready'],
+  ['two were there, and one is', deployment(2), deployment(1), 'progressing: 1 of 3 replicas available'],
+  [
+    'two were there, and the status is of an older spec',
+    deployment(2),
+    deployment(2, { observedGeneration: 1 }),
+    'progressing: its controller has not seen it yet',
+  ],
+  [
+    'none was there',
+    deployment(0),
+    deployment(0, { observedGeneration: 0 }),
+    `${AS} 0 of 3 replicas available`,
+  ],
+  [
+    'all served in the middle of a rollout',
+    deployment(3, { updatedReplicas: 1 }),
+    deployment(0),
+    'progressing: 0 of 3 replicas available',
+  ],
+  [
+    'a claim that never was bound',
+    claim('Pending'),
+    claim('Pending'),
+    `${AS} waiting for a volume of class fast`,
+  ],
+  [
+    'a claim that was bound',
+    claim('Bound'),
+    claim('Pending'),
+    'progressing: waiting for a volume of class fast',
+  ],
+  [
+    'a load balancer without address',
+    balancer(),
+    balancer(),
+    `${AS} waiting for the address of its load balancer`,
+  ],
+  [
+    'a custom resource that never was ready',
+    custom({ conditions: [condition('Ready', 'False', { message: 'no such issuer' })] }),
+    custom({ observedGeneration: 1 }),
+    `${AS} no such issuer`,
+  ],
+  [
+    'an APIService that nothing answered for',
+    plain(
+      'APIService',
+      {},
+      { conditions: [condition('Available', 'False', { reason: 'MissingEndpoints' })] },
+    ),
+    plain('APIService', {}, {}),
+    `${AS} MissingEndpoints`,
+  ],
+  ['a Job that ran', job({ active: 1, ready: 1 }), job({}), 'progressing: 0 of 1 completions'],
+  ['a Job whose Pod never started', job({ active: 1 }), job({}), `${AS} 0 of 1 completions`],
+  ['a Job that failed again and again', job({ failed: 3 }), job({}), `${AS} 0 of 1 completions`],
+];
+
+it.each(rows)('%s', (_, source, restored, expected) => {
+  const { state, remark } = heldAgainst(stoodOf(source, context), readinessOf(restored, context), restored);
+
+  expect([inWords(state), ...(remark === undefined ? [] : [remark])].join(', ')).toBe(expected);
+});

@@ -1,0 +1,32 @@
+/** What the namespaces of a drill tell, so that whoever finds them knows whether they are still needed. */
+import type { KubeObject } from '../api/object.ts';
+import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
+import type { Key } from '../kube/reconciler.ts';
+
+/** The DRExecution that a drill is of. */
+export interface Maker extends Key {
+  readonly uid: string;
+  /** Uid of the objective cluster; undefined when that is not known. */
+  readonly objective: string | undefined;
+}
+
+const EXECUTION = 'antipode.dev/execution';
+const EXECUTION_UID = 'antipode.dev/execution-uid';
+const OBJECTIVE_UID = 'antipode.dev/objective-uid';
+
+export const marksOf = (id: string, { namespace = '', name, uid, objective }: Maker) => ({
+  labels: { [DRILL_LABEL]: id },
+  annotations: {
+    [EXECUTION]: `${namespace}/${name}`,
+    [EXECUTION_UID]: uid,
+    ...(objective === undefined ? {} : { [OBJECTIVE_UID]: objective }),
+  },
+});
+
+/** Undefined for what has no such marks. */
+export function drillExecution({ metadata: { annotations = {} } }: KubeObject): Maker | undefined {
+  const [namespace, name] = (annotations[EXECUTION] ?? '').split('/');
+  const uid = annotations[EXECUTION_UID];
+  if (namespace === undefined || name === undefined || uid === undefined) return undefined;
+  return { namespace, name, uid, objective: annotations[OBJECTIVE_UID] };
+}

@@ -1,0 +1,82 @@
+/** Takes a drill away: its namespaces with all that is in them, and what its claims were filled from. */
+import { arrayAt, textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { drillIdentity } from '../domain/dr-test/names.ts';
+import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { inParallel } from '../kube/parallel.ts';
+import { letGo } from '../replication/volumes/clean/checks.ts';
+import {
+  CLAIM,
+  CONTENT,
+  GROUP_CONTENT,
+  listOf,
+  NAMESPACE,
+  selectorOf,
+  typeOf,
+} from '../replication/volumes/kinds.ts';
+import { settingsIn } from '../replication/volumes/mover/access.ts';
+import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
+
+const PARALLEL = 16;
+
+/** Of one drill, or of all. @throws KubeError */
+export const drillNamespaces = (
+  target: Cluster,
+  id: string | undefined,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> =>
+  listOf(
+    target,
+    NAMESPACE,
+    { labelSelector: id === undefined ? DRILL_LABEL : `${DRILL_LABEL}=${id}` },
+    signal,
+  );
+
+/**
+ * Idempotent; what takes its time goes on by itself.
+ * @returns for people, what is still there and why; undefined when nothing is
+ * @throws KubeError
+ */
+export async function removeDrill(
+  target: Cluster,
+  id: string,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const namespaces = await drillNamespaces(target, id, signal);
+  const type = await typeOf(target, NAMESPACE, signal);
+  await inParallel(namespaces, PARALLEL, async ({ metadata: { name, uid, deletionTimestamp } }) => {
+    if (type === undefined || deletionTimestamp !== undefined) return;
+    const claims = await listOf(target, CLAIM, { namespace: name }, signal);
+    await inParallel(claims, PARALLEL, (claim) => letGo(claim, target, signal));
+    await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
+  });
+  // Volumes that are made of them may need them until they are gone.
+  if (namespaces.length === 0) {
+    await removeImports(target, id, signal);
+    if ((await settingsIn(target, signal)) !== undefined)
+      await removeStaging(target, selectorOf({ owner: drillIdentity(id) }, 'staging'), signal);
+  }
+  return namespaces.length === 0 ? undefined : namespaces.map(described).join('; ');
+}
+
+/** They stand for snapshots that stay. @throws KubeError */
+async function removeImports(target: Cluster, id: string, signal: AbortSignal): Promise<void> {
+  const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(drillIdentity(id))}`;
+  for (const kind of [CONTENT, GROUP_CONTENT]) {
+    const type = await typeOf(target, kind, signal);
+    const contents = await listOf(target, kind, { labelSelector }, signal);
+    await inParallel(contents, PARALLEL, async ({ metadata: { name } }) => {
+      if (type !== undefined) await target.remove(type, { name }, signal);
+    });
+  }
+}
+
+/** Its conditions say what holds a namespace up. */
+function described(namespace: KubeObject): string {
+  const reasons = arrayAt(namespace, 'status', 'conditions')
+    .filter((condition) => textAt(condition, 'status') === 'True')
+    .flatMap((condition) => textAt(condition, 'message') ?? []);
+  return [`namespace ${namespace.metadata.name}`, ...reasons].join(': ');
+}

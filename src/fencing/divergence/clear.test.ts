@@ -1,0 +1,100 @@
+import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { memoryCluster } from '../../../test/support/memory-cluster.ts';
+import { textAt } from '../../api/fields.ts';
+import { SCENARIO_LABEL } from '../../api/ownership.ts';
+import { instant } from '../../domain/time.ts';
+import { clear, clearingFor } from './clear.ts';
+import { releaseVolumes } from './kept-volumes.ts';
+
+const { signal } = new AbortController();
+const [CLAIM, VOLUME] = ['PersistentVolumeClaim/shop/db', 'PersistentVolume/old'];
+const until = '2030-01-01T00:00:00Z';
+const listed = (key: string) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '', bytes: 0 });
+
+function aRegion(owner = 'dr.shop') {
+  const region = memoryCluster('eu-west', { '': ['PersistentVolumeClaim', 'PersistentVolume', 'Pod'] });
+  region.put(
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolume',
+      metadata: { name: 'old' },
+      spec: { persistentVolumeReclaimPolicy: 'Delete' },
+    },
+    {
+      apiVersion: 'v1',
+      kind: 'PersistentVolumeClaim',
+      metadata: { namespace: 'shop', name: 'db', labels: { [SCENARIO_LABEL]: owner } },
+      spec: { volumeName: 'old' },
+    },
+  );
+  const place = {
+    cluster: region.cluster,
+    scenario: { namespace: 'dr', name: 'shop' },
+    assertLeading: () => undefined,
+  };
+  return {
+    ...region,
+    clear: () =>
+      clear(
+        place,
+        { replaced: [CLAIM], stale: [], stopped: [], removed: [] },
+        { point: 'new', until },
+        signal,
+      ),
+    policyAt: async (time: string) => {
+      await releaseVolumes(place, instant(Date.parse(time)), signal);
+      return textAt(region.objects.get(VOLUME), 'spec', 'persistentVolumeReclaimPolicy');
+    },
+  };
+}
+
+test('only that is removed which was deleted: not what is excluded since, nor what serves others too', () => {
+  const supporting = { ...listed('Secret/shop/shared'), why: { by: 'web', rule: 'pods', field: 'env' } };
+  const departed = {
+    ...manifestOf({ units: [] }),
+    objects: [
+      ...['Secret/shop/deleted', 'Secret/shop/excluded', 'Secret/platform/other'].map(listed),
+      supporting,
+    ],
+  };
+  const manifest = {
+    ...manifestOf({ units: [] }),
+    leftOut: [{ key: 'Secret/shop/excluded', reason: 'ExcludedByUser' }],
+  };
+
+  expect(clearingFor({ manifest, digest: '', object: () => undefined }, departed, ['shop']).removed).toEqual([
+    'Secret/shop/deleted',
+  ]);
+});
+
+test('the volume of a claim that makes way is kept until its time is over, and while somebody uses it', async () => {
+  const region = aRegion();
+
+  await region.clear();
+
+  expect(region.objects.has(CLAIM)).toBe(false);
+  region.say(VOLUME, { phase: 'Bound' });
+  expect(await region.policyAt('2031')).toBe('Retain');
+  region.say(VOLUME, { phase: 'Released' });
+  expect([await region.policyAt('2029'), await region.policyAt('2031')]).toEqual(['Retain', 'Delete']);
+});
+
+test('a claim of another scenario stays', async () => {
+  const region = aRegion('dr.other');
+  await region.clear();
+  expect(region.objects.has(CLAIM)).toBe(true);
+});
+
+test('a claim that a Pod of others uses stays, and the Pod is named', async () => {
+  const region = aRegion();
+  region.put({
+    apiVersion: 'v1',
+    kind: 'Pod',
+    metadata: { namespace: 'shop', name: 'theirs' },
+    spec: { volumes: [{ persistentVolumeClaim: { claimName: 'db' } }] },
+  });
+
+  expect(await region.clear()).toEqual([expect.stringContaining('used by Pod theirs')]);
+  expect(region.objects.has(CLAIM)).toBe(true);
+});

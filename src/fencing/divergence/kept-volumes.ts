@@ -1,0 +1,96 @@
+/**
+ * A claim with old data makes way for one with new data, and its volume stays: it may hold what was
+ * never copied. Keeping the volume itself needs no snapshots, so it works with any storage.
+ */
+import { arrayAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { scenarioLabel } from '../../api/ownership.ts';
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
+import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
+import type { GatePlace } from '../fence.ts';
+import { hasEnded } from '../pods.ts';
+import { removeExactly } from '../requests.ts';
+
+const KEPT_LABEL = 'antipode.dev/kept-for';
+const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
+const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
+
+/** Until when what is put aside now is kept, in RFC 3339. */
+export const keptUntil = ({ failover }: DRScenarioSpec, now: Instant): string =>
+  toRfc3339(laterBy(now, parseDuration(failover.keepDivergence ?? '') ?? minutes(30 * 24 * 60)));
+
+/** Deletes the claim, once the API server has said that its volume is retained. @throws KubeError */
+export async function retireClaim(
+  { cluster, scenario }: GatePlace,
+  claim: KubeObject,
+  until: string,
+  signal: AbortSignal,
+): Promise<void> {
+  const volumeName = textAt(claim, 'spec', 'volumeName');
+  const volume =
+    volumeName === undefined
+      ? undefined
+      : await cluster.get(PERSISTENT_VOLUMES, { name: volumeName }, signal);
+  if (volume !== undefined) {
+    const before = volume.metadata.annotations?.[POLICY_ANNOTATION] ?? policyOf(volume);
+    const metadata = {
+      labels: { [KEPT_LABEL]: scenarioLabel(scenario) },
+      annotations: { [UNTIL_ANNOTATION]: until, [POLICY_ANNOTATION]: before },
+    };
+    const kept = await cluster.mergePatch(
+      PERSISTENT_VOLUMES,
+      volume.metadata,
+      { metadata, spec: { persistentVolumeReclaimPolicy: 'Retain' } },
+      signal,
+    );
+    if (policyOf(kept) !== 'Retain') return;
+  }
+  await removeExactly(cluster, PVCS, claim, signal);
+}
+
+/** Pods that name a claim keep it from going, also those that have ended. @returns one that has not. @throws KubeError */
+export async function freeClaim(
+  { cluster }: GatePlace,
+  { metadata }: KubeObject,
+  pods: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<KubeObject | undefined> {
+  const users = pods.filter(
+    (pod) =>
+      pod.metadata.namespace === metadata.namespace &&
+      arrayAt(pod, 'spec', 'volumes').some(
+        (one) => textAt(one, 'persistentVolumeClaim', 'claimName') === metadata.name,
+      ),
+  );
+  const running = users.find((pod) => !hasEnded(pod));
+  if (running === undefined) for (const pod of users) await removeExactly(cluster, PODS, pod, signal);
+  return running;
+}
+
+/** Gives volumes whose time is over their own reclaim policy again; one that somebody uses stays. @throws KubeError */
+export async function releaseVolumes(
+  { cluster, scenario }: GatePlace,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<void> {
+  const { items } = await cluster.list(
+    PERSISTENT_VOLUMES,
+    { labelSelector: `${KEPT_LABEL}=${scenarioLabel(scenario)}` },
+    signal,
+  );
+  for (const volume of items) {
+    const { annotations = {}, resourceVersion } = volume.metadata;
+    const until = fromRfc3339(annotations[UNTIL_ANNOTATION] ?? '');
+    if (until === undefined || until > now || textAt(volume, 'status', 'phase') !== 'Released') continue;
+    const spec = { persistentVolumeReclaimPolicy: annotations[POLICY_ANNOTATION] };
+    await cluster.mergePatch(
+      PERSISTENT_VOLUMES,
+      volume.metadata,
+      { metadata: { resourceVersion, labels: { [KEPT_LABEL]: null } }, spec },
+      signal,
+    );
+  }
+}
+
+const policyOf = (volume: KubeObject) => textAt(volume, 'spec', 'persistentVolumeReclaimPolicy');

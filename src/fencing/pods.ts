@@ -1,0 +1,151 @@
+/**
+ * Ends the Pods of a scenario so that they can come back. Most have a controller for that. A Job would
+ * count its Pod as failed, so it is suspended; a Pod of nobody is parked in a PodTemplate.
+ */
+import { at, fieldsAt, numberAt, textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import { bounded, OPENED_ANNOTATION, PARKED_ANNOTATION } from '../api/ownership.ts';
+import type { Placement, Side } from '../api/v1alpha1/placement.ts';
+import { counted } from '../domain/counted.ts';
+import { belongsTo } from '../domain/fencing/side.ts';
+import { firstFew } from '../domain/first-few.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { createUnlessThere } from '../kube/create-unless-there.ts';
+import { inParallel } from '../kube/parallel.ts';
+import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
+import { normalize } from '../replication/objects/normalize.ts';
+import { AT_ONCE, listIn, removeExactly } from './requests.ts';
+import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './webhooks.ts';
+
+export const hasEnded = (pod: KubeObject): boolean =>
+  ['Succeeded', 'Failed'].includes(textAt(pod, 'status', 'phase') ?? '');
+
+export const isParked = ({ metadata }: KubeObject): boolean =>
+  metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
+
+/** Of the PodTemplate in which a Pod is parked. */
+export const parkedName = (pod: string): string => bounded(`antipode-parked-${pod}`, 253);
+
+/** @throws KubeError */
+export async function livePods(
+  cluster: Cluster,
+  side: Side,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  return (await listIn(cluster, PODS, side, signal)).filter(belongsTo(side)).filter((pod) => !hasEnded(pod));
+}
+
+/** With their nodes: a Pod on one that is lost ends only when that is back, or deleted. */
+export function describeEnding(pods: readonly KubeObject[]): string {
+  const named = pods.map(
+    (pod) =>
+      `${pod.metadata.namespace}/${pod.metadata.name} on ${textAt(pod, 'spec', 'nodeName') ?? 'no node'}`,
+  );
+  return `waiting for ${counted(pods.length, 'Pod')} to end: ${firstFew(named, 3)}`;
+}
+
+/** With their grace period, never by force: a Pod that is gone is then one that writes nothing. @throws KubeError */
+export async function endPods(
+  cluster: Cluster,
+  side: Side,
+  pods: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<void> {
+  await parkWebhooks(cluster, side, pods, signal);
+  const makers = new Set(pods.map((pod) => controllerOf(pod)?.uid));
+  const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) => makers.has(metadata.uid));
+  const running = jobs.filter((job) => at(job, 'spec', 'suspend') !== true);
+  await inParallel(running, AT_ONCE, (job) => suspend(cluster, job, true, signal));
+  await inParallel(pods, AT_ONCE, async (pod) => {
+    const controller = controllerOf(pod);
+    const isEnding =
+      pod.metadata.deletionTimestamp !== undefined ||
+      jobs.some(({ metadata }) => metadata.uid === controller?.uid);
+    if (isEnding) return;
+    if (controller === undefined) await createUnlessThere(parked(pod), cluster, signal);
+    await removeExactly(cluster, PODS, pod, signal);
+  });
+}
+
+const controllerOf = ({ metadata }: KubeObject) =>
+  metadata.ownerReferences?.find(({ controller }) => controller === true);
+
+function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolean, signal: AbortSignal) {
+  const annotations = { [PARKED_ANNOTATION]: isSuspended ? metadata.name : null };
+  return cluster.mergePatch(
+    JOBS,
+    metadata,
+    { metadata: { annotations }, spec: { suspend: isSuspended } },
+    signal,
+  );
+}
+
+/** With its labels, so that the scenario selects it in its place. */
+function parked(pod: KubeObject): KubeObject {
+  const { metadata, spec } = normalize(pod);
+  const { name, namespace = '', labels = {} } = pod.metadata;
+  return {
+    apiVersion: 'v1',
+    kind: 'PodTemplate',
+    metadata: { name: parkedName(name), namespace, labels, annotations: { [PARKED_ANNOTATION]: name } },
+    template: { metadata: { labels, annotations: metadata.annotations }, spec },
+  };
+}
+
+function podIn(template: KubeObject): KubeObject {
+  const { namespace = '', labels = {}, annotations } = template.metadata;
+  const name = annotations?.[PARKED_ANNOTATION] ?? '';
+  const metadata = { ...fieldsAt(template, 'template', 'metadata'), namespace, name, labels };
+  return { apiVersion: 'v1', kind: 'Pod', metadata, spec: at(template, 'template', 'spec') };
+}
+
+/** Starts a Job, Pod or webhook that is parked, here or before it was copied. @returns what runs. @throws KubeError */
+export async function unpark(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<KubeObject> {
+  if (object.kind === 'Job') return suspend(cluster, object, false, signal);
+  if (object.kind.endsWith('WebhookConfiguration')) return unparkWebhooks(cluster, object, signal);
+  if (object.kind !== 'PodTemplate') return object;
+  const pod = podIn(object);
+  return (await cluster.get(PODS, pod.metadata, signal)) ?? cluster.create(pod, signal);
+}
+
+/** Has all Pods of the active region come back, once its gate is open. @returns false while one that was parked still ends. @throws KubeError */
+export async function wakePods(
+  cluster: Cluster,
+  placement: Placement,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const isOwn = belongsTo(placement.active);
+  const parkedOf = async (type: typeof JOBS) =>
+    (await listIn(cluster, type, placement.active, signal)).filter(isParked);
+  await nudgeControllers(cluster, placement, signal);
+  await inParallel((await parkedOf(JOBS)).filter(isOwn), AT_ONCE, (job) => unpark(cluster, job, signal));
+  const templates = (await parkedOf(POD_TEMPLATES)).filter((template) => isOwn(podIn(template)));
+  const woken = await inParallel(templates, AT_ONCE, async (template) => {
+    const pod = await unpark(cluster, template, signal);
+    return (
+      pod.metadata.deletionTimestamp === undefined && removeExactly(cluster, POD_TEMPLATES, template, signal)
+    );
+  });
+  for (const configuration of await webhookConfigurations(cluster, placement.active, signal))
+    if (isParked(configuration)) await unpark(cluster, configuration, signal);
+  return woken.every(Boolean);
+}
+
+/** After minutes of refusals a controller tries again only every quarter of an hour, or when its object changes. @throws KubeError */
+export async function nudgeControllers(
+  cluster: Cluster,
+  { active, epoch }: Placement,
+  signal: AbortSignal,
+): Promise<void> {
+  const patch = { metadata: { annotations: { [OPENED_ANNOTATION]: String(epoch) } } };
+  for (const type of POD_CONTROLLERS) {
+    const short = (await listIn(cluster, type, active, signal)).filter(belongsTo(active)).filter(lacksPods);
+    await inParallel(short, AT_ONCE, ({ metadata }) => cluster.mergePatch(type, metadata, patch, signal));
+  }
+}
+
+function lacksPods(controller: KubeObject): boolean {
+  const counts = (field: string) => numberAt(controller, 'status', field);
+  const wanted = numberAt(controller, 'spec', 'replicas') ?? counts('desiredNumberScheduled') ?? 0;
+  return (counts('readyReplicas') ?? counts('numberReady') ?? 0) < wanted;
+}

@@ -1,0 +1,106 @@
+/**
+ * Admission webhooks that the scenario's own Pods answer. Once those have ended, they would refuse all that they
+ * review, also what others write and what the way back does: so they fail open while the region is closed.
+ */
+import { arrayAt, isFields, textAt } from '../api/fields.ts';
+import type { KubeObject } from '../api/object.ts';
+import { PARKED_ANNOTATION } from '../api/ownership.ts';
+import type { Side } from '../api/v1alpha1/placement.ts';
+import { labelsAt, matches } from '../domain/graph/labels.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { MUTATING_WEBHOOKS, SERVICES, VALIDATING_WEBHOOKS } from '../kube/resource-types.ts';
+import { listIn } from './requests.ts';
+
+const serviceOf = (webhook: unknown, field: 'namespace' | 'name'): string =>
+  textAt(webhook, 'clientConfig', 'service', field) ?? '';
+const parkedIn = ({ metadata }: KubeObject): readonly string[] =>
+  metadata.annotations?.[PARKED_ANNOTATION]?.split(',') ?? [];
+
+/** Those with a webhook that is served from these namespaces. @throws KubeError */
+export async function webhookConfigurations(
+  cluster: Cluster,
+  { namespaces }: Side,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const lists = await Promise.all(
+    [MUTATING_WEBHOOKS, VALIDATING_WEBHOOKS].map((type) => cluster.list(type, {}, signal)),
+  );
+  return lists
+    .flatMap(({ items }) => items)
+    .filter((one) =>
+      arrayAt(one, 'webhooks').some((webhook) => namespaces.includes(serviceOf(webhook, 'namespace'))),
+    );
+}
+
+/** @param pods that are about to end. @throws KubeError */
+export async function parkWebhooks(
+  cluster: Cluster,
+  side: Side,
+  pods: readonly KubeObject[],
+  signal: AbortSignal,
+): Promise<void> {
+  const configurations = await webhookConfigurations(cluster, side, signal);
+  if (configurations.length === 0) return;
+  const ending = (await listIn(cluster, SERVICES, side, signal)).filter((service) =>
+    pods.some((pod) => leadsTo(service, pod)),
+  );
+  const wouldRefuse = (webhook: unknown) =>
+    textAt(webhook, 'failurePolicy') !== 'Ignore' &&
+    ending.some(
+      ({ metadata }) =>
+        metadata.namespace === serviceOf(webhook, 'namespace') &&
+        metadata.name === serviceOf(webhook, 'name'),
+    );
+  for (const configuration of configurations) {
+    const names = arrayAt(configuration, 'webhooks')
+      .filter(wouldRefuse)
+      .flatMap((webhook) => textAt(webhook, 'name') ?? []);
+    if (names.length > 0)
+      await setPolicy(
+        cluster,
+        configuration,
+        [...new Set([...parkedIn(configuration), ...names])],
+        'Ignore',
+        signal,
+      );
+  }
+}
+
+/** @throws KubeError */
+export const unparkWebhooks = (
+  cluster: Cluster,
+  configuration: KubeObject,
+  signal: AbortSignal,
+): Promise<KubeObject> => setPolicy(cluster, configuration, parkedIn(configuration), 'Fail', signal);
+
+function leadsTo(service: KubeObject, { metadata }: KubeObject): boolean {
+  const matchLabels = labelsAt(service, 'spec', 'selector');
+  return (
+    service.metadata.namespace === metadata.namespace &&
+    Object.keys(matchLabels).length > 0 &&
+    matches({ matchLabels }, metadata.labels ?? {})
+  );
+}
+
+function setPolicy(
+  cluster: Cluster,
+  configuration: KubeObject,
+  names: readonly string[],
+  failurePolicy: 'Ignore' | 'Fail',
+  signal: AbortSignal,
+): Promise<KubeObject> {
+  const { kind, metadata } = configuration;
+  const webhooks = arrayAt(configuration, 'webhooks')
+    .filter(isFields)
+    .map((webhook) =>
+      names.includes(textAt(webhook, 'name') ?? '') ? { ...webhook, failurePolicy } : webhook,
+    );
+  const annotations = { [PARKED_ANNOTATION]: failurePolicy === 'Ignore' ? names.join() : null };
+  const patch = { metadata: { resourceVersion: metadata.resourceVersion, annotations }, webhooks };
+  return cluster.mergePatch(
+    kind === MUTATING_WEBHOOKS.kind ? MUTATING_WEBHOOKS : VALIDATING_WEBHOOKS,
+    metadata,
+    patch,
+    signal,
+  );
+}

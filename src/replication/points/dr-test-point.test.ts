@@ -1,0 +1,79 @@
+import { expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { transforms } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { drillPoint } from './dr-test-point.ts';
+
+const container = { name: 'web', env: [{ name: 'DB', value: 'db.data-dr:5432' }] };
+const objects: readonly KubeObject[] = [
+  anObject('Namespace', 'shop'),
+  anObject('Namespace', 'data'),
+  anObject('StorageClass', 'fast'),
+  anObject('Service', 'data/db', { spec: { type: 'LoadBalancer' } }),
+  anObject('ConfigMap', 'shop/settings', { data: { db: 'db.data.svc' } }),
+  anObject('Ingress', 'shop/web'),
+  anObject('Deployment', 'shop/web', { spec: { template: { spec: { containers: [container] } } } }),
+];
+const byKey = new Map(objects.map((object) => [objectKey(object), object]));
+const keys = [...byKey.keys()];
+const point = {
+  digest: 'sha256:p',
+  manifest: manifestOf({
+    units: keys,
+    objects: keys.map((key) => ({ key, apiVersion: 'v1', digest: '', resourceVersion: '1', bytes: 1 })),
+  }),
+  object: (key: string) => byKey.get(key),
+};
+
+const drill = drillPoint(
+  point,
+  { id: 'x1', namespaces: ['data', 'shop'], customResources: [] },
+  transforms.parse([{ name: 'there', namespaces: [{ from: 'data', to: 'data-dr' }] }]),
+);
+
+test('a drill restores into namespaces of its own, and nothing that the whole cluster shares', () => {
+  expect(drill.manifest.objects.map(({ key }) => key)).toEqual([
+    'Service/drill-x1-data/db',
+    'ConfigMap/drill-x1-shop/settings',
+    'Deployment.apps/drill-x1-shop/web',
+  ]);
+  expect([...drill.without.keys()]).toEqual([
+    'Namespace/shop',
+    'Namespace/data',
+    'StorageClass.storage.k8s.io/fast',
+    'Ingress.networking.k8s.io/shop/web',
+  ]);
+});
+
+test('its objects find each other, by the names of the source and of the recovery region', () => {
+  expect(drill.object('ConfigMap/drill-x1-shop/settings')?.['data']).toEqual({ db: 'db.drill-x1-data.svc' });
+  expect(JSON.stringify(drill.object('Deployment.apps/drill-x1-shop/web'))).toContain(
+    'db.drill-x1-data:5432',
+  );
+  expect(drill.object('Service/drill-x1-data/db')).toMatchObject({ spec: { type: 'ClusterIP' } });
+});
+
+test('a claim whose storage both regions reach gets an empty volume of its own', () => {
+  const claim = anObject('PersistentVolumeClaim', 'shop/files');
+  const key = objectKey(claim);
+  const volume = { name: 'pv-1', spec: { nfs: { server: 'files', path: '/' } } };
+  const shared = { claim: key, strategy: 'Shared', reason: 'both reach it', volume } as const;
+  const { manifest } = drillPoint(
+    {
+      digest: '',
+      manifest: manifestOf({ units: [key], volumes: [shared] }),
+      object: () => claim,
+    },
+    { id: 'x1', namespaces: ['shop'], customResources: [] },
+    [],
+  );
+  expect(manifest.volumes).toEqual([
+    {
+      claim: 'PersistentVolumeClaim/drill-x1-shop/files',
+      strategy: 'Exclude',
+      onPurpose: true,
+      reason: 'both reach it',
+    },
+  ]);
+});

@@ -1,0 +1,219 @@
+/**
+ * This file finds out what the target says of one object of a point, by server-side dry-run of
+ * what a restore would write. Where the target cannot say (a namespace or a kind that the
+ * recovery itself brings), that is an answer of its own, and never a yes.
+ */
+
+import { fieldsAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { FIELD_MANAGER } from '../../../api/ownership.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { OpenPoint } from '../../engine.ts';
+import type { Decision } from '../../objects/decide.ts';
+import { normalize } from '../../objects/normalize.ts';
+import type { ScenarioIdentity } from '../../scenario.ts';
+import { asBound } from '../../volumes/place/own-volume.ts';
+import { VolumesOfTarget } from '../../volumes/place/volumes-of-target.ts';
+import { type DecisionContext, decideIn, type Found } from '../decide-in.ts';
+import { forgottenBy } from '../kept-fields.ts';
+import { nodePortNote, withFreePorts } from '../node-ports.ts';
+import { beingDeleted, foreign, type Obstacle } from '../obstacles.ts';
+import { besideDefault } from '../only-default.ts';
+import { completePlace } from '../place.ts';
+import { prepare } from '../prepare.ts';
+import { type Served, Target } from '../target.ts';
+import {
+  type Answer,
+  explain,
+  NO_DEFINITION,
+  NO_NAMESPACE,
+  NOT_IN_POINT,
+  notRehearsed,
+  type ObjectAnswer,
+} from './answer.ts';
+import { ClassesOfTarget } from './classes.ts';
+import { podOf } from './pod.ts';
+import { NodesOfTarget } from './topology.ts';
+
+/** A rehearser serves one call's look at a target: what many objects share is asked once. */
+export class Rehearser {
+  readonly #point: OpenPoint;
+  readonly #scenario: ScenarioIdentity;
+  readonly #target: Target;
+  readonly #cluster: Cluster;
+  readonly #classes: ClassesOfTarget;
+  readonly #nodes: NodesOfTarget;
+  readonly #volumes: VolumesOfTarget;
+  readonly #served = new Map<string, Promise<Served>>();
+  readonly #namespaces = new Map<string, Promise<Answer | undefined>>();
+
+  constructor(point: OpenPoint, scenario: ScenarioIdentity, cluster: Cluster) {
+    this.#point = point;
+    this.#scenario = scenario;
+    this.#cluster = cluster;
+    this.#target = new Target(cluster, point);
+    this.#classes = new ClassesOfTarget(cluster, point);
+    this.#nodes = new NodesOfTarget(cluster);
+    this.#volumes = new VolumesOfTarget(cluster, point);
+  }
+
+  /** @throws KubeError when the target cannot be asked */
+  async ask(key: string, signal: AbortSignal): Promise<ObjectAnswer> {
+    const captured = this.#point.object(key);
+    if (captured === undefined)
+      return { key, verdict: { kind: 'not-rehearsed', why: NOT_IN_POINT }, findings: [], notes: [] };
+    const volume = await this.#volumes.look(key, captured, signal);
+    const lacking = [
+      ...volume.findings,
+      ...(volume.needsClass ? await this.#classes.findings(key, captured, signal) : []),
+      ...(await this.#nodes.findings(key, captured, signal)),
+    ];
+    const answer = await this.#object(key, captured, signal);
+    if (answer.kind === 'obstacle')
+      return {
+        key,
+        verdict: { kind: 'refused' },
+        findings: [...lacking, findingOf(answer.obstacle)],
+        notes: [],
+      };
+    const notes = answer.note === undefined ? [] : [`${key} ${answer.note}`];
+    return { key, verdict: lacking.length > 0 ? { kind: 'refused' } : answer, findings: lacking, notes };
+  }
+
+  /** @throws KubeError */
+  async #object(key: string, captured: KubeObject, signal: AbortSignal): Promise<Answer> {
+    const served = await this.#serves(key, captured, signal);
+    if (served.kind === 'obstacle')
+      return this.#target.defines(captured) ? notRehearsed(NO_DEFINITION) : served;
+    const { namespace } = captured.metadata;
+    const inTheWay = namespace === undefined ? undefined : await this.#namespace(namespace, signal);
+    if (inTheWay !== undefined) return inTheWay;
+    const existing = await this.#cluster.get(served.type, captured.metadata, signal);
+    const { captured: fitting, note } = await besideDefault(this.#cluster, captured, served.type, signal);
+    const inVersion = { ...fitting, apiVersion: served.apiVersion };
+    const written = await this.#write(key, { captured: inVersion, existing, type: served.type }, signal);
+    if (written.kind !== 'accepted') return written;
+    const pods = await this.#pods(key, captured, signal);
+    return pods.kind === 'accepted' ? { ...written, note: written.note ?? note } : pods;
+  }
+
+  /** This is asked once for each kind: a kind that is not served makes the client look at all kinds anew. */
+  #serves(key: string, captured: KubeObject, signal: AbortSignal): Promise<Served> {
+    return once(this.#served, `${captured.apiVersion} ${captured.kind}`, () =>
+      this.#target.serves(key, captured, signal),
+    );
+  }
+
+  /** Returns undefined when the namespace can be dry-run into. */
+  #namespace(namespace: string, signal: AbortSignal): Promise<Answer | undefined> {
+    return once(this.#namespaces, namespace, async () => {
+      const isRestored = this.#point.object(`Namespace/${namespace}`) !== undefined;
+      const found = await this.#target.namespace(namespace, signal);
+      if (found === undefined && isRestored) return notRehearsed(NO_NAMESPACE);
+      const obstacle = this.#target.namespaceObstacle(`Namespace/${namespace}`, namespace, found);
+      return obstacle && { kind: 'obstacle', obstacle };
+    });
+  }
+
+  /** Writes with dry-run what a restore would write, as it would be written. @throws KubeError */
+  async #write(key: string, found: Found, signal: AbortSignal): Promise<Answer> {
+    const { captured, existing, type } = found;
+    const context = { cluster: this.#cluster, point: this.#point, scenario: this.#scenario };
+    const decision = await decideIn(context, key, found, signal);
+    const { name: cluster } = this.#cluster;
+    switch (decision.kind) {
+      case 'create':
+      case 'update': {
+        const isNew = decision.kind === 'create';
+        const forgotten = isNew
+          ? await forgottenBy(this.#target, { key, captured, type }, signal)
+          : undefined;
+        if (forgotten !== undefined) return { kind: 'obstacle', obstacle: forgotten };
+        const owners = await this.#target.owners.of(captured, signal);
+        const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
+        const object =
+          existing === undefined ? prepared.object : asFilled(asBound(prepared.object, existing), existing);
+        return this.#dryRun(key, object, { force: true, newAs: isNew ? type.resource : undefined }, signal);
+      }
+      case 'complement': {
+        const { ownerReferences: _, ...metadata } = normalize(captured).metadata;
+        return this.#dryRun(
+          key,
+          { ...normalize(captured), metadata },
+          { force: false, newAs: undefined },
+          signal,
+        );
+      }
+      case 'accept':
+        return this.#accept(captured, decision, context, signal);
+      case 'foreign':
+        return { kind: 'obstacle', obstacle: foreign(key, cluster, decision) };
+      case 'being-deleted':
+        break;
+    }
+    return {
+      kind: 'obstacle',
+      obstacle: beingDeleted(key, 'an object of this name', decision.existing, cluster),
+    };
+  }
+
+  /** @throws KubeError */
+  async #accept(
+    captured: KubeObject,
+    { existing, note }: Extract<Decision, { kind: 'accept' }>,
+    context: DecisionContext,
+    signal: AbortSignal,
+  ): Promise<Answer> {
+    if (captured.kind !== 'Namespace') return { kind: 'accepted', newAs: undefined, note };
+    const place = await completePlace(context, captured, existing, { dryRun: true }, signal);
+    return { kind: 'accepted', newAs: undefined, note: place.note };
+  }
+
+  /** Policies on pods review pods, not what makes them: one of each workload is tried as well. @throws KubeError */
+  async #pods(key: string, captured: KubeObject, signal: AbortSignal): Promise<Answer> {
+    const pod = await podOf(captured, (ref) => this.#classes.has(ref, signal));
+    if (pod === undefined) return { kind: 'accepted', newAs: undefined };
+    return this.#dryRun(key, pod, { force: true, newAs: undefined }, signal);
+  }
+
+  async #dryRun(
+    key: string,
+    object: KubeObject,
+    { force, newAs }: { readonly force: boolean; readonly newAs: string | undefined },
+    signal: AbortSignal,
+  ): Promise<Answer> {
+    try {
+      const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
+      const written = await withFreePorts(object, (one) => this.#cluster.apply(one, options, signal));
+      return { kind: 'accepted', newAs, note: nodePortNote(object, written) };
+    } catch (error) {
+      if (signal.aborted || !(error instanceof KubeError)) throw error;
+      return explain(this.#point, key, object, error);
+    }
+  }
+}
+
+/** What the source's claim was once filled from is never written: one that is there keeps its own, or makes way. */
+function asFilled(object: KubeObject, existing: KubeObject): KubeObject {
+  if (object.kind !== 'PersistentVolumeClaim') return object;
+  const { dataSource, dataSourceRef } = fieldsAt(existing, 'spec') ?? {};
+  return { ...object, spec: { ...fieldsAt(object, 'spec'), dataSource, dataSourceRef } };
+}
+
+async function once<Value>(
+  known: Map<string, Promise<Value>>,
+  key: string,
+  ask: () => Promise<Value>,
+): Promise<Value> {
+  const answer = known.get(key) ?? ask();
+  known.set(key, answer);
+  return answer;
+}
+
+function findingOf({ kind, key, message, why }: Obstacle): Finding {
+  const { cause, remedy } = why ?? { cause: message, remedy: 'see the message' };
+  const finding = { object: key, reason: 'RecoveryRefuses' as const, message: cause, remedy };
+  return kind === 'foreign' ? { ...finding, isForeign: true } : finding;
+}

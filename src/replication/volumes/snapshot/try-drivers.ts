@@ -1,0 +1,88 @@
+/**
+ * Finds out whether the recovery region reads the snapshots of a driver, with the first that are taken. A driver
+ * without LIST_SNAPSHOTS reports every handle as ready, so only a provisioned volume counts as yes.
+ */
+import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
+import { type Clock, type Millis, seconds } from '../../../domain/time.ts';
+import type { HandlesRead } from '../../../domain/volumes/strategy.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { Log } from '../../../kube/log.ts';
+import { classesIn, unreadable } from '../fill/import.ts';
+import { contentName, type Maker, marksOf, modeOf, selectorOf, snapshotName } from '../kinds.ts';
+import { loggedSample } from '../verify/sample.ts';
+import { sampleKey } from '../verify/samples.ts';
+import { keyOfClaim, snapshotVolume, type Taken, type Wanted } from './snapshots.ts';
+import type { Pair, Trials } from './trials.ts';
+
+export interface Trial {
+  readonly point: string;
+  readonly maker: Maker;
+  readonly pair: Pair;
+  readonly trials: Trials;
+  readonly recovery: Cluster | undefined;
+  /** How long the recovery region may take to answer. */
+  readonly patience: Millis;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly transforms: readonly TransformSpec[];
+}
+
+/** The provisioner retries after 1, 3 and 7 seconds, so a refusal that is still there is not a passing one. */
+const REFUSAL_LASTS = seconds(8);
+
+/**
+ * Has the recovery region read one snapshot of each driver of which it is not known.
+ * @returns why it cannot be known now; undefined when it is
+ * @throws KubeError
+ */
+export async function tryDrivers(
+  trial: Trial,
+  wanted: readonly Wanted[],
+  taken: ReadonlyMap<string, Taken>,
+  signal: AbortSignal,
+): Promise<string | undefined> {
+  const { pair, trials, recovery, point, maker, patience, clock } = trial;
+  const untried = new Map(
+    wanted.filter(({ driver }) => trials.of(pair, driver).kind === 'untried').map((one) => [one.driver, one]),
+  );
+  if (untried.size === 0) return undefined;
+  if (recovery === undefined)
+    return `${pair.recovery} cannot be reached, so it is not known whether it reads snapshots of ${pair.source}; they are taken once it can be asked`;
+  const classes = await classesIn(recovery, signal);
+  const imports = [...untried].flatMap(([driver, { claim }]) => {
+    const snapshot = taken.get(keyOfClaim(claim));
+    if (snapshot === undefined) return [];
+    const id = { namespace: claim.metadata.namespace ?? '', name: claim.metadata.name };
+    const { handle, name } = snapshot;
+    return {
+      claim,
+      driver,
+      snapshot: { driver, handle, name, sourceVolumeMode: modeOf(claim) },
+      content: contentName('check', point, id),
+      ref: { namespace: id.namespace, name: snapshotName(point, id) },
+      marks: marksOf(maker, 'check', point),
+      snapshotClass: classes.get(driver),
+    };
+  });
+  const labelSelector = selectorOf(maker, 'check', point);
+  const problems = await unreadable(imports, recovery, { labelSelector, patience, clock }, signal);
+  const volumes = wanted.flatMap(({ claim, driver }) => {
+    const snapshot = taken.get(keyOfClaim(claim));
+    return snapshot === undefined ? [] : [snapshotVolume(claim, { driver, reason: '' }, false, snapshot)];
+  });
+  const provision = async (claim: Wanted['claim']): Promise<Exclude<HandlesRead, { kind: 'untried' }>> => {
+    const volume = volumes.find((one) => one.claim === keyOfClaim(claim));
+    if (volume === undefined) return { kind: 'unconfirmed' };
+    const manifest = { name: point, volumes };
+    const sample = { ...trial, manifest, volume, claim, recovery, classes, refusalAfter: REFUSAL_LASTS };
+    const sampled = await loggedSample(sample, trial.log, signal);
+    if (sampled.kind === 'failed') return { kind: 'no', message: sampled.message };
+    trials.samples.ended(sampleKey(maker.owner, recovery.name, volume), sampled);
+    return { kind: sampled.kind === 'filled' ? 'yes' : 'unconfirmed' };
+  };
+  for (const { driver, content, claim } of imports) {
+    const message = problems.get(content);
+    trials.learn(pair, driver, message === undefined ? await provision(claim) : { kind: 'no', message });
+  }
+  return undefined;
+}

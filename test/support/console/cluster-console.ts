@@ -1,0 +1,46 @@
+/** A console as it runs in a cluster, over HTTP before an API server that answers as a test says. */
+import { mkdtemp, rm, writeFile } from 'node:fs/promises';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { createClusterHandler } from '../../../src/console/cluster/handler.ts';
+import type { ReadPage } from '../../../src/console/pages.ts';
+import { serveConsole } from '../../../src/console/serve.ts';
+import type { Clock } from '../../../src/domain/time.ts';
+import { connectionForOthers } from '../../../src/kube/in-cluster.ts';
+import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createTransport } from '../../../src/kube/transport.ts';
+import { startServer } from '../kube/api-server.ts';
+import { SERVER_CERTIFICATE } from '../kube/certificates.ts';
+
+interface Around {
+  /** What the API server does; it gets the token that a request carries. */
+  readonly answer: Parameters<typeof startServer>[0];
+  readonly readPage: ReadPage;
+  readonly clock: Clock;
+}
+
+export async function startClusterConsole({ answer, readPage, clock }: Around) {
+  const api = await startServer(answer);
+  const directory = await mkdtemp(join(tmpdir(), 'antipode-console-'));
+  const caFile = join(directory, 'ca.crt');
+  await writeFile(caFile, SERVER_CERTIFICATE);
+  const transport = createTransport(connectionForOthers({ host: '127.0.0.1', port: `${api.port}` }, caFile), {
+    cluster: 'objective',
+    clock,
+    random: () => 0,
+    observer: unobservedClient,
+  });
+  const handler = createClusterHandler({ transport, readPage, version: '1.2.3' });
+  const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
+  return {
+    port: running.port,
+    /** The API server is gone. */
+    lose: () => api.close(),
+    close: async (): Promise<void> => {
+      await running.close();
+      await transport.close();
+      await api.close();
+      await rm(directory, { recursive: true });
+    },
+  };
+}

@@ -1,0 +1,95 @@
+/** A console over HTTP before an API server that answers as a test says, and somebody who asks it. */
+import { randomBytes } from 'node:crypto';
+import { type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
+import { loopbackGuard } from '../../../src/console/guard.ts';
+import { createHandler } from '../../../src/console/handler.ts';
+import { serveConsole } from '../../../src/console/serve.ts';
+import { createSession } from '../../../src/console/session.ts';
+import { instant } from '../../../src/domain/time.ts';
+import { unobservedClient } from '../../../src/kube/observers.ts';
+import { createTransport } from '../../../src/kube/transport.ts';
+import { connectionFrom, kubeconfigOf, startServer } from '../kube/api-server.ts';
+import { manualClock } from '../manual-clock.ts';
+
+export interface Asked {
+  readonly method?: string;
+  readonly headers?: OutgoingHttpHeaders;
+  readonly body?: string;
+}
+
+export interface Answered {
+  readonly status: number | undefined;
+  readonly headers: IncomingMessage['headers'];
+  readonly text: string;
+}
+
+/** Sends a path as it is: `fetch` would resolve what is odd in it. Resolves with the head of the answer. */
+export function send(port: number, path: string, { method = 'GET', headers, body }: Asked = {}) {
+  return new Promise<IncomingMessage>((resolve, reject) => {
+    request({ host: '127.0.0.1', port, path, method, headers, agent: false }, resolve)
+      .on('error', reject)
+      .end(body);
+  });
+}
+
+export async function textOf(message: IncomingMessage): Promise<string> {
+  let text = '';
+  for await (const chunk of message) text += String(chunk);
+  return text;
+}
+
+const pages: Readonly<Record<string, string>> = { 'index.html': '<p>console</p>' };
+
+/** @param answer what the API server does. @default it breaks every connection off */
+export async function startConsole(
+  answer: (request: IncomingMessage, response: ServerResponse) => void = ({ socket }) => socket.destroy(),
+) {
+  const api = await startServer((_, asked, response) => answer(asked, response));
+  const clock = manualClock();
+  const kubeconfig = kubeconfigOf(`https://127.0.0.1:${api.port}`, { token: 'of-the-user' });
+  const transport = createTransport(connectionFrom(kubeconfig, instant(Date.parse('2026-06-01T00:00:00Z'))), {
+    cluster: 'objective',
+    clock,
+    random: () => 0,
+    observer: unobservedClient,
+  });
+  const session = createSession(randomBytes);
+  const running = await serveConsole({ host: '127.0.0.1', port: 0 }, (taken) =>
+    createHandler({
+      guard: loopbackGuard(taken, session),
+      connectionOf: () => transport,
+      sessionOf: async () => ({
+        cluster: transport.host,
+        context: 'main',
+        namespace: 'dr',
+        version: '1.2.3',
+      }),
+      readPage: async (name) => {
+        const text = pages[name];
+        return text === undefined ? undefined : { contentType: 'text/html', body: Buffer.from(text) };
+      },
+    }),
+  );
+  const { port } = running;
+  const cookie = `antipode-console-${port}=${session.cookie}`;
+  const open = (path: string, { headers, ...asked }: Asked = {}): Promise<IncomingMessage> =>
+    send(port, path, { ...asked, headers: { cookie, 'x-antipode': 'console', ...headers } });
+  return {
+    port,
+    host: `127.0.0.1:${api.port}`,
+    session,
+    clock,
+    /** Asks as the pages do. */
+    open,
+    ask: async (path: string, asked?: Asked): Promise<Answered> => {
+      const message = await open(path, asked);
+      return { status: message.statusCode, headers: message.headers, text: await textOf(message) };
+    },
+    end: () => running.close(),
+    close: async (): Promise<void> => {
+      await running.close();
+      await transport.close();
+      await api.close();
+    },
+  };
+}

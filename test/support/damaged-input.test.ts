@@ -1,0 +1,192 @@
+/** What is parsed of others' texts and bytes gets them damaged and oversized: each parser answers, or says what is wrong. */
+import fc from 'fast-check';
+import { describe, expect, test } from 'vitest';
+import { textAt } from '../../src/api/fields.ts';
+import { patternProblem } from '../../src/api/regular-expression.ts';
+import { decodeText } from '../../src/api/text-file.ts';
+import { parseTarget } from '../../src/domain/dns/address.ts';
+import { parseClaim } from '../../src/domain/dns/owner.ts';
+import { parseQuantity } from '../../src/domain/feasibility/capacity-quantity.ts';
+import { parseExpression } from '../../src/domain/graph/user-rules/cel.ts';
+import { fromRfc3339, instant, parseDuration } from '../../src/domain/time.ts';
+import { ExecReader } from '../../src/kube/exec-protocol.ts';
+import { parseKubeconfig } from '../../src/kube/kubeconfig.ts';
+import { errorFromResponse } from '../../src/kube/status-error.ts';
+import { MessageReader, WebSocketProtocolError } from '../../src/kube/websocket.ts';
+import { PointDamagedError } from '../../src/replication/engine.ts';
+import { readArchive, writeArchive } from '../../src/replication/points/archive.ts';
+import { anObject } from './objects.ts';
+
+const SEED = 20_261_221;
+
+interface Parser {
+  readonly name: string;
+  /** Something that it accepts, of which damaged texts are made. */
+  readonly sample: string;
+  /** Whether it gives an answer, or words for what is wrong. */
+  readonly parse: (text: string) => boolean;
+}
+
+const KUBECONFIG = `apiVersion: v1
+kind: Config
+current-context: west
+contexts: [{ name: west, context: { cluster: west, user: admin } }]
+clusters:
+  - name: west
+    cluster: { server: "https://west.example.com:6443", insecure-skip-tls-verify: true }
+users: [{ name: admin, user: { token: abc } }]
+`;
+
+const saysWhatIsWrong = (result: { readonly kind: string }): boolean => {
+  const message = textAt(result, 'message') ?? textAt(result, 'problem', 'message');
+  return !['invalid', 'problem'].includes(result.kind) || /\w/.test(message ?? '');
+};
+const isNumberOrNothing = (value: number | undefined): boolean =>
+  value === undefined || Number.isFinite(value);
+/** Of one that answers undefined for what it does not know: that it comes to an end. */
+const isEnding = (_answer: unknown): boolean => true;
+
+const PARSERS: readonly Parser[] = [
+  {
+    name: 'a kubeconfig',
+    sample: KUBECONFIG,
+    parse: (text) => saysWhatIsWrong(parseKubeconfig(text, { kind: 'secret' }, instant(0))),
+  },
+  {
+    name: 'an expression of CEL',
+    sample: "object.kind == 'Deployment' && other.metadata.name in object.spec.names.map(n, n + '-db')",
+    parse: (text) => saysWhatIsWrong(parseExpression(text, true, 'bool')),
+  },
+  { name: 'a duration', sample: '1d12h30m5s250ms', parse: (text) => isNumberOrNothing(parseDuration(text)) },
+  {
+    name: 'an instant',
+    sample: '2026-03-01T11:00:00.123Z',
+    parse: (text) => isNumberOrNothing(fromRfc3339(text)),
+  },
+  { name: 'a quantity', sample: '1.5e3Mi', parse: (text) => isNumberOrNothing(parseQuantity(text)) },
+  { name: 'an address', sample: '2001:db8::1', parse: (text) => isEnding(parseTarget(text)) },
+  {
+    name: 'a record of external-dns',
+    sample: '"heritage=external-dns,external-dns/owner=dr,external-dns/resource=service/dr/shop"',
+    parse: (text) => isEnding(parseClaim('a-shop.test', text)),
+  },
+  {
+    name: 'a regular expression',
+    sample: '^(a|b[c-e]{1,3})+\\.test$',
+    parse: (text) => isEnding(patternProblem(text)),
+  },
+  {
+    name: 'the error of an API server',
+    sample: '{"kind":"Status","reason":"Forbidden","message":"no","details":{"causes":[{"message":"x"}]}}',
+    parse: (text) =>
+      errorFromResponse(403, text, { cluster: 'west', verb: 'get', kind: 'Pod' }).message.includes('west'),
+  },
+];
+
+/** `text` with pieces cut out, doubled, or replaced by what people and machines put there. */
+const damaged = (text: string): fc.Arbitrary<string> =>
+  fc
+    .array(
+      fc.record({
+        from: fc.nat(text.length),
+        length: fc.nat(20),
+        piece: fc.oneof(
+          fc.constantFrom(
+            '',
+            '\u0000',
+            '\uFEFF',
+            '\t',
+            '\r\n',
+            '{',
+            '[',
+            '"',
+            "'",
+            '&a',
+            '*a',
+            '9'.repeat(30),
+          ),
+          fc.string({ unit: 'binary', maxLength: 8 }),
+        ),
+      }),
+      { minLength: 1, maxLength: 5 },
+    )
+    .map((cuts) =>
+      cuts.reduce(
+        (before, { from, length, piece }) => before.slice(0, from) + piece + before.slice(from + length),
+        text,
+      ),
+    );
+
+describe.each(PARSERS)('$name', ({ sample, parse }) => {
+  test('is read or refused with words when it is damaged', () => {
+    expect(parse(sample)).toBe(true);
+    fc.assert(fc.property(damaged(sample), parse), { seed: SEED, numRuns: 500 });
+  });
+
+  // Whoever needs more than linear time for these does not come to an end within the limit of a test.
+  test.each(['9', '(', '[', ' ', 'a.', '!', '- a\n', '"', '\\'])(
+    'ends when it is a million characters of %j',
+    (piece) => {
+      const long = piece.repeat(1_000_000 / piece.length);
+      expect([parse(long), parse(sample + long)]).toEqual([true, true]);
+    },
+  );
+});
+
+test('text files are decoded whatever their bytes are', () => {
+  const bytes = fc.uint8Array({ maxLength: 64 });
+  const marks = fc.constantFrom([], [0xff, 0xfe], [0xfe, 0xff], [0xef, 0xbb, 0xbf]);
+  fc.assert(
+    fc.property(marks, bytes, (mark, rest) => {
+      expect(typeof decodeText(Uint8Array.from([...mark, ...rest]))).toBe('string');
+    }),
+    { seed: SEED },
+  );
+});
+
+test('the frames of a WebSocket and what a Pod says in them are read or refused, and never kept without end', () => {
+  fc.assert(
+    fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 20 }), (chunks) => {
+      expect(isReadOrRefused(chunks)).toBe(true);
+    }),
+    { seed: SEED, numRuns: 500 },
+  );
+});
+
+function isReadOrRefused(chunks: readonly Uint8Array[]): boolean {
+  const [frames, said] = [new MessageReader(), new ExecReader()];
+  try {
+    for (const chunk of chunks)
+      for (const message of frames.push(Buffer.from(chunk)))
+        if (message.kind === 'data') said.push(message.payload);
+    return true;
+  } catch (error) {
+    return error instanceof WebSocketProtocolError;
+  }
+}
+
+test('an archive with flipped bytes is read or said to be damaged', async () => {
+  const type = {
+    group: '',
+    version: 'v1',
+    resource: 'configmaps',
+    kind: 'ConfigMap',
+    namespaced: true,
+    verbs: [],
+  };
+  const archive = await writeArchive([
+    { object: anObject('ConfigMap', 'shop/a', { data: { a: 'b' } }), type },
+  ]);
+  const flips = fc.array(fc.tuple(fc.nat(archive.length - 1), fc.integer({ min: 1, max: 255 })), {
+    minLength: 1,
+  });
+  await fc.assert(
+    fc.asyncProperty(flips, async (changes) => {
+      const bytes = Uint8Array.from(archive);
+      for (const [at, by] of changes) bytes[at] = (bytes[at] ?? 0) ^ by;
+      const outcome = await readArchive(bytes).catch((error: unknown) => error);
+      expect(outcome instanceof Map || outcome instanceof PointDamagedError).toBe(true);
+    }),
+    { seed: SEED, numRuns: 200 },
+  );
+});

@@ -1,0 +1,64 @@
+/** Journals and ended executions of an application with one unit. */
+import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
+import { withConditions } from '../../../src/domain/conditions.ts';
+import { PREPARE, pendingStep } from '../../../src/domain/execution/step-kinds.ts';
+import type { Executed } from '../../../src/domain/fencing/placement.ts';
+import { instant } from '../../../src/domain/time.ts';
+import { STARTED_AT } from './world.ts';
+
+/** @param names ids of their steps */
+export const journalOf = (gates: readonly StepStatus[], names: readonly string[]): readonly StepStatus[] => [
+  pendingStep('Prepare'),
+  ...gates,
+  { ...pendingStep('Restore'), id: 'restore/db', needs: [PREPARE] },
+  ...names.map((id) => ({ ...pendingStep('DNS'), id })),
+  pendingStep('Report'),
+];
+
+/** Of a planned move with two names: all before the step `id` has succeeded, and that has begun. */
+export function journalAt(id: string, state: Partial<StepStatus>): readonly StepStatus[] {
+  const steps = journalOf((['Close', 'Capture', 'Open'] as const).map(pendingStep), ['dns/a', 'dns/b']);
+  const at = steps.findIndex((step) => step.id === id);
+  return steps.map((step, index) =>
+    index > at ? step : { ...step, phase: 'Succeeded', startedAt: STARTED_AT, ...(index === at && state) },
+  );
+}
+
+export interface End {
+  readonly phase: DRExecutionStatus['phase'];
+  readonly isSourceLost?: boolean;
+  readonly serves?: boolean;
+}
+
+const SERVING = withConditions(
+  [],
+  [{ type: 'Serving', status: 'True', reason: 'ApplicationServes', message: '' }],
+  1,
+  instant(0),
+);
+
+export function executed(
+  move: MovePlan,
+  steps: readonly StepStatus[],
+  { phase, isSourceLost, serves }: End,
+): Executed {
+  const plan = {
+    scenarioUid: 'uid',
+    sourceRegion: move.from.region,
+    recoveryRegion: move.to.region,
+    recoveryPoint: 'point',
+    pointDigest: 'digest',
+    pointCapturedAt: STARTED_AT,
+    sourceVerdict: isSourceLost ? 'Failed' : 'Healthy',
+    stepTimeout: '1m',
+    dnsTimeout: '1m',
+    move,
+  };
+  const conditions = serves ? SERVING : [];
+  return {
+    name: 'move',
+    spec: {},
+    status: { phase, plan, steps: [...steps], startedAt: STARTED_AT, conditions },
+  };
+}

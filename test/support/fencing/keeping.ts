@@ -1,0 +1,98 @@
+/**
+ * What can happen between moves: the keeper looks, or a person says where the application runs. The decisions
+ * are the product's; their order is told again here, after controllers/dr-scenario/gates/keep-gates.ts.
+ */
+import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
+import { nextEpoch } from '../../../src/domain/fencing/epochs.ts';
+import { decideClosing, type KeepFacts } from '../../../src/domain/fencing/keep.ts';
+import { placementSaid } from '../../../src/domain/fencing/placement.ts';
+import {
+  changed,
+  delayed,
+  isShut,
+  mishaps,
+  REGIONS,
+  type Rules,
+  regionIn,
+  STARTED_AT,
+  type Turn,
+  type World,
+  written,
+} from './world.ts';
+
+export const LOOK = 'the keeper looks';
+
+export function betweenMoves(world: World, rules: Rules): readonly Turn[] {
+  const { placement } = world;
+  return [
+    ...(placement === undefined ? [[LOOK, looked(world)] as const] : looks(world, placement, rules)),
+    ...(needsWord(world) ? words(world) : mishaps(world, () => words(world))),
+  ];
+}
+
+const needsWord = ({ isFailoverUnfinished, areNamesLeftToPeople, mayOverlap, placement }: World): boolean =>
+  isFailoverUnfinished || (mayOverlap && areNamesLeftToPeople && placement?.execution !== undefined);
+
+const looked = (world: World): World => ({
+  ...world,
+  mayOverlap: world.mayOverlap && (world.gone !== undefined || needsWord(world)),
+});
+
+function factsOf(world: World, placement: Placement): KeepFacts {
+  const { gone } = world;
+  const hasPods = (region: string) => regionIn(world, region).hasPods;
+  const answering = REGIONS.filter((region) => region !== gone);
+  return {
+    placement,
+    sights: new Map(
+      answering.map((region) => [region, { gate: regionIn(world, region).gate, denied: undefined }]),
+    ),
+    failed: gone === undefined ? [] : [gone],
+    named: Object.values(world.names),
+    runsOnlyInLeft: gone === undefined && !hasPods(placement.active.region) && REGIONS.some(hasPods),
+  };
+}
+
+function looks(world: World, placement: Placement, rules: Rules): readonly Turn[] {
+  const { active, left } = placement;
+  const facts = factsOf(world, placement);
+  const decision = left && decideClosing(facts, left);
+  const close = left && decision?.kind === 'close' ? { region: left.region, gate: decision.gate } : undefined;
+  const open = { region: active.region, gate: placement };
+  const opened = (before: World, isLeftEmpty: boolean): World => {
+    const after = rules.mayOpen(facts, isLeftEmpty) ? written(before, open, rules) : undefined;
+    const isBlind =
+      after !== undefined &&
+      world.gone !== undefined &&
+      isShut(regionIn(world, active.region), active.region);
+    return { ...(after ?? before), isFenced: false, mayOverlap: world.mayOverlap || isBlind };
+  };
+  const closing = close && written(world, close, rules);
+  if (close === undefined || closing === undefined) {
+    const isFenced = left === undefined && placement.state === 'Whole';
+    return [[LOOK, looked({ ...opened(world, false), isFenced })]];
+  }
+  const closed = changed(closing, close.region, { hasPods: false });
+  const turnsRound = active.region === 'away' && placement.state === 'Whole' && world.gone === undefined;
+  const direction = turnsRound && { reversed: { home: 'home', away: 'away', strangers: [] } };
+  const settled = { ...placement, closedAt: STARTED_AT, ...direction };
+  return [
+    [LOOK, looked({ ...opened(closed, true), placement: settled, isFenced: true })],
+    ...mishaps(world, () => [
+      ['the keeper closes, and Pods take their time', opened(closing, false)],
+      ...delayed(world, 'the keeper', close),
+      ...delayed(closed, 'the keeper', rules.mayOpen(facts, true) ? open : undefined),
+    ]),
+  ];
+}
+
+/** A person names a region that has the application. */
+function words(world: World): readonly Turn[] {
+  const known = [world.placement, world.aim, world.home.gate, world.away.gate];
+  return REGIONS.filter((region) => regionIn(world, region).wantsPods).flatMap((region): Turn[] => {
+    const placement = placementSaid(`${region}@${nextEpoch(known)}`, known);
+    const areNamesLeftToPeople = Object.values(world.names).some((named) => named !== region);
+    const next = { ...world, placement, areNamesLeftToPeople, isFenced: false, isFailoverUnfinished: false };
+    return placement === undefined ? [] : [[`a person says ${region}`, next]];
+  });
+}

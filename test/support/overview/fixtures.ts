@@ -1,0 +1,91 @@
+/** Scenarios, regions and executions for tests of how a scenario is judged. */
+import { type DRExecutionStatus, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
+import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
+import type { ExecutionObject, RegionObject, ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { type Instant, instant, toRfc3339 } from '../../../src/domain/time.ts';
+
+export const NOW: Instant = instant(Date.UTC(2026, 5, 1, 12));
+/** So many seconds ago. */
+export const ago = (seconds: number): string => toRfc3339(instant(NOW - seconds * 1000));
+
+/** A condition in short: its type, reason and status; its message tells of the reason. */
+export type Told = readonly [type: string, reason: string, status?: 'True' | 'False' | 'Unknown'];
+
+const USUAL: readonly Told[] = [
+  ['Accepted', 'SpecAccepted', 'True'],
+  ['Protected', 'RecoveryPointVerified', 'True'],
+  ['Feasible', 'Feasible', 'True'],
+  ['VolumeDataProtected', 'VolumeDataCopied', 'True'],
+  ['AutomaticFailover', 'ManualMode'],
+];
+
+export const point = {
+  name: 'p1',
+  capturedAt: ago(300),
+  confirmedAt: ago(40),
+  objects: 9,
+  bytes: 100,
+  digest: 'x',
+};
+export const proven = { at: ago(86_400), execution: 'audit', recoveryPoint: 'p1' };
+
+/**
+ * Protected 40 seconds ago, proven a day ago, its failover by hand.
+ * @param told replaces conditions of the same type
+ */
+export function aScenario(
+  status: DRScenarioStatus = {},
+  told: readonly Told[] = [],
+  name = 'shop',
+): ScenarioObject {
+  const conditions = [...new Map([...USUAL, ...told].map((one) => [one[0], one])).values()];
+  return {
+    namespace: 'dr',
+    name,
+    spec: drScenarioSpec.parse({
+      source: { region: 'west' },
+      recovery: { region: 'north' },
+      objectives: { rpo: '5m', rto: '10m' },
+      resources: { namespaces: ['shop'] },
+    }),
+    status: {
+      recoveryPoint: point,
+      proven,
+      rto: { predictedP95Millis: 95_000 },
+      lastExecution: { name: 'run', kind: 'Test', phase: 'Running' },
+      conditions: conditions.map(([type, reason, value = 'False']) => ({
+        type,
+        status: value,
+        reason,
+        message: `words of ${reason}`,
+        lastTransitionTime: ago(9000),
+      })),
+      ...status,
+    },
+  };
+}
+
+/** Both regions; one that is lost was judged so a minute ago, and seen to fail a minute before. */
+export const regions = (lost?: string): readonly RegionObject[] =>
+  ['west', 'north'].map((name) => ({
+    name,
+    status:
+      name === lost
+        ? { verdict: 'Failed', verdictSince: ago(60), failingSince: ago(120) }
+        : { verdict: 'Healthy' },
+  }));
+
+/** The last one of the scenario. */
+export const anExecution = (
+  kind: ExecutionObject['spec']['kind'],
+  status: DRExecutionStatus,
+): ExecutionObject => ({
+  namespace: 'dr',
+  name: 'run',
+  spec: drExecutionSpec.parse({
+    scenario: 'shop',
+    kind,
+    ...(kind === 'Restore' ? { objects: ['ConfigMap/shop/web'] } : {}),
+  }),
+  status,
+});

@@ -1,0 +1,8 @@
+/** A store on a directory, by itself: for tests and benches. */
+import { systemClock } from '../../../src/clock.ts';
+import { createFileTurns, DEFAULT_THREADS } from '../../../src/store/file-turns.ts';
+import { filesystemStore } from '../../../src/store/filesystem.ts';
+import type { Store } from '../../../src/store/store.ts';
+
+export const directoryStore = (path: string, random = Math.random): Store =>
+  filesystemStore(path, random, createFileTurns(DEFAULT_THREADS, systemClock));
