@@ -1,8 +1,7 @@
 /**
- * This file finds the fields in which a live object is not as desired. What the
- * other cluster has added (defaults, injected containers, status) is no
- * difference: nothing else was desired, and applying again would not remove it.
- * Nor is what its API server spells otherwise: it would do so with every write.
+ * Finds the fields in which a live object differs from the desired one. Fields that the recovery cluster added
+ * (defaults, injected containers, status) are ignored, because applying again would not remove them. So are values
+ * that its API server normalises, because it would normalise them on every write.
  */
 import { isFields, textAt } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
@@ -10,56 +9,61 @@ import { parseQuantity } from '../feasibility/capacity-quantity.ts';
 import { isCustom } from '../graph/kinds.ts';
 import { isSame } from '../transforms/patch.ts';
 
-/** A place is a field. */
-interface Place {
-  /** People are shown this path. */
+interface FieldContext {
+  /** The path shown to users. */
   readonly path: string;
   readonly name: string;
   readonly parent: string;
-  /** The API server has a type of its own for its kind. */
-  readonly isTyped: boolean;
+  /** Whether the kind is built in, so that the API server decodes it into a Go type. */
 }
 
-/** @returns paths for people, e.g. `spec.template.spec.containers[web].image`; empty when all is as desired */
+/** @returns readable paths such as `spec.template.spec.containers[web].image`; empty if nothing differs */
 export function differences(desired: unknown, live: unknown): readonly string[] {
   const apiVersion = textAt(desired, 'apiVersion');
   const isTyped = apiVersion !== undefined && !isCustom(groupOf(apiVersion));
-  return within(desired, live, { path: '', name: '', parent: '', isTyped });
+  return diffValue(desired, live, { path: '', name: '', parent: '', isTyped });
 }
 
-function within(desired: unknown, live: unknown, place: Place): readonly string[] {
-  const { path, name: parent } = place;
+function diffValue(desired: unknown, live: unknown, context: FieldContext): readonly string[] {
+  const { path, name: parent } = context;
   if (isEmpty(desired) && (live === undefined || isEmpty(live))) return [];
-  if (live === undefined && isLeftOut(desired, place)) return [];
+  if (live === undefined && isOmittedByServer(desired, context)) return [];
   if (isFields(desired)) {
     if (!isFields(live)) return [path];
     return Object.entries(desired).flatMap(([name, value]) => {
-      const inner = { ...place, path: path === '' ? name : `${path}.${name}`, name, parent };
-      return value === undefined ? [] : within(value, live[name], inner);
+      const inner = { ...context, path: path === '' ? name : `${path}.${name}`, name, parent };
+      return value === undefined ? [] : diffValue(value, live[name], inner);
     });
   }
-  if (Array.isArray(desired)) return Array.isArray(live) ? withinList(desired, live, place) : [path];
-  return isSame(desired, live) || isSameQuantity(desired, live, place) ? [] : [path];
+  if (Array.isArray(desired)) return Array.isArray(live) ? diffList(desired, live, context) : [path];
+  return isSame(desired, live) || isSameQuantity(desired, live, context) ? [] : [path];
 }
 
-function withinList(desired: readonly unknown[], live: readonly unknown[], place: Place): readonly string[] {
-  const item = (id: string | number | undefined): Place => ({ ...place, path: `${place.path}[${id}]` });
-  if (desired.every((each) => nameOf(each) !== undefined)) {
-    const byName = new Map(live.map((each) => [nameOf(each), each]));
-    return desired.flatMap((each) => within(each, byName.get(nameOf(each)), item(nameOf(each))));
+function diffList(
+  desired: readonly unknown[],
+  live: readonly unknown[],
+  context: FieldContext,
+): readonly string[] {
+  const item = (id: string | number | undefined): FieldContext => ({
+    ...context,
+    path: `${context.path}[${id}]`,
+  });
+  if (desired.every((entry) => nameOf(entry) !== undefined)) {
+    const byName = new Map(live.map((entry) => [nameOf(entry), entry]));
+    return desired.flatMap((entry) => diffValue(entry, byName.get(nameOf(entry)), item(nameOf(entry))));
   }
-  if (desired.length !== live.length) return [place.path];
-  return desired.flatMap((each, index) => within(each, live[index], item(index)));
+  if (desired.length !== live.length) return [context.path];
+  return desired.flatMap((entry, index) => diffValue(entry, live[index], item(index)));
 }
 
-/** Servers leave out what is empty. */
+/** API servers omit empty lists and maps. */
 function isEmpty(value: unknown): boolean {
   if (Array.isArray(value)) return value.length === 0;
   return isFields(value) && Object.keys(value).length === 0;
 }
 
-/** These maps hold the user's own words: what is empty there is a word like any other. */
-const WORDS: ReadonlySet<string> = new Set([
+/** These maps hold user-defined strings, so an empty value in them is significant. */
+const FREE_FORM_MAPS: ReadonlySet<string> = new Set([
   'annotations',
   'data',
   'labels',
@@ -69,8 +73,8 @@ const WORDS: ReadonlySet<string> = new Set([
   'selector',
 ]);
 
-/** Zero says something else than nothing in these fields, so that it is kept where it was written. */
-const SAID: ReadonlySet<string> = new Set([
+/** In these fields the zero value differs from an unset one, so the API server preserves it. */
+const EXPLICIT_ZERO_FIELDS: ReadonlySet<string> = new Set([
   'allowPrivilegeEscalation',
   'automountServiceAccountToken',
   'fsGroup',
@@ -82,17 +86,17 @@ const SAID: ReadonlySet<string> = new Set([
   'runAsUser',
 ]);
 
-/** The zero of a type is what its field has when it is left out; where another were its default, that would be there. */
-function isLeftOut(value: unknown, { name, parent, isTyped }: Place): boolean {
+/** Whether the API server omits this value. If the field had a non-zero default, the live object would show it. */
+function isOmittedByServer(value: unknown, { name, parent, isTyped }: FieldContext): boolean {
   if (value === null) return true;
   const isZero = value === false || value === 0 || value === '';
-  return isTyped && isZero && !WORDS.has(parent) && !SAID.has(name);
+  return isTyped && isZero && !FREE_FORM_MAPS.has(parent) && !EXPLICIT_ZERO_FIELDS.has(name);
 }
 
-/** These maps lead from resource names to quantities. */
-const AMOUNTS: ReadonlySet<string> = new Set(['capacity', 'hard', 'limits', 'podFixed', 'requests']);
+/** These maps go from resource names to quantities. */
+const QUANTITY_MAPS: ReadonlySet<string> = new Set(['capacity', 'hard', 'limits', 'podFixed', 'requests']);
 /** These fields are quantities wherever they are. */
-const QUANTITIES: ReadonlySet<string> = new Set([
+const QUANTITY_FIELDS: ReadonlySet<string> = new Set([
   'cpu',
   'divisor',
   'ephemeral-storage',
@@ -101,11 +105,11 @@ const QUANTITIES: ReadonlySet<string> = new Set([
   'storage',
 ]);
 
-/** `1024Mi` is `1Gi` once it was written. */
-function isSameQuantity(desired: unknown, live: unknown, { name, parent }: Place): boolean {
-  if (!AMOUNTS.has(parent) && !QUANTITIES.has(name)) return false;
+/** The API server canonicalises quantities: `1024Mi` is stored as `1Gi`. */
+function isSameQuantity(desired: unknown, live: unknown, { name, parent }: FieldContext): boolean {
+  if (!QUANTITY_MAPS.has(parent) && !QUANTITY_FIELDS.has(name)) return false;
   const [a, b] = [parseQuantity(desired), parseQuantity(live)];
-  // They are equal but for the rounding of two multiplications: `0.7` and `700m`.
+  // Allow for floating-point rounding, as between `0.7` and `700m`.
   return a !== undefined && b !== undefined && Math.abs(a - b) <= Math.abs(a) * 4 * Number.EPSILON;
 }
 

@@ -1,11 +1,11 @@
-/** Setting one field of an object, or taking it out, without changing the object itself. */
+/** Sets or removes one field of an object without mutating it. */
 import { type Fields, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import type { Pointer } from '../transforms/patch.ts';
+import type { Pointer } from '../json-pointer.ts';
 
 /**
- * @param value undefined to take the field out
- * @returns `object` itself when `path` leads through something that has no fields
+ * @param value undefined to remove the field
+ * @returns the object unchanged if `path` passes through a value that is not an object
  */
 export function withField(object: KubeObject, path: Pointer, value: unknown): KubeObject {
   const [head, ...rest] = path;
@@ -15,7 +15,7 @@ export function withField(object: KubeObject, path: Pointer, value: unknown): Ku
   const [name = '', ...below] = rest;
   if (below.length > 0) return { ...object, metadata: { ...metadata, ...set(metadata, rest, value) } };
   const { [name]: _, ...others } = metadata;
-  // Its name is what an object is known by.
+  // The name identifies the object and must not change.
   if (name === 'name') return object;
   const kept = { ...others, name: metadata.name };
   return { ...object, metadata: value === undefined ? kept : { ...kept, [name]: value } };
@@ -30,7 +30,3 @@ function set(fields: Fields, [head, ...rest]: Pointer, value: unknown): Fields {
   const others = Object.fromEntries(Object.entries(fields).filter(([name]) => name !== head));
   return value === undefined ? others : { ...others, [head]: value };
 }
-
-/** A JSON pointer (RFC 6901) as text. */
-export const pointerText = (path: Pointer): string =>
-  path.map((token) => `/${token.replaceAll('~', '~0').replaceAll('/', '~1')}`).join('');

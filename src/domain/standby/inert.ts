@@ -1,47 +1,48 @@
 /**
- * An object as it is kept in the recovery region while its own region serves:
- * all of it there, and nothing of it at work. The way back is in the object.
+ * Converts an object to its inert standby form, which exists in the recovery region but runs nothing, and back.
+ * The original values are recorded in an annotation on the object.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { isSame, parsePointer, valueAt } from '../transforms/patch.ts';
-import { pointerText, withField } from './field.ts';
+import { formatPointer, parsePointer, valueAt } from '../json-pointer.ts';
+import { isSame } from '../transforms/patch.ts';
+import { withField } from './field.ts';
 import { type Change, changesOf, marked, STANDBY_ANNOTATION } from './mark.ts';
 import { reasonToHoldBack, settingsFor } from './rules.ts';
 
 export type Inert =
-  /** `changes` are in its annotation as well. */
+  /** `changes` are also recorded in the object's annotation. */
   | { readonly kind: 'inert'; readonly object: KubeObject; readonly changes: readonly Change[] }
-  /** Cannot be there without doing something; `reason` is a sentence. */
+  /** The object cannot exist without side effects. `reason` is a complete clause. */
   | { readonly kind: 'held-back'; readonly reason: string };
 
 /**
- * `inert` of what `inert` gave is the same again.
- * @param definition the CustomResourceDefinition of its kind, when the point has it
+ * Idempotent: applying it to its own result changes nothing.
+ * @param crd the CRD of the object's kind, if the recovery point contains it
  */
-export function inert(given: KubeObject, definition?: KubeObject): Inert {
-  // A mark that is there already may come from anybody: what it says was changed is checked anew.
-  const object = revert(given);
-  const reason = reasonToHoldBack(object, definition);
+export function inert(input: KubeObject, crd?: KubeObject): Inert {
+  // An existing annotation cannot be trusted, so undo it and compute the changes again.
+  const object = revert(input);
+  const reason = reasonToHoldBack(object, crd);
   if (reason !== undefined) return { kind: 'held-back', reason };
   let current = object;
   const changes: Change[] = [];
-  for (const { path, value } of settingsFor(object, definition)) {
+  for (const { path, value } of settingsFor(object, crd)) {
     const was = valueAt(current, path);
     if (value === undefined ? was === undefined : isSame(was, value)) continue;
-    changes.push(was === undefined ? { field: pointerText(path) } : { field: pointerText(path), was });
+    changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });
     current = withField(current, path, value);
   }
   return { kind: 'inert', object: marked(current, changes), changes };
 }
 
-/** The object as it was before `inert`; itself when it is no standby. */
+/** Undoes `inert`. An object that is not a standby is returned unchanged. */
 export function revert(object: KubeObject): KubeObject {
   const { annotations } = object.metadata;
   if (annotations?.[STANDBY_ANNOTATION] === undefined) return object;
   let current = object;
   for (const { field, was } of changesOf(object).toReversed())
     current = withField(current, parsePointer(field) ?? [], was);
-  const plain = withField(current, ['metadata', 'annotations', STANDBY_ANNOTATION], undefined);
-  const isBare = Object.keys(plain.metadata.annotations ?? {}).length === 0;
-  return isBare ? withField(plain, ['metadata', 'annotations'], undefined) : plain;
+  const unmarked = withField(current, ['metadata', 'annotations', STANDBY_ANNOTATION], undefined);
+  const hasNoAnnotations = Object.keys(unmarked.metadata.annotations ?? {}).length === 0;
+  return hasNoAnnotations ? withField(unmarked, ['metadata', 'annotations'], undefined) : unmarked;
 }

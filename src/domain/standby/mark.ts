@@ -1,8 +1,7 @@
 /**
- * The annotation that makes an object of the recovery region a standby: it
- * lists what was changed to keep the object from doing anything, with the values
- * from before, so that whoever reads the object can undo it. Its absence is
- * what says that an object of ours is in use.
+ * The annotation that marks an object in the recovery region as a standby. It lists the fields that were changed to
+ * make the object inert, with their original values, so that any reader can undo the changes. An object that
+ * Antipode owns and that lacks the annotation is in use.
  */
 import { z } from 'zod';
 import { parseJson } from '../../api/fields.ts';
@@ -14,7 +13,7 @@ export const STANDBY_ANNOTATION = 'antipode.dev/standby';
 const change = z.object({
   /** JSON pointer (RFC 6901). */
   field: z.string(),
-  /** The value from before; absent when the field was. */
+  /** The original value; absent if the field was unset. */
   was: z.unknown().optional(),
 });
 export type Change = z.infer<typeof change>;
@@ -29,7 +28,7 @@ export function marked(object: KubeObject, changes: readonly Change[]): KubeObje
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** What the annotation lists; empty when there is none, or it was not written by us. */
+/** The changes that the annotation lists; empty if it is missing or malformed. */
 export function changesOf({ metadata }: KubeObject): readonly Change[] {
   const parsed = mark.safeParse(parseJson(metadata.annotations?.[STANDBY_ANNOTATION] ?? ''));
   return parsed.success ? parsed.data.changes : [];

@@ -1,40 +1,39 @@
 /**
- * What keeps an object from doing anything, kind by kind, as data: which kinds
- * are not held ready at all and why, and which field stops which kind. A kind
- * of an operator is a row here; one that has a scale needs none.
+ * Per-kind rules for a warm standby: which kinds are excluded and why, and which field stops each of the others.
+ * To support an operator's custom kind, add it to a table here. Kinds with a scale subresource need no entry.
  */
 import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
+import { valueAt } from '../json-pointer.ts';
 import { actingAnnotations, type Setting, withoutAddress } from '../reaching-out.ts';
-import { valueAt } from '../transforms/patch.ts';
 
-/** Label that no node has. */
+/** A label that no node has, used as a node selector to keep Pods from being scheduled. */
 export const NO_NODE = 'antipode.dev/standby';
 
-const ANNOUNCES = 'its controller would announce addresses or names, or ask for certificates';
-const INTERCEPTS = 'it would act on everything in the recovery cluster, while what serves it does not run';
-const SCALES = 'it would start what it scales';
+const PUBLISHES_REASON = 'its controller would publish addresses or DNS records, or request certificates';
+const INTERCEPTS_REASON = 'it would affect the whole recovery cluster while its backend is not running';
+const SCALES_REASON = 'it would scale up its target workload';
 
-/** Kinds that are created by the failover only, and why. */
+/** Kinds that only the failover creates, with the reason. */
 const HELD_BACK: Readonly<Record<string, string>> = {
   Pod: 'it would run',
-  PersistentVolumeClaim: 'claims are made together with their data',
-  'HorizontalPodAutoscaler.autoscaling': SCALES,
-  'Ingress.networking.k8s.io': ANNOUNCES,
-  'MutatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS,
-  'ValidatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS,
-  'MutatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS,
-  'MutatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS,
-  'ValidatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS,
-  'ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS,
-  'APIService.apiregistration.k8s.io': INTERCEPTS,
-  'FlowSchema.flowcontrol.apiserver.k8s.io': INTERCEPTS,
-  'PriorityLevelConfiguration.flowcontrol.apiserver.k8s.io': INTERCEPTS,
+  PersistentVolumeClaim: 'PVCs are created together with their data',
+  'HorizontalPodAutoscaler.autoscaling': SCALES_REASON,
+  'Ingress.networking.k8s.io': PUBLISHES_REASON,
+  'MutatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingWebhookConfiguration.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'MutatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'MutatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingAdmissionPolicy.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'ValidatingAdmissionPolicyBinding.admissionregistration.k8s.io': INTERCEPTS_REASON,
+  'APIService.apiregistration.k8s.io': INTERCEPTS_REASON,
+  'FlowSchema.flowcontrol.apiserver.k8s.io': INTERCEPTS_REASON,
+  'PriorityLevelConfiguration.flowcontrol.apiserver.k8s.io': INTERCEPTS_REASON,
 };
 
-/** Custom kinds that only say something: nothing is started by their being there. */
+/** Custom kinds that hold only configuration, so creating them starts nothing. */
 const PASSIVE: ReadonlySet<string> = new Set([
   'CiliumNetworkPolicy.cilium.io',
   'NetworkPolicy.crd.projectcalico.org',
@@ -44,7 +43,7 @@ const PASSIVE: ReadonlySet<string> = new Set([
   'VolumeGroupSnapshotClass.groupsnapshot.storage.k8s.io',
 ]);
 
-/** Kinds whose `spec.replicas` is how much of them runs, also when it is left out. */
+/** Kinds that are stopped by `spec.replicas: 0`, even if the field is unset in the source. */
 const SCALED: ReadonlySet<string> = new Set([
   'Deployment.apps',
   'ReplicaSet.apps',
@@ -63,65 +62,65 @@ const SUSPENDED: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * Why an object is not held ready, as a sentence; undefined when it is.
- * @param definition of its kind, for custom kinds
+ * Returns why an object is excluded from the standby, or undefined if it is included.
+ * @param crd the CRD, for custom kinds
  */
-export function reasonToHoldBack(object: KubeObject, definition: KubeObject | undefined): string | undefined {
+export function reasonToHoldBack(object: KubeObject, crd: KubeObject | undefined): string | undefined {
   const kind = kindOf(object);
   const held = HELD_BACK[kind];
   if (held !== undefined) return held;
   if (kind === 'ServiceAccount' && object.metadata.name === 'default')
-    return 'the recovery cluster has one of its own, which is completed by the failover';
+    return 'the recovery cluster creates its own, and the failover adds the missing fields';
   if (kind === 'PriorityClass.scheduling.k8s.io' && at(object, 'globalDefault') === true)
-    return 'it would change the priority of whatever starts in the recovery cluster';
-  if (kind === 'Job.batch' && hasEnded(object)) return 'it has run to its end';
+    return 'it would change the default priority of all new Pods in the recovery cluster';
+  if (kind === 'Job.batch' && hasEnded(object)) return 'it has already finished';
   if (kind === 'CustomResourceDefinition.apiextensions.k8s.io' && convertsByWebhook(object))
-    return 'its objects are converted by a webhook that does not run';
+    return 'its conversion webhook is not running';
   if (!isCustom(groupOf(object.apiVersion))) return undefined;
-  if (PASSIVE.has(kind) || SUSPENDED.has(kind) || isScaled(object, definition)) return undefined;
-  return 'what its operator would do with it is not known';
+  if (PASSIVE.has(kind) || SUSPENDED.has(kind) || isScaled(object, crd)) return undefined;
+  return 'Antipode cannot tell what its operator would do with it';
 }
 
-/** What has to be set for the object to do nothing. The object is none that is held back. */
-export function settingsFor(object: KubeObject, definition: KubeObject | undefined): readonly Setting[] {
+/** The field values that make the object inert. The object must not be one that is held back. */
+export function settingsFor(object: KubeObject, crd: KubeObject | undefined): readonly Setting[] {
   const kind = kindOf(object);
   return [
-    ...(isScaled(object, definition) ? [{ path: ['spec', 'replicas'], value: 0 }] : []),
+    ...(isScaled(object, crd) ? [{ path: ['spec', 'replicas'], value: 0 }] : []),
     ...(SUSPENDED.has(kind) ? [{ path: ['spec', 'suspend'], value: true }] : []),
-    ...(kind === 'StatefulSet.apps' ? claimsKept(object) : []),
-    ...(kind === 'DaemonSet.apps' ? [nowhere(object)] : []),
+    ...(kind === 'StatefulSet.apps' ? retainPvcs(object) : []),
+    ...(kind === 'DaemonSet.apps' ? [unschedulableSelector(object)] : []),
     ...(kind === 'Service' ? withoutAddress(object) : []),
     ...actingAnnotations(object),
-    // What takes them off does not run: the object could never be removed.
+    // The controllers that remove finalizers are not running, so the object could never be deleted.
     ...(object.metadata.finalizers === undefined ? [] : [{ path: ['metadata', 'finalizers'] }]),
   ];
 }
 
-/** Of a custom kind, only its definition says that `spec.replicas` is all that runs of it. */
-function isScaled(object: KubeObject, definition: KubeObject | undefined): boolean {
+/** For a custom kind, only the CRD's scale subresource shows that `spec.replicas` controls all that it runs. */
+function isScaled(object: KubeObject, crd: KubeObject | undefined): boolean {
   if (SCALED.has(kindOf(object))) return true;
   if (numberAt(object, 'spec', 'replicas') === undefined) return false;
   const version = object.apiVersion.slice(object.apiVersion.indexOf('/') + 1);
-  const served = arrayAt(definition, 'spec', 'versions').find((each) => textAt(each, 'name') === version);
+  const served = arrayAt(crd, 'spec', 'versions').find((each) => textAt(each, 'name') === version);
   return textAt(served, 'subresources', 'scale', 'specReplicasPath') === '.spec.replicas';
 }
 
 const hasEnded = (job: KubeObject): boolean =>
   ['Complete', 'Failed'].some((type) => conditionOf(job, type)?.status === 'True');
 
-const convertsByWebhook = (definition: KubeObject): boolean =>
-  textAt(definition, 'spec', 'conversion', 'strategy') === 'Webhook';
+const convertsByWebhook = (crd: KubeObject): boolean =>
+  textAt(crd, 'spec', 'conversion', 'strategy') === 'Webhook';
 
-/** At zero replicas a policy of Delete would take the claims away that data is brought into. */
-function claimsKept(object: KubeObject): readonly Setting[] {
+/** At zero replicas, a retention policy of Delete would remove the PVCs that data is restored into. */
+function retainPvcs(object: KubeObject): readonly Setting[] {
   const policy = ['spec', 'persistentVolumeClaimRetentionPolicy'];
   return ['whenDeleted', 'whenScaled']
-    .map((moment) => [...policy, moment])
+    .map((trigger) => [...policy, trigger])
     .filter((path) => valueAt(object, path) === 'Delete')
     .map((path) => ({ path, value: 'Retain' }));
 }
 
-function nowhere(object: KubeObject): Setting {
+function unschedulableSelector(object: KubeObject): Setting {
   const path = ['spec', 'template', 'spec', 'nodeSelector'];
   return valueAt(object, path) === undefined
     ? { path, value: { [NO_NODE]: 'true' } }
