@@ -1,7 +1,7 @@
 /**
- * Files that are generated and committed: written, or, with `--check`, only
- * compared, so that a build fails when somebody changed the source of a file
- * and not the file, or left one behind that nothing makes any more.
+ * Writes generated files, or with `--check` only
+ * compares them, so that the build fails when a committed file
+ * is out of date or no longer generated.
  */
 import { mkdir, readdir, readFile, rm, writeFile } from 'node:fs/promises';
 import path from 'node:path';

@@ -1,4 +1,4 @@
-/** One kind's page of the reference: its fields with type, default, meaning and limits, as Markdown. Pure. */
+/** Generates the Markdown reference of one kind: its fields with type, default, description and limits. Pure. */
 import type { StructuralSchema } from '../../src/api/structural-schema.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import type { KindDefinition } from '../../src/api/v1alpha1/kind-definition.ts';
@@ -20,9 +20,9 @@ export function referencePage(definition: KindDefinition, { spec, status }: Sche
     fieldTable(spec, undefined, true),
     ...(rules.length === 0
       ? []
-      : ['Refused at admission, besides:', rules.map(({ message }) => `- ${message}`).join('\n')]),
+      : ['Other validation errors:', rules.map(({ message }) => `- ${message}`).join('\n')]),
     '## Status',
-    'Written by Antipode alone.',
+    'Written only by Antipode.',
     fieldTable(status, spec, false),
     '## Columns',
     table(
@@ -37,7 +37,7 @@ export function referencePage(definition: KindDefinition, { spec, status }: Sche
   return `${sections.join('\n\n')}\n`;
 }
 
-/** @param spec where a field has the very fields of the spec, the table says so instead of repeating them */
+/** @param spec a field with the same shape as the spec is listed without repeating its subfields */
 function fieldTable(
   schema: StructuralSchema,
   spec: StructuralSchema | undefined,
@@ -51,7 +51,7 @@ function fieldTable(
       : [name, typeOf(field), meaning];
   });
   const header = withDefaults ? ['Field', 'Type', 'Default', 'Meaning'] : ['Field', 'Type', 'Meaning'];
-  const star = withDefaults ? 'required' : 'always present when the field around it is';
+  const star = withDefaults ? 'required' : 'always present when its parent is';
   return `${table(header, rows)}\n\n\\* ${star}.`;
 }
 
@@ -93,7 +93,7 @@ function typeOf(schema: StructuralSchema): string {
   return schema.format === 'date-time' ? 'time' : (schema.type ?? 'any');
 }
 
-/** What admission refuses, as sentences. */
+/** The field's limits. Validation messages are quoted as errors, because they describe invalid values. */
 function limitsOf(schema: StructuralSchema): readonly string[] {
   const rules = [schema, schema.items].flatMap((node) => node?.['x-kubernetes-validations'] ?? []);
   return [
@@ -101,7 +101,7 @@ function limitsOf(schema: StructuralSchema): readonly string[] {
     ...(rules.length === 0 && schema.format === undefined ? longest(schema.maxLength) : []),
     ...range('Entries', schema.minItems, schema.maxItems ?? schema.maxProperties),
     ...keysOf(schema),
-    ...rules.map(({ message }) => `${message.charAt(0).toUpperCase()}${message.slice(1)}.`),
+    ...rules.map(({ message }) => `Validation error: "${message}".`),
   ];
 }
 
@@ -112,7 +112,7 @@ function longest(characters: number | undefined): readonly string[] {
 function keysOf(schema: StructuralSchema): readonly string[] {
   const keys = schema['x-kubernetes-list-map-keys'];
   if (keys !== undefined) return [`Unique by ${keys.map(code).join(' and ')}.`];
-  return schema['x-kubernetes-list-type'] === 'set' ? ['No entry twice.'] : [];
+  return schema['x-kubernetes-list-type'] === 'set' ? ['Entries must be unique.'] : [];
 }
 
 function range(what: string, least: number | undefined, most: number | undefined): readonly string[] {
@@ -125,7 +125,7 @@ function code(value: unknown): string {
   return `\`${typeof value === 'string' ? value : JSON.stringify(value)}\``;
 }
 
-/** A Markdown table. Text in cells is kept from ending them. */
+/** A Markdown table, with pipes and newlines in cells escaped. */
 export function table(header: readonly string[], rows: readonly (readonly string[])[]): string {
   return [row(header), row(header.map(() => '---')), ...rows.map(row)].join('\n');
 }

@@ -1,6 +1,6 @@
 /**
- * A kind's definition as the CustomResourceDefinition that teaches it to an API
- * server. Pure: writing files is the business of the generator.
+ * Converts a kind's definition to a CustomResourceDefinition.
+ * Pure: hack/generate-crds.ts writes the files.
  */
 import { toStructural } from './structural.ts';
 import type { Finding, StructuralSchema } from './structural-schema.ts';
@@ -71,8 +71,8 @@ function wholeObject(definition: KindDefinition, spec: StructuralSchema, status:
       apiVersion: { type: 'string' },
       kind: { type: 'string' },
       metadata: { type: 'object' },
-      spec: { description: 'What is wanted.', ...spec },
-      status: { description: 'What is seen; written by Antipode.', ...status },
+      spec: { description: 'Desired state.', ...spec },
+      status: { description: 'Observed state, written by Antipode.', ...status },
     },
   };
 }

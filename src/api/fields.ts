@@ -1,7 +1,7 @@
 /**
- * Reading fields of objects whose shape is not known until run time. Every
- * reader answers `undefined` (or empty) for what is absent or of another type,
- * so that a strange object is never a crash.
+ * Reads fields of objects whose shape is unknown until run time. Every
+ * reader returns `undefined` (or an empty value) for a missing or mistyped field,
+ * so a malformed object never causes a crash. For Antipode's own kinds, use v1alpha1/stored.ts.
  */
 
 export type Fields = Readonly<Record<string, unknown>>;
@@ -10,7 +10,7 @@ export function isFields(value: unknown): value is Fields {
   return typeof value === 'object' && value !== null && !Array.isArray(value);
 }
 
-/** The value that a text is JSON of; undefined when it is none. */
+/** Parses JSON. Returns undefined if the text is not valid JSON. */
 export function parseJson(text: string): unknown {
   try {
     const value: unknown = JSON.parse(text);

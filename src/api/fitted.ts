@@ -1,8 +1,8 @@
 /**
- * Cuts the texts of a status to what its schema allows. Messages are put
- * together from what clusters, stores and commands say, which may be of any
- * length; one that is too long would have the API server refuse the whole
- * status, and with it all else that it has to tell.
+ * Truncates the strings in a status to the limits of its schema. Messages include
+ * output from clusters, stores and commands, which can have any
+ * length. A single overlong string would make the API server reject the whole
+ * status update.
  */
 import { z } from 'zod';
 import { arrayAt, fieldsAt, isFields, numberAt, textAt } from './fields.ts';
@@ -10,12 +10,12 @@ import { arrayAt, fieldsAt, isFields, numberAt, textAt } from './fields.ts';
 const schemas = new WeakMap<z.ZodType, object>();
 
 /**
- * `status` with every text that is too long cut, the cut shown by an ellipsis.
- * Texts that something is found by (with a pattern, a format or fixed values)
- * stay as they are: cut, they would name something else.
+ * Returns `status` with overlong strings truncated and ending in an ellipsis.
+ * Identifiers (strings with a pattern, format or enum) are left unchanged,
+ * because truncating them would make them refer to something else.
  */
 export function fitted<T extends object>(schema: z.ZodType<T>, status: T): T;
-// Only texts become other texts, so the type stays what it was.
+// Strings are only replaced by strings, so the type is unchanged.
 export function fitted(schema: z.ZodType, status: object): unknown {
   const known = schemas.get(schema) ?? z.toJSONSchema(schema, { io: 'input', reused: 'inline' });
   schemas.set(schema, known);
@@ -41,7 +41,7 @@ function limitOf(schema: unknown): number | undefined {
   return isName || arrayAt(schema, 'enum').length > 0 ? undefined : numberAt(schema, 'maxLength');
 }
 
-/** At most `limit` characters; never half of one that JavaScript counts as two. */
+/** Truncates to at most `limit` characters without splitting a surrogate pair. */
 export function cut(text: string, limit: number | undefined): string {
   if (limit === undefined || text.length <= limit) return text;
   return `${text.slice(0, limit - 1).replace(/[\uD800-\uDBFF]$/, '')}…`;

@@ -1,7 +1,7 @@
 /**
  * The shape of any Kubernetes object, and how Antipode names one in plans,
- * recovery points and messages. Everything here is data: reading and writing
- * objects is the business of `src/kube`.
+ * recovery points and messages. This module only has types and pure functions;
+ * `src/kube` reads and writes objects.
  */
 
 export interface OwnerReference {
@@ -19,7 +19,7 @@ export interface ObjectMeta {
   readonly uid?: string;
   readonly resourceVersion?: string;
   readonly generation?: number;
-  /** RFC 3339; always a string here, whichever call it came from. */
+  /** An RFC 3339 string, never a Date. */
   readonly creationTimestamp?: string;
   readonly deletionTimestamp?: string;
   readonly labels?: Readonly<Record<string, string>>;
@@ -36,7 +36,7 @@ export interface KubeObject {
   readonly [field: string]: unknown;
 }
 
-/** Names one object whatever version of its API it is read through. */
+/** Identifies an object independently of its API version. */
 export interface ObjectRef {
   /** API group; '' for the core group. */
   readonly group: string;
@@ -68,7 +68,7 @@ export function refKey(ref: ObjectRef): string {
   return ref.namespace === undefined ? `${kind}/${ref.name}` : `${kind}/${ref.namespace}/${ref.name}`;
 }
 
-/** Objects are never changed, and the graph asks for the key of each many times. */
+/** Objects are immutable, and the graph needs each key many times. */
 const keys = new WeakMap<KubeObject, string>();
 
 /** The {@link refKey} of an object. */
@@ -80,7 +80,7 @@ export function objectKey(object: KubeObject): string {
   return key;
 }
 
-/** Reads what {@link refKey} writes; undefined when `key` is not such a text. */
+/** The inverse of {@link refKey}. Returns undefined for a malformed key. */
 export function parseRefKey(key: string): ObjectRef | undefined {
   const parts = key.split('/');
   const [typed, second, third] = parts;

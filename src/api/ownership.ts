@@ -1,33 +1,33 @@
 /**
- * How an object says that Antipode put it there, and for which scenario. Only
- * objects that say so are ever changed: anything else in the target belongs to
- * somebody else, whatever it is called.
+ * Labels and annotations that mark objects as created by Antipode for a scenario.
+ * Only marked objects are ever modified. Any other object in the target cluster
+ * belongs to another owner, even if its name matches.
  */
 import { createHash } from 'node:crypto';
 import type { KubeObject } from './object.ts';
 
 /**
  * Field manager of every write, and the user agent: the API server names the
- * manager of a plain POST after the user agent, and both must be one.
+ * manager of a plain POST after the user agent, and the two must match.
  */
 export const FIELD_MANAGER = 'antipode';
-/** Label on everything made for a scenario: `<namespace>.<name>`. */
+/** Label on every object created for a scenario: `<namespace>.<name>`. */
 export const SCENARIO_LABEL = 'antipode.dev/scenario';
-/** Label on what is made to copy volumes, or to restore them: what for. */
+/** Label on helper objects for copying or restoring volumes. The value is their purpose. */
 export const PURPOSE_LABEL = 'antipode.dev/volume-purpose';
-/** Annotation on everything replayed: the recovery point it was last replayed from. */
+/** Annotation on restored objects: the recovery point they were last restored from. */
 export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
-/** Annotation on everything replayed: digest of what was wished of it, so that the same is not wished twice. */
+/** Annotation on restored objects: digest of the desired state, used to skip identical writes. */
 export const WISH_ANNOTATION = 'antipode.dev/wished';
 
-/** Label on the two objects of a gate: whose it is, as {@link SCENARIO_LABEL} says it. */
+/** Label on a fence's policy and binding. The value is the same as for {@link SCENARIO_LABEL}. */
 export const GATE_LABEL = 'antipode.dev/gate';
-/** Annotation on what closing has put aside, with its name: a suspended Job, a Pod in a PodTemplate, webhooks that fail open. */
+/** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
-/** Annotation on what makes Pods, so that it tries again at once: the epoch in which its gate was opened. */
+/** Annotation set to the unfencing epoch on Pod controllers, so that they retry creating Pods immediately. */
 export const OPENED_ANNOTATION = 'antipode.dev/opened';
 
-/** Annotation on a DRScenario, by its user: names of missing points that are gone for good, apart by commas or spaces. */
+/** Annotation that a user sets on a DRScenario to confirm that missing points are lost: names separated by commas or spaces. */
 export const POINTS_GONE_ANNOTATION = 'antipode.dev/points-gone';
 
 /** Limit of a label value, set by Kubernetes. */
@@ -35,8 +35,8 @@ const LABEL_LIMIT = 63;
 const HASH_LENGTH = 16;
 
 /**
- * `text` itself when it fits into `limit` characters, else its beginning and a
- * hash of the whole, so that two long texts that begin alike stay apart.
+ * Returns `text` if it fits in `limit` characters. Otherwise returns a prefix and a
+ * hash of the whole text, so that texts with the same prefix stay distinct.
  */
 export function bounded(text: string, limit: number): string {
   if (text.length <= limit) return text;
@@ -44,8 +44,8 @@ export function bounded(text: string, limit: number): string {
 }
 
 /**
- * A name for what is told apart by several texts, which joined may read alike: the
- * beginning of `text`, for people, and a hash of what tells it apart.
+ * Builds a unique name from several parts whose concatenation could be ambiguous: a readable
+ * prefix of `text`, followed by a hash of `identity`.
  */
 export function distinctName(text: string, identity: readonly string[], limit: number): string {
   const hash = hashOf(JSON.stringify(identity));
@@ -55,7 +55,7 @@ export function distinctName(text: string, identity: readonly string[], limit: n
 const hashOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, HASH_LENGTH);
 
-/** So much of a text that a hash after it fits into the limit too. */
+/** The longest prefix that leaves room for a hash within `limit`. */
 export const beginningOf = (text: string, limit: number): string =>
   text.slice(0, limit - HASH_LENGTH - 1).replace(/[^A-Za-z0-9]+$/, '');
 

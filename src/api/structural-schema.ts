@@ -27,7 +27,7 @@ export interface StructuralSchema {
   'x-kubernetes-validations'?: readonly CelRule[];
 }
 
-/** Something in a schema that an API server would refuse, or that would cost it too much. */
+/** A part of a schema that an API server would reject or find too expensive. */
 export interface Finding {
   /** Where, e.g. `.source.region`; '' for the root. */
   readonly path: string;

@@ -1,15 +1,15 @@
 /**
  * Turns a zod schema into the structural OpenAPI v3 schema that a
- * CustomResourceDefinition carries, and refuses what would only fail, or cost,
- * once a real API server has it: shapes that are not structural, lists, maps and
- * texts without a limit (they make CEL rules too expensive), lists that do not
- * say how they are merged, floating point, and regular expressions that Go
- * does not know.
+ * CustomResourceDefinition carries. It rejects constructs that would fail or be expensive
+ * on a real API server: non-structural shapes, lists, maps and
+ * strings without a limit (they make CEL rules too expensive), lists without a
+ * merge strategy, floating point numbers, and regular expressions that Go
+ * does not support.
  *
- * In a status, defaults and CEL rules are left out: Antipode alone writes it,
- * the API server must neither add to what it wrote nor refuse the record of a
- * spec that a later version would not accept, and rules that hold for the spec
- * need not be paid for twice in its accepted copy.
+ * Defaults and CEL rules are omitted from a status. Only Antipode writes it, and
+ * the API server must neither add defaults nor reject a stored
+ * spec that a later version would not accept. The spec's rules also
+ * need not be evaluated again for status.acceptedSpec.
  */
 import { z } from 'zod';
 import { arrayAt, type Fields, fieldsAt, isFields, numberAt, textAt } from './fields.ts';
@@ -29,7 +29,7 @@ const CONVERTED: ReadonlySet<string> = new Set(
 );
 const INT32 = 2_147_483_647;
 
-/** @returns every finding at once, never the first only */
+/** @returns the schema, or all findings */
 export function toStructural(schema: z.ZodType, part: Part): StructuralResult {
   const json = z.toJSONSchema(schema, { target: 'openapi-3.0', io: 'input', reused: 'inline' });
   const findings: Finding[] = [];
@@ -97,9 +97,9 @@ function convertObject(node: Fields, path: string, schema: StructuralSchema, con
   if (isFields(additional)) {
     if (properties !== undefined) context.refuse(path, 'has both properties and additionalProperties');
     schema.additionalProperties = convert(additional, `${path}[*]`, context);
-    const most = numberAt(node, 'maxProperties');
-    if (most === undefined) context.refuse(path, 'is a map without maxProperties');
-    else schema.maxProperties = most;
+    const max = numberAt(node, 'maxProperties');
+    if (max === undefined) context.refuse(path, 'is a map without maxProperties');
+    else schema.maxProperties = max;
   }
   if (properties !== undefined) {
     schema.properties = {};
@@ -114,11 +114,11 @@ function convertArray(node: Fields, path: string, schema: StructuralSchema, cont
   schema.type = 'array';
   const items = convert(node['items'], `${path}[]`, context);
   schema.items = items;
-  const least = numberAt(node, 'minItems');
-  if (least !== undefined) schema.minItems = least;
-  const most = numberAt(node, 'maxItems');
-  if (most === undefined) context.refuse(path, 'is a list without maxItems');
-  else schema.maxItems = most;
+  const min = numberAt(node, 'minItems');
+  if (min !== undefined) schema.minItems = min;
+  const max = numberAt(node, 'maxItems');
+  if (max === undefined) context.refuse(path, 'is a list without maxItems');
+  else schema.maxItems = max;
   const listType = textAt(node, 'x-kubernetes-list-type');
   if (listType !== 'atomic' && listType !== 'set' && listType !== 'map')
     return context.refuse(path, 'is a list that does not say how it is merged: x-kubernetes-list-type');
@@ -141,18 +141,20 @@ function convertText(node: Fields, path: string, schema: StructuralSchema, conte
   if (format === 'date-time') schema.format = format;
   else if (format !== undefined)
     context.refuse(path, `has the format ${format}, which API servers ignore: use a pattern`);
-  const least = numberAt(node, 'minLength');
-  if (least !== undefined) schema.minLength = least;
-  const most = numberAt(node, 'maxLength');
-  if (most !== undefined) schema.maxLength = most;
+  const min = numberAt(node, 'minLength');
+  if (min !== undefined) schema.minLength = min;
+  const max = numberAt(node, 'maxLength');
+  if (max !== undefined) schema.maxLength = max;
   else if (values.length === 0) context.refuse(path, 'is a text without maxLength');
   const pattern = textAt(node, 'pattern');
   if (pattern === undefined || schema.format === 'date-time') return;
   const problem = patternProblem(pattern);
   if (problem !== undefined) context.refuse(path, problem);
-  // A rule that says the same in words stands for the pattern: one finding for the user, not two.
-  const worded = schema['x-kubernetes-validations']?.some((rule) => rule.rule.startsWith('self.matches('));
-  if (worded !== true) schema.pattern = pattern;
+  // A CEL rule with a readable message replaces the pattern, so that users get one error instead of two.
+  const hasReadableRule = schema['x-kubernetes-validations']?.some((rule) =>
+    rule.rule.startsWith('self.matches('),
+  );
+  if (hasReadableRule !== true) schema.pattern = pattern;
 }
 
 function convertInteger(node: Fields, schema: StructuralSchema): void {
@@ -165,7 +167,7 @@ function convertInteger(node: Fields, schema: StructuralSchema): void {
   schema.format = small ? 'int32' : 'int64';
 }
 
-/** zod bounds every integer by what JavaScript can count; that is no limit of the API. */
+/** zod bounds every integer by the safe integer range, which is not a limit of the API. */
 function limit(value: number | undefined): number | undefined {
   return value === undefined || Math.abs(value) >= Number.MAX_SAFE_INTEGER ? undefined : value;
 }

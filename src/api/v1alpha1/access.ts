@@ -1,4 +1,4 @@
-/** The part of a RegionHealth's spec that says which scenarios may do what in the region. */
+/** `spec.access` of a RegionHealth: which scenarios may use the region, and for what. */
 import { z } from 'zod';
 import { textMatching } from './text.ts';
 
@@ -11,9 +11,11 @@ const pattern = textMatching(
 const patterns = () => z.array(pattern).max(64).meta({ 'x-kubernetes-list-type': 'atomic' });
 
 const rule = z.object({
-  scenariosIn: patterns().min(1).describe('Namespaces of the objective cluster whose scenarios this is for.'),
-  namespaces: patterns().default([]).describe('Namespaces of this region that they may protect.'),
-  into: patterns().default([]).describe('Namespaces of this region that they may restore into.'),
+  scenariosIn: patterns()
+    .min(1)
+    .describe('Namespaces of the objective cluster whose scenarios this rule applies to.'),
+  namespaces: patterns().default([]).describe('Namespaces in this region that those scenarios may protect.'),
+  into: patterns().default([]).describe('Namespaces in this region that those scenarios may restore into.'),
   hooks: z
     .boolean()
     .default(false)
@@ -21,9 +23,7 @@ const rule = z.object({
   patches: z
     .boolean()
     .default(false)
-    .describe(
-      'Whether their transforms may patch what is restored here, also what the whole cluster shares.',
-    ),
+    .describe('Whether their transforms may patch objects restored here, including cluster-scoped objects.'),
 });
 export type AccessRule = z.infer<typeof rule>;
 
@@ -32,5 +32,5 @@ export const access = z
   .max(64)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
-    'Which scenarios may protect and restore what in this region; what no rule allows is refused. Without it every scenario may do everything.',
+    'Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.',
   );

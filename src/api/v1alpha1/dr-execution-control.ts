@@ -1,4 +1,4 @@
-/** The part of a DRExecution's spec that may change while it runs: what people ask of it. */
+/** `spec.control` of a DRExecution: the only fields that may change while it runs. */
 import { z } from 'zod';
 
 export const control = z
@@ -6,25 +6,29 @@ export const control = z
     paused: z
       .boolean()
       .optional()
-      .describe('No further step begins, and the execution does not end; steps that have begun go on.'),
+      .describe(
+        'Pauses the execution. Running steps continue, no new step starts, and the execution does not finish.',
+      ),
     cancelled: z
       .boolean()
       .optional()
       .describe(
-        'Nothing more is done but what has to be: of a test everything is removed, and a Switchover or Failback goes back unless a name has moved. What was restored otherwise stays. This cannot be taken back.',
+        'Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched. Other restored objects are left in place.',
       ),
-    approved: z.boolean().optional().describe('Of an execution that waits for approval: it begins.'),
+    approved: z.boolean().optional().describe('Approves an execution that has `approval: Required`.'),
     moveNames: z
       .boolean()
       .optional()
-      .describe('With `dns.moment: OnRequest`, names move as soon as that is ready which they lead to.'),
+      .describe(
+        'Approves the DNS cutover when `dns.moment` is `OnRequest`. Each record is switched once its backend is ready.',
+      ),
     retry: z
       .int()
       .min(0)
       .max(1_000_000)
       .optional()
       .describe(
-        'Each time this is raised, steps that have failed are tried once more, and those that were not started because of them. An execution that has ended is not begun again.',
+        'Increase this number to retry failed steps and the steps that were skipped because of them. Has no effect on a finished execution.',
       ),
     skip: z
       .array(
@@ -33,14 +37,18 @@ export const control = z
             .string()
             .min(1)
             .max(600)
-            .describe('Id of a step of status.steps that restores, moves a name or checks; or `withdraw`.'),
-          comment: z.string().min(1).max(1024).describe('Why; kept in the report.'),
+            .describe('ID of a restore, DNS or check step in status.steps, or `withdraw`.'),
+          comment: z
+            .string()
+            .min(1)
+            .max(1024)
+            .describe('Reason for skipping the step, recorded in the report.'),
         }),
       )
       .max(128)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['step'] })
-      .describe('Steps that are left out: what needs them goes on without them.'),
+      .describe('Steps to skip. Steps that depend on them continue without them.'),
   })
   .meta({
     'x-kubernetes-validations': [

@@ -1,4 +1,4 @@
-/** `status.plan` of a DRExecution: what it was decided by when it began, and goes by until it ends. */
+/** `status.plan` of a DRExecution: the inputs that are frozen when it starts. */
 import { z } from 'zod';
 import { dnsLabel, objectName, sentence, timestamp } from './common.ts';
 import { readinessRule, resources } from './dr-scenario-selection.ts';
@@ -11,83 +11,92 @@ import { move } from './placement.ts';
 const { exclude, excludeKinds } = resources.shape;
 
 export const plan = z.object({
-  scenarioUid: z.string().max(64).describe('The scenario it belongs to, whatever it is renamed to.'),
-  sourceRegion: objectName.describe('The region that is left; of a Restore, where the application runs.'),
-  recoveryRegion: objectName.describe('The region that takes over; of a Restore, the same.'),
-  recoveryPoint: objectName.describe('The point that is restored.'),
-  pointDigest: z.string().max(80).describe('Of its manifest.'),
-  pointCapturedAt: timestamp.describe('The instant the point is of.'),
+  scenarioUid: z.string().max(64).describe('UID of the DRScenario.'),
+  sourceRegion: objectName.describe(
+    'The region that the application leaves. For a Restore, the active region.',
+  ),
+  recoveryRegion: objectName.describe('The target region. For a Restore, the active region.'),
+  recoveryPoint: objectName.describe('The recovery point to restore.'),
+  pointDigest: z.string().max(80).describe("Digest of the recovery point's manifest."),
+  pointCapturedAt: timestamp.describe('The point in time that the recovery point represents.'),
   pointConfirmedAt: timestamp
     .optional()
-    .describe(
-      'The last instant as of which the source was found to be the same as the point, when it was chosen.',
-    ),
+    .describe('The last time the source was confirmed to match the recovery point, as of planning.'),
   pointUnproven: sentence
     .optional()
-    .describe('What is not known of the point, when its scenario has not compared it with the source.'),
-  store: store.unwrap().optional().describe('Where the point is read from, said in full.'),
+    .describe('Warning for a recovery point that this scenario has not verified against the source.'),
+  store: store
+    .unwrap()
+    .optional()
+    .describe('The store that the recovery point is read from, with defaults resolved.'),
   verdictAt: timestamp
     .optional()
-    .describe('When the source was judged failed, if it was; RTO counts from here, else from startedAt.'),
+    .describe(
+      'When the source region was marked Failed, if it was. The RTO is measured from here, otherwise from startedAt.',
+    ),
   lostAt: timestamp
     .optional()
-    .describe('When the failure of the source was first seen, if it failed; loss is counted up to here.'),
+    .describe(
+      "When the source region's failure was first observed, if it failed. Data loss is measured up to here.",
+    ),
   objectives: z
     .object({
-      rpo: z.string().max(16).describe('How much might be lost, in time.'),
-      rto: z.string().max(16).describe('How long it might take.'),
+      rpo: z.string().max(16).describe('Recovery point objective.'),
+      rto: z.string().max(16).describe('Recovery time objective.'),
     })
     .optional()
-    .describe('What the scenario asked for when this started.'),
-  sourceVerdict: z.string().max(32).optional().describe('The verdict on the source when this started.'),
-  stepTimeout: z.string().max(16).describe('How long one unit may take to become ready.'),
-  namesOnRequest: z
-    .literal(true)
+    .describe("The scenario's objectives when the execution started."),
+  sourceVerdict: z
+    .string()
+    .max(32)
     .optional()
-    .describe('Names move when a person says so, in `control.moveNames`.'),
-  dnsTimeout: z.string().max(16).describe('How long the authoritative servers may take.'),
+    .describe("The source region's verdict when the execution started."),
+  stepTimeout: z.string().max(16).describe('How long one unit may take to become ready.'),
+  namesOnRequest: z.literal(true).optional().describe('The DNS cutover waits for `control.moveNames`.'),
+  dnsTimeout: z
+    .string()
+    .max(16)
+    .describe('How long to wait for the authoritative DNS servers to serve the new records.'),
   readiness: z
     .array(readinessRule)
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe("The scenario's own rules of readiness, when it has any."),
-  exclude: exclude.describe('Objects of the point that the scenario excluded when this started.'),
-  excludeKinds: excludeKinds.describe('Kinds that it excluded.'),
+    .describe("The scenario's custom readiness rules, if any."),
+  exclude: exclude.describe('Objects that the scenario excluded when the execution started.'),
+  excludeKinds: excludeKinds.describe('Kinds that the scenario excluded when the execution started.'),
   moved: z
     .array(
       z.object({
-        from: dnsLabel.describe('Where an earlier execution has put it.'),
-        to: dnsLabel.describe('Where it is to be now.'),
+        from: dnsLabel.describe('The namespace that an earlier execution restored into.'),
+        to: dnsLabel.describe('The namespace that this execution restores into.'),
       }),
     )
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
-      'Namespaces in which an earlier execution started what this one starts elsewhere: it is stopped there first.',
+      'Namespace mappings that changed since an earlier execution. Workloads in the old namespace are stopped first.',
     ),
-  transforms: frozenTransforms
-    .optional()
-    .describe('How objects differ in the recovery region, when they do.'),
+  transforms: frozenTransforms.optional().describe('Transforms applied to restored objects, if any.'),
   hooks: hooks
     .unwrap()
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe('What runs in Pods that are ready, when there is any.'),
-  move: move.optional().describe('Of a Failover, Switchover or Failback: what is closed and opened.'),
+    .describe('Hooks to run after the restore, if any.'),
+  move: move
+    .optional()
+    .describe('For a Failover, Switchover or Failback: the regions to fence and activate.'),
   drill: frozenVerification
     .extend({
-      id: dnsLabel.describe('Part of the names of its namespaces, `drill-<id>-<namespace>`.'),
+      id: dnsLabel.describe('Test ID, used in the test namespaces `drill-<id>-<namespace>`.'),
       namespaces: z
         .array(dnsLabel)
         .max(1024)
         .meta({ 'x-kubernetes-list-type': 'set' })
-        .describe('Of the recovery point, as in the source.'),
-      lastProven: objectName
-        .optional()
-        .describe('The recovery point that the last test before it has proven.'),
+        .describe("The recovery point's namespaces, with their source names."),
+      lastProven: objectName.optional().describe('The recovery point of the last successful DR test.'),
     })
     .optional()
-    .describe('Of a Test: where and how it is made.'),
+    .describe('For a Test: its namespaces and checks.'),
 });

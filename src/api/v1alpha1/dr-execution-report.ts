@@ -1,44 +1,46 @@
-/** `status.report` of a DRExecution: what came of it. */
+/** `status.report` of a DRExecution: the result. */
 import { z } from 'zod';
 import { sentence, timestamp } from './common.ts';
 import { claimStatesStatus } from './dr-scenario-volumes.ts';
 
 const criticalStep = z.object({
-  id: z.string().max(600).describe('Of the step.'),
-  took: z.string().max(32).describe('From its start to its end, e.g. `8s`.'),
+  id: z.string().max(600).describe('Step ID.'),
+  took: z.string().max(32).describe('Duration of the step, e.g. `8s`.'),
 });
 
 const networkFigure = z.object({
-  from: z.string().max(1024).describe('Who asked, or where the data came from.'),
-  to: z.string().max(1024).describe('Who answered, or where the data went.'),
+  from: z.string().max(1024).describe('The client, or the origin of the data.'),
+  to: z.string().max(1024).describe('The server, or the destination of the data.'),
   latency: z
     .string()
     .max(32)
     .optional()
-    .describe('Time from a small request to its answer, e.g. `24ms`: the median of several.'),
+    .describe('Median round-trip time of several small requests, e.g. `24ms`.'),
   bandwidth: z
     .string()
     .max(32)
     .optional()
-    .describe('How fast the recovery point came from its store, e.g. `85 MiB/s`; without data of volumes.'),
-  measuredAt: timestamp.describe('When.'),
+    .describe('Download rate of the recovery point from the store, excluding volume data, e.g. `85 MiB/s`.'),
+  measuredAt: timestamp.describe('When the measurement was taken.'),
 });
 export type NetworkFigure = z.infer<typeof networkFigure>;
 
 export const report = z.object({
   serving: sentence
     .optional()
-    .describe('What serves users, since when and under which names; absent when nothing is known to.'),
+    .describe(
+      'Whether the application serves users, since when and under which hostnames. Absent when unknown.',
+    ),
   achievedRpoMillis: z
     .int()
     .optional()
     .describe(
-      'Start of the failure (or of this execution, when by hand) minus the instant of the point, in milliseconds; absent when the clock that dated the point was ahead.',
+      "Achieved RPO in milliseconds: from the recovery point to the start of the failure, or to the start of a manual execution. Absent when the point's timestamp is in the future.",
     ),
   achievedRtoMillis: z
     .int()
     .describe(
-      'From the verdict, or the start, to all ready and DNS answering, in milliseconds; of a run that failed, to its last step.',
+      'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step.',
     ),
   lossIsGrowing: z
     .boolean()
@@ -52,32 +54,30 @@ export const report = z.object({
     .string()
     .max(64)
     .describe(
-      'The achieved RPO for people, e.g. `41s`; `over 41s, growing` while the source may still serve; `41s, 1 claim` when a volume claim came back empty that was not excluded.',
+      'Achieved RPO as text: `41s`; `over 41s, growing` while the source may still accept writes; `41s, 1 claim` when a PVC that was not excluded was restored empty.',
     ),
-  took: z.string().max(32).describe('The achieved RTO for people, e.g. `12s`.'),
+  took: z.string().max(32).describe('Achieved RTO as text, e.g. `12s`.'),
   objectsRestored: z.int().describe('Objects applied in the recovery region.'),
   warnings: z
     .array(sentence)
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What people should look at.'),
+    .describe('Findings that need attention.'),
   claims: claimStatesStatus
     .optional()
-    .describe('What became of the data of each volume claim, those that need somebody first.'),
+    .describe('Data state of each PVC. PVCs that need attention come first.'),
   criticalPath: z
     .array(criticalStep)
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe(
-      'The steps that decided how long it took, first to last: each waited for the one before it. Of more than 64, those that took longest.',
-    ),
+    .describe('The chain of steps that determined the duration, in order. Limited to the 64 slowest.'),
   network: z
     .array(networkFigure)
     .max(8)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
-      'Of a Test, what was measured between the operator and the API server of each region, and between the store and the operator. The way from one region to the other is not measured: nothing of Antipode runs in them.',
+      "For a Test: measurements between the operator and each region's API server, and between the store and the operator. The link between the regions is not measured.",
     ),
 });

@@ -1,4 +1,4 @@
-/** DRExecution: one operation on a scenario, its frozen plan, its journal and its report. Of its spec only `control` changes. */
+/** DRExecution: one operation on a scenario, with its plan, journal and report. Only `spec.control` is mutable. */
 import { z } from 'zod';
 import { conditions, objectName, sentence, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
@@ -11,13 +11,13 @@ import { textMatching } from './text.ts';
 
 const pointName = textMatching(
   /^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$/,
-  'must be `latest`, the name of a recovery point as status.recoveryPoints of the DRScenario lists it, or that of a Velero backup; a time is none',
+  'must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, or a Velero backup name; a timestamp is not accepted',
   { max: 253 },
 );
 
 const { exclude } = resources.shape;
 
-/** All but `control`. */
+/** CEL rule that makes every field except `control` immutable. */
 const UNCHANGED = [
   ...['scenario', 'kind', 'recoveryPoint', 'reason'].map((field) => `self.${field} == oldSelf.${field}`),
   ...['leaveOut', 'objects', 'approval', 'requestedBy', 'from'].map(
@@ -28,42 +28,51 @@ const UNCHANGED = [
 
 export const drExecutionSpec = z
   .object({
-    scenario: objectName.describe('A DRScenario of the same namespace.'),
+    scenario: objectName.describe('Name of a DRScenario in the same namespace.'),
     kind: z
       .enum(['Failover', 'Switchover', 'Failback', 'Restore', 'Test'])
       .describe(
-        'The operation. Failover: bring the scenario up in its other region, from a recovery point. Switchover: move it to its recovery region without loss. Failback: move it home without loss. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.',
+        'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up.',
       ),
     from: objectName
       .optional()
       .describe(
-        'Of a move, the region that it is to leave: refused when the application is not there. A Failover home needs it unless the other region is Failed.',
+        'The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.',
       ),
     recoveryPoint: pointName
       .default('latest')
       .describe(
-        'Name of a recovery point, or `latest`: the newest that is verified, and while none is, the newest in the store, which an automatic failover does not take. For a Restore, when much has vanished, the point that was kept because of it.',
+        'Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After a mass deletion, a Restore uses the last point that has the deleted objects.',
       ),
     leaveOut: exclude.describe(
-      'Objects that this execution leaves out, as `resources.exclude` of the DRScenario does for all: `Kind/namespace/name`. A workload goes with all of its unit, a namespace with everything in it.',
+      'Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.',
     ),
     objects: exclude.describe(
-      'Of a Restore, what to put back: `Kind/namespace/name`. What is missing is made again, with what it needs: of a workload all of its unit, of a namespace everything in it. Of what is there, only the objects that are named here are changed, and no namespace or claim.',
+      "For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload's whole unit, or a namespace's contents. Existing objects are updated only if listed here; existing namespaces and PVCs are never changed.",
     ),
     approval: z
       .literal('Required')
       .optional()
-      .describe('Required: it begins only when a person has set `control.approved`. Default: at once.'),
+      .describe(
+        'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.',
+      ),
     requestedBy: z
       .string()
       .min(1)
       .max(512)
       .optional()
       .describe(
-        'Who asks, as the API server knows them: the command line and the console fill it in. A policy of the chart refuses any other name.',
+        "The requesting user, as authenticated by the API server. The CLI and the console set it. The chart's admission policy rejects any other user's name.",
       ),
-    control: control.optional().describe('What people ask of it while it runs; all else stays as it is.'),
-    reason: z.string().min(1).max(1024).default('no reason given').describe('Why; kept in the report.'),
+    control: control
+      .optional()
+      .describe('Controls a running execution. All other spec fields are immutable.'),
+    reason: z
+      .string()
+      .min(1)
+      .max(1024)
+      .default('no reason given')
+      .describe('Reason for the execution, recorded in the report.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -73,12 +82,12 @@ export const drExecutionSpec = z
       },
       {
         rule: "(self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)",
-        message: 'a Restore needs `objects`, the ones to put back, and no other kind has them',
+        message: '`objects` is required for a Restore and not allowed for other kinds',
       },
       {
         rule: "!(self.kind in ['Switchover', 'Failback']) || self.recoveryPoint == 'latest'",
         message:
-          'a Switchover or Failback makes its own recovery point: leave `recoveryPoint` out, or take kind Failover',
+          'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover',
       },
     ],
   });
@@ -107,70 +116,68 @@ const step = z.object({
     .min(1)
     .max(600)
     .describe(
-      'Deterministic from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`; on the way back `withdraw`, `reopen`.',
+      'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`.',
     ),
-  kind: stepKind.describe('What it does.'),
-  phase: stepPhase.describe('How far it is.'),
+  kind: stepKind.describe('Step type. Close and Open fence and unfence a region.'),
+  phase: stepPhase.describe('Step phase.'),
   needs: z
     .array(z.string().max(600))
     .max(2048)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
-      'Ids of the steps that must have succeeded first. DNS: absent when it is not known where the name leads; it then waits for all that is restored.',
+      'IDs of the steps that must succeed first. Absent for a DNS step with an unknown backend, which waits for all restore steps.',
     ),
   aside: z
     .boolean()
     .optional()
     .describe(
-      'Restore: it ends by itself, as a Job does, and only what needs it waits for it; no DNS name does.',
+      'For Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.',
     ),
-  objects: z.int().optional().describe('Objects it applies.'),
-  attempts: z.int().optional().describe('How often it was tried.'),
-  startedAt: timestamp.optional().describe('When it was first tried; written before its effect.'),
+  objects: z.int().optional().describe('Number of objects that the step applies.'),
+  attempts: z.int().optional().describe('Number of attempts.'),
+  startedAt: timestamp.optional().describe('When the step started. Recorded before the step has any effect.'),
   appliedAt: timestamp
     .optional()
-    .describe('Restore: when the last object was applied; what remains is waiting for readiness.'),
-  finishedAt: timestamp.optional().describe('When it ended.'),
-  message: sentence.optional().describe('What it waits for, or how it ended.'),
+    .describe('For Restore steps: when the last object was applied and the wait for readiness began.'),
+  finishedAt: timestamp.optional().describe('When the step finished.'),
+  message: sentence.optional().describe('What the step is waiting for, or its result.'),
   reason: z
     .enum(['TimedOut', 'DependencyNotMet', 'Cancelled'])
     .optional()
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
-  waived: sentence.optional().describe('Why a person had it left out; what needs it goes on without it.'),
+  waived: sentence
+    .optional()
+    .describe("The user's reason for skipping the step. Its dependents continue without it."),
   notes: z
     .array(sentence)
     .max(8)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What of its objects could not be kept as it was, e.g. a node port that is taken.'),
+    .describe('Values that could not be restored unchanged, e.g. a node port that is in use.'),
 });
 export type StepStatus = z.infer<typeof step>;
 
 export const drExecutionStatus = z.object({
-  observedGeneration: z.int().optional().describe('The generation of the spec this status speaks of.'),
-  phase: executionPhase.optional().describe('How far it is.'),
-  message: sentence.optional().describe('What it is doing, or why it ended.'),
-  startedAt: timestamp.optional().describe('When it was accepted.'),
-  finishedAt: timestamp.optional().describe('When it ended.'),
+  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  phase: executionPhase.optional().describe('Execution phase.'),
+  message: sentence.optional().describe('Current activity, or the result.'),
+  startedAt: timestamp.optional().describe('When the execution was admitted.'),
+  finishedAt: timestamp.optional().describe('When the execution finished.'),
   plan: plan
     .optional()
-    .describe('Frozen when the execution starts; a Switchover or Failback goes on by its last copy.'),
+    .describe('Inputs frozen at the start. A Switchover or Failback updates them after its final capture.'),
   steps: z
     .array(step)
     .max(2048)
     .optional()
-    // It has one writer. As a map, each write would have the API server note an owner for each field of each step.
+    // The list has one writer. As a map, it would make the API server track an owner for every field of every step.
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('The journal: what was and is being done, written before it is done.'),
-  retries: z.int().optional().describe('The `control.retry` that was followed last.'),
-  progress: z.string().max(32).optional().describe('Steps done of all, `7/23`.'),
-  report: report.optional().describe('What came of it; written once, at the end.'),
-  evidence: evidence
-    .optional()
-    .describe(
-      'The report that is kept in the store of the recovery point, from the end of the execution on.',
-    ),
+    .describe('The journal. Each step is recorded before it runs.'),
+  retries: z.int().optional().describe('The last `control.retry` value that was processed.'),
+  progress: z.string().max(32).optional().describe('Finished steps out of all steps, e.g. `7/23`.'),
+  report: report.optional().describe('The result, written once when the execution finishes.'),
+  evidence: evidence.optional().describe('Location and state of the signed report.'),
   conditions: conditions.optional(),
 });
 export type DRExecutionStatus = z.infer<typeof drExecutionStatus>;
@@ -187,10 +194,15 @@ export const drExecutionKind: KindDefinition = {
   rules: [],
   selectableFields: [{ jsonPath: '.spec.scenario' }],
   columns: [
-    { name: 'Scenario', type: 'string', jsonPath: '.spec.scenario', description: 'What is operated on.' },
+    { name: 'Scenario', type: 'string', jsonPath: '.spec.scenario', description: 'The DRScenario.' },
     { name: 'Kind', type: 'string', jsonPath: '.spec.kind', description: 'The operation.' },
-    { name: 'Phase', type: 'string', jsonPath: '.status.phase', description: 'How far it is.' },
-    { name: 'Steps', type: 'string', jsonPath: '.status.progress', description: 'Steps done of all.' },
+    { name: 'Phase', type: 'string', jsonPath: '.status.phase', description: 'Execution phase.' },
+    {
+      name: 'Steps',
+      type: 'string',
+      jsonPath: '.status.progress',
+      description: 'Finished steps out of all steps.',
+    },
     {
       name: 'Lost',
       type: 'string',
@@ -213,7 +225,7 @@ export const drExecutionKind: KindDefinition = {
       name: 'Message',
       type: 'string',
       jsonPath: '.status.message',
-      description: 'What it is doing or why it ended.',
+      description: 'Current activity, or the result.',
       priority: 1,
     },
   ],

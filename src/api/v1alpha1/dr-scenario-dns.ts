@@ -1,9 +1,9 @@
-/** The part of a DRScenario's spec that says which names move to the recovery region, and to what. */
+/** `spec.dns` of a DRScenario: the DNS records to switch and their targets. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
 import { durationText, textMatching } from './text.ts';
 
-// The last label starts with a letter, so that a mistyped IP address is not taken for a name.
+// The last label must start with a letter, so that a mistyped IP address is not accepted as a hostname.
 const HOST_NAME = String.raw`([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?`;
 const PORT = '([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])';
 
@@ -36,16 +36,14 @@ const dnsTarget = z
           },
         ],
       })
-      .describe(
-        'IP addresses, or one host name. Never a mixture: a name is either an A/AAAA record or a CNAME.',
-      ),
+      .describe('IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.'),
     service: z
       .object({
-        namespace: dnsLabel.describe('Its namespace.'),
-        name: dnsLabel.describe('Its name.'),
+        namespace: dnsLabel.describe('Namespace of the Service.'),
+        name: dnsLabel.describe('Name of the Service.'),
       })
       .optional()
-      .describe('Use the addresses in the status of this LoadBalancer Service of the region.'),
+      .describe('Use the addresses in the status of this LoadBalancer Service in the region.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -62,15 +60,15 @@ const haveIn = (side: string, family: string): string =>
 
 const dnsRecord = z
   .object({
-    hostname: hostname.describe('The name that users ask for.'),
+    hostname: hostname.describe('The hostname that clients use.'),
     ttl: z
       .int()
       .min(1)
       .max(86400)
       .default(30)
-      .describe('Seconds that resolvers may remember an answer; it adds to the RTO.'),
-    source: dnsTarget.describe('What the name answers while the source region is active.'),
-    recovery: dnsTarget.describe('What the name answers after a failover.'),
+      .describe('TTL in seconds. Clients may use the old address for this long after the cutover.'),
+    source: dnsTarget.describe('Target while the source region is active.'),
+    recovery: dnsTarget.describe('Target while the recovery region is active.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -80,10 +78,10 @@ const dnsRecord = z
           'source and recovery must be of one kind, both IP addresses or both host names: DNS servers refuse to turn an A record into a CNAME or back',
       },
       {
-        // An AAAA record without a successor would go on pointing at the lost region.
+        // An AAAA record without a replacement would keep pointing at the failed region.
         rule: `!(${bothAddressed}) || !(self.source.addresses.exists(a, isIP(a)) && self.recovery.addresses.exists(a, isIP(a))) || (${haveIn('source', '4')} == ${haveIn('recovery', '4')} && ${haveIn('source', '6')} == ${haveIn('recovery', '6')})`,
         message:
-          'source and recovery must have the same IP families: an IPv4 or IPv6 address on one side only would be left behind',
+          'source and recovery must have the same IP families: otherwise a record would keep pointing at the old region',
       },
     ],
   });
@@ -93,7 +91,7 @@ const txtAffix = (flag: string) =>
     .string()
     .max(63)
     .optional()
-    .describe(`What external-dns was given as \`--${flag}\`, so that its TXT records are found.`);
+    .describe(`The value of the external-dns flag \`--${flag}\`, used to find its TXT records.`);
 
 export const dns = z
   .object({
@@ -102,13 +100,13 @@ export const dns = z
       .max(64)
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['hostname'] })
-      .describe('The names that move.'),
+      .describe('DNS records to switch on failover.'),
     authoritativeServers: z
       .array(serverAddress)
       .max(8)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
-      .describe('`host:port` of servers to ask. Default: the NS records of the zone.'),
+      .describe("DNS servers to query, as `host:port`. Default: the zone's NS records."),
     txtPrefix: txtAffix('txt-prefix'),
     txtSuffix: txtAffix('txt-suffix'),
     txtWildcardReplacement: txtAffix('txt-wildcard-replacement'),
@@ -116,10 +114,10 @@ export const dns = z
       .enum(['BeforeRestore', 'AfterReady', 'OnRequest'])
       .default('AfterReady')
       .describe(
-        'When names move. BeforeRestore: first of all, so that an address of yours can tell users what happens; only names with `recovery.addresses` can. AfterReady: each as soon as that is ready which it leads to. OnRequest: then too, but not before a person has set `control.moveNames` of the DRExecution.',
+        'When records are switched. BeforeRestore: first, e.g. to show a status page; requires `recovery.addresses`. AfterReady: each record once its backend is ready. OnRequest: like AfterReady, but only after `control.moveNames` is set on the DRExecution.',
       ),
     timeout: durationText('1s')
       .default('2m')
-      .describe('How long the authoritative servers may take to answer with the new addresses.'),
+      .describe('How long to wait for the authoritative servers to serve the new records.'),
   })
   .default({ records: [], moment: 'AfterReady', timeout: '2m' });

@@ -1,4 +1,4 @@
-/** The part of a DRScenario's spec that says who decides on a failover, and its limits. */
+/** `spec.failover` of a DRScenario: what starts a failover, and the safety limits. */
 import { z } from 'zod';
 import { durationText } from './text.ts';
 
@@ -7,9 +7,7 @@ export const priority = z
   .min(-1_000_000)
   .max(1_000_000)
   .optional()
-  .describe(
-    'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.',
-  );
+  .describe('Queued automatic failovers start in order of descending priority. Default: 0.');
 
 export const failover = z
   .object({
@@ -17,30 +15,34 @@ export const failover = z
       .enum(['Manual', 'Automatic', 'AutomaticWithApproval'])
       .default('Manual')
       .describe(
-        'Who decides: a person with a DRExecution, or Antipode when the region is judged Failed; with approval it prepares the failover, and a person lets it begin.',
+        'Manual: you create a DRExecution. Automatic: Antipode starts a failover when the active region is Failed. AutomaticWithApproval: Antipode creates the DRExecution, and it waits for your approval.',
       ),
     maxDataLoss: durationText('1s')
       .optional()
-      .describe('Automatic failover is refused when more would be lost. Default: twice the RPO.'),
+      .describe(
+        'An automatic failover is refused if it would lose more data than this. Default: twice the RPO.',
+      ),
     waitPeriod: durationText('1s')
       .optional()
-      .describe('For so long after the end of a move, no failover starts by itself. Default: no such time.'),
+      .describe(
+        'Minimum time between the last failover, switchover or failback and an automatic failover. Default: none.',
+      ),
     allowEmptyVolumes: z
       .boolean()
       .default(false)
       .describe(
-        'Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.',
+        'Allows an automatic failover although some PVCs have no data in the recovery point and would be restored empty. PVCs excluded in replication.volumes are ignored.',
       ),
     reprotect: z
       .enum(['Automatic', 'Manual'])
       .optional()
       .describe(
-        'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.',
+        'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.',
       ),
     keepDivergence: durationText('1s')
       .optional()
       .describe(
-        'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.',
+        "How long to keep the previous region's unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).",
       ),
     stepTimeout: durationText('1s')
       .default('5m')

@@ -1,19 +1,24 @@
-/** The part of a DRScenario's status that says which region is closed, and what that had of its own. */
+/** Fencing status of a DRScenario: the fences, and the previous region's unreplicated changes. */
 import { z } from 'zod';
 import { objectName, sentence, timestamp } from './common.ts';
 
-const gate = z.object({
+const fence = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
   state: z
     .enum(['Open', 'Closing', 'Closed'])
     .optional()
-    .describe('As last seen. Closing: no Pod starts, and some have not ended. Absent: it has no gate.'),
-  epoch: z.int().optional().describe('Of the gate.'),
-  closable: z.boolean().optional().describe('Whether Antipode may close it. Absent: it never answered.'),
+    .describe(
+      'Last observed state. Open: Pods may start. Closing: new Pods are rejected, but some are still running. Closed: fenced. Absent: the region has no fence.',
+    ),
+  epoch: z.int().optional().describe('Epoch of the fence.'),
+  closable: z
+    .boolean()
+    .optional()
+    .describe('Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'),
 });
-export type GateStatus = z.infer<typeof gate>;
+export type GateStatus = z.infer<typeof fence>;
 export const gatesStatus = z
-  .array(gate)
+  .array(fence)
   .max(4)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['region'] });
 
@@ -21,18 +26,18 @@ export const LISTED_CHANGES = 32;
 const listed = z.array(sentence).max(LISTED_CHANGES).meta({ 'x-kubernetes-list-type': 'atomic' });
 
 export const divergenceStatus = z.object({
-  region: objectName.describe('The region that was left.'),
-  since: timestamp.describe('The instant of the recovery point: what it wrote later is only there.'),
+  region: objectName.describe('The previously active region.'),
+  since: timestamp.describe('Time of the recovery point. Later writes exist only in that region.'),
   overlapMillis: z
     .int()
     .describe(
-      'For at most so long both regions may have served: from the start of the failover until it was closed.',
+      'Longest possible time that both regions served traffic: from the start of the failover until fencing.',
     ),
-  objects: z.int().describe('Objects that were added, changed or deleted there.'),
-  changes: listed.describe('The first of them, with the fields that differ.'),
-  claims: listed.describe('The first of the claims whose volumes there may have newer data.'),
-  file: z.string().max(1024).describe('In the store: the whole list, with the objects as they were.'),
-  keptUntil: timestamp.describe('When that file is removed.'),
+  objects: z.int().describe('Number of objects that were added, changed or deleted there.'),
+  changes: listed.describe('The first of those objects, with the fields that differ.'),
+  claims: listed.describe('The first of the PVCs that may have newer data there.'),
+  file: z.string().max(1024).describe("Store key of the full list, including the objects' contents."),
+  keptUntil: timestamp.describe('When that file will be deleted.'),
 });
 export type DivergenceStatus = z.infer<typeof divergenceStatus>;
 
@@ -41,4 +46,6 @@ export const movedBy = z
   .array(objectName)
   .max(REMEMBERED_MOVES)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
-  .describe('Names of the last DRExecutions that moved it: one that Git applies anew does not run again.');
+  .describe(
+    'Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',
+  );

@@ -1,4 +1,4 @@
-/** The part of a DRScenario's spec that says who hears what of it. The operator's own receivers are read by the same schema. */
+/** `spec.notify` of a DRScenario. The operator's default receivers use the same schema. */
 import { z } from 'zod';
 import { dnsLabel, objectName } from './common.ts';
 import { textMatching } from './text.ts';
@@ -24,36 +24,36 @@ export type NotifyEvent = z.infer<typeof notifyEvent>;
 
 const receiver = z
   .object({
-    name: dnsLabel.describe('Unique among these receivers.'),
+    name: dnsLabel.describe('Unique name of the receiver.'),
     webhook: z
       .object({
-        url: url.describe('Each event is sent here with POST, as a CloudEvent.'),
+        url: url.describe('Each event is POSTed to this URL as a CloudEvent.'),
         secretName: objectName
           .optional()
           .describe(
-            "Secret of this namespace whose `key` signs what is sent, after Standard Webhooks; the operator must be allowed to read it. Of the operator's own receivers, one of its namespace.",
+            "Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.",
           ),
       })
       .optional()
-      .describe('A receiver of webhooks.'),
+      .describe('Sends events to a webhook.'),
     alertmanager: z
       .object({
         url: url.describe('Address of Alertmanager, without `/api/v2/alerts`.'),
       })
       .optional()
-      .describe('An Alertmanager, where on-call is arranged already.'),
+      .describe('Sends events to Alertmanager.'),
     events: z
       .array(notifyEvent)
       .min(1)
       .max(16)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('What it hears of. Default: everything.'),
+      .describe('Event types to send. Default: all.'),
     order: z
       .enum(['AtOnce', 'AfterNames'])
       .default('AtOnce')
       .describe(
-        'When it hears. AtOnce: as soon as something is known. AfterNames: nothing until names have moved, the failover has ended or the region is back, then all of it, in order; for what customers read.',
+        'AtOnce: send each event immediately. AfterNames: hold events until DNS is switched, the failover ends or the region recovers, then send them in order; suitable for customer-facing status pages.',
       ),
   })
   .meta({
@@ -64,7 +64,7 @@ const receiver = z
       },
       {
         rule: "!has(self.alertmanager) || !has(self.order) || self.order == 'AtOnce'",
-        message: 'order AfterNames is for webhooks: Alertmanager is for those who act, and is told at once',
+        message: 'order AfterNames is only allowed for webhooks: Alertmanager is always notified immediately',
       },
     ],
   });
@@ -75,5 +75,5 @@ export const notify = z
   .max(16)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
   .describe(
-    "Who hears of this scenario and its regions. Without it, the operator's own receivers; an empty list: nobody.",
+    "Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.",
   );

@@ -1,55 +1,53 @@
-/** What a scenario's status tells of its recovery points. */
+/** Recovery points as listed in the status of a DRScenario. */
 import { z } from 'zod';
 import { objectName, timestamp } from './common.ts';
 import { store } from './dr-scenario-store.ts';
 
 export const pointStatus = z.object({
-  name: objectName.describe('Its name in the store.'),
+  name: objectName.describe('Name of the recovery point.'),
   sequence: z
     .int()
     .optional()
     .describe(
-      'Which point is the newer one: each has one more than the highest in the store had. Clocks do not decide that, as one may have been ahead.',
+      'Increases by one with each point in the store. Points are ordered by this number, because clocks can be wrong.',
     ),
-  capturedAt: timestamp.describe('The instant the copy is of, not the end of the transfer.'),
-  verifiedAt: timestamp.optional().describe('When it was read back and compared with the source.'),
+  capturedAt: timestamp.describe(
+    'The point in time that the recovery point represents (not the end of the upload).',
+  ),
+  verifiedAt: timestamp.optional().describe('When the point was read back and compared with the source.'),
   confirmedAt: timestamp
     .optional()
     .describe(
-      'The last instant as of which the source was found to be the same: that of the copy, and later ones while nothing changes.',
+      'The last time the source was confirmed to match this point. It advances while the source is unchanged.',
     ),
-  provenAt: timestamp.optional().describe('When a test has last restored it and found it at work.'),
-  objects: z.int().describe('Objects in it.'),
-  bytes: z.int().describe('Its size in the store.'),
-  digest: z.string().max(80).describe('Of its manifest, `sha256:<hex>`.'),
-  claimsWithData: z.int().optional().describe('Volume claims whose data is in it.'),
-  claims: z.int().optional().describe('Volume claims in it, without those that come back empty on purpose.'),
+  provenAt: timestamp.optional().describe('When a DR test of this point last succeeded.'),
+  objects: z.int().describe('Number of objects.'),
+  bytes: z.int().describe('Size in the store, in bytes.'),
+  digest: z.string().max(80).describe('Digest of the manifest, `sha256:<hex>`.'),
+  claimsWithData: z.int().optional().describe('Number of PVCs whose data is included.'),
+  claims: z.int().optional().describe('Number of PVCs, not counting those excluded on purpose.'),
   dataRegion: z
     .string()
     .max(253)
     .optional()
     .describe(
-      'The one recovery region that has the data of its volumes, or was seen to read it. Absent when there is none, or a data mover keeps it for all regions.',
+      'The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.',
     ),
   foreign: z
     .boolean()
     .optional()
-    .describe(
-      'Made by an operator of another objective cluster, or by Velero alone: never removed from here.',
-    ),
+    .describe('Created by another objective cluster, or by Velero directly. This operator never prunes it.'),
   store: store
     .unwrap()
     .optional()
-    .describe(
-      'Where it is, when that is another store than that of acceptedSpec: one that the scenario had before.',
-    ),
+    .describe('The store that holds the point, if it differs from the one in acceptedSpec.'),
 });
 export type PointStatus = z.infer<typeof pointStatus>;
 
-/** What was listed of it, so that it counts again when it is back. */
+/** Keeps the point's last known status, so that it can be used again if it reappears. */
 const missingPoint = pointStatus.partial().extend({ name: pointStatus.shape.name });
 export type MissingPoint = z.infer<typeof missingPoint>;
-/** More than are listed at once: what leaves this list is removed for good. */
+/** Larger than the number of listed points, because the remains of a point that drops off this list are deleted. */
 export const MAX_MISSING_POINTS = 200;
 
 export const pointsStatus = z
@@ -65,18 +63,23 @@ export const missingStatus = z
 export const vanishedStatus = z.object({
   point: objectName
     .optional()
-    .describe('The recovery point that has it, and is kept; absent when nothing is to be answered.'),
-  message: z.string().max(1024).optional().describe('What has vanished.'),
+    .describe(
+      'The retained recovery point that has the deleted objects. Absent when no confirmation is pending.',
+    ),
+  message: z.string().max(1024).optional().describe('Summary of the deleted objects.'),
   marker: z
     .string()
     .max(64)
     .optional()
     .describe('Text appended to spec.keep of that RecoveryPoint. Remove it there to confirm the deletion.'),
-  isTold: z.boolean().optional().describe('Whether spec.keep of the RecoveryPoint says so.'),
+  isTold: z
+    .boolean()
+    .optional()
+    .describe('Whether the marker has been written to spec.keep of the RecoveryPoint.'),
   accepted: z
     .int()
     .optional()
     .describe(
-      'Sequence of the newest point when a person last said that it was meant: earlier ones are not compared with.',
+      'Sequence number of the newest point when a deletion was last confirmed. Older points are no longer compared.',
     ),
 });

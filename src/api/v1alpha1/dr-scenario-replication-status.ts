@@ -1,25 +1,37 @@
-/** What a DRScenario's status tells of its captures and of what they found. */
+/** `status.replication` and `status.graph` of a DRScenario. */
 import { z } from 'zod';
 import { sentence, timestamp } from './common.ts';
 
 export const replicationStatus = z.object({
-  lastStartedAt: timestamp.optional().describe('When the last run started.'),
-  lastFinishedAt: timestamp.optional().describe('When it ended.'),
-  lastDurationMillis: z.int().optional().describe('How long it took, in milliseconds.'),
-  lastCaptureMillis: z.int().optional().describe('The same, of the last that made a point.'),
-  lastResult: z.enum(['Succeeded', 'Failed']).optional().describe('How it ended.'),
-  lastMessage: sentence.optional().describe('What came of it.'),
-  consecutiveFailures: z.int().optional().describe('Failed runs since the last good one.'),
+  lastStartedAt: timestamp.optional().describe('When the last capture started.'),
+  lastFinishedAt: timestamp.optional().describe('When the last capture finished.'),
+  lastDurationMillis: z.int().optional().describe('Duration of the last capture, in milliseconds.'),
+  lastCaptureMillis: z
+    .int()
+    .optional()
+    .describe('Duration of the last capture that created a recovery point, in milliseconds.'),
+  lastResult: z.enum(['Succeeded', 'Failed']).optional().describe('Result of the last capture.'),
+  lastMessage: sentence.optional().describe('Details of the last result.'),
+  consecutiveFailures: z
+    .int()
+    .optional()
+    .describe('Number of failed captures since the last successful one.'),
   nextAt: timestamp.optional().describe('Planned start of the next capture.'),
-  nextReason: sentence.optional().describe('Why then.'),
+  nextReason: sentence.optional().describe('Why the next capture is planned for that time.'),
 });
 
 export const graphStatus = z.object({
-  observedGeneration: z.int().optional().describe('The generation of the spec by which it was found.'),
-  objects: z.int().describe('Objects protected.'),
-  units: z.int().describe('Units: a workload with what only it needs, or something shared.'),
-  edges: z.int().describe('Dependencies between units.'),
-  leftOut: z.int().describe('Objects of the selection that are not copied, e.g. generated Pods.'),
+  observedGeneration: z.int().optional().describe('The spec generation that the graph was built for.'),
+  objects: z.int().describe('Number of protected objects.'),
+  units: z
+    .int()
+    .describe(
+      'Number of units. A unit is a workload with the objects that only it uses, or a shared object.',
+    ),
+  edges: z.int().describe('Number of dependencies between units.'),
+  leftOut: z
+    .int()
+    .describe('Number of selected objects that are not replicated, e.g. Pods owned by a controller.'),
   longestPath: z
     .array(z.string().max(512))
     .max(64)
@@ -30,5 +42,5 @@ export const graphStatus = z.object({
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What people should know of the graph, e.g. a doubtful dependency that was not followed.'),
+    .describe('Warnings about the graph, e.g. an uncertain dependency that was ignored.'),
 });

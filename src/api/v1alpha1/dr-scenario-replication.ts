@@ -1,4 +1,4 @@
-/** The part of a DRScenario's spec that says how recovery points are made, kept and held ready. */
+/** `spec.replication` of a DRScenario: how recovery points are captured and retained. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
 import { retention, store } from './dr-scenario-store.ts';
@@ -10,22 +10,22 @@ const timeOfDay = textMatching(/^([01][0-9]|2[0-3]):[0-5][0-9]$/, 'must be a tim
 
 const window = z
   .object({
-    from: timeOfDay.describe('Start.'),
-    to: timeOfDay.describe('End; earlier than the start means the next day.'),
+    from: timeOfDay.describe('Start time.'),
+    to: timeOfDay.describe('End time. A time before the start means the next day.'),
     days: z
       .array(z.enum(['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun']))
       .min(1)
       .max(7)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('Days on which it starts. Default: every day.'),
+      .describe('Days on which the window starts. Default: every day.'),
     timeZone: z.string().min(1).max(64).default('UTC').describe('IANA name, e.g. Europe/Paris.'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: 'self.from != self.to',
-        message: 'from and to are the same: leave the window out or end it later',
+        message: 'from and to are the same: remove the window or change its end',
       },
     ],
   });
@@ -44,9 +44,11 @@ const schedule = z
       .default([])
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'When no capture starts. One is made just before, so that little can be lost meanwhile. The RPO is not suspended: when it cannot hold, that is said.',
+        'Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.',
       ),
-    maxBandwidth: bandwidth.optional().describe('Bytes per second to the store, per scenario.'),
+    maxBandwidth: bandwidth
+      .optional()
+      .describe('Upload limit to the store for this scenario, in bytes per second.'),
   })
   .default({ exclusionWindows: [] });
 
@@ -55,44 +57,50 @@ export const replication = z
     engine: z
       .enum(['native', 'velero'])
       .default('native')
-      .describe('What makes the recovery points: Antipode itself, or the Velero that runs in both regions.'),
+      .describe(
+        'The engine that captures and restores objects: built in, or Velero installed in both regions.',
+      ),
     velero: z
       .object({
         namespace: dnsLabel.default('velero').describe('Namespace of Velero, the same in both regions.'),
         storageLocation: dnsLabel
           .default('default')
-          .describe('BackupStorageLocation that both regions have, on the same bucket.'),
+          .describe('Name of the BackupStorageLocation. It must point to the same bucket in both regions.'),
         snapshotMoveData: z
           .boolean()
           .default(false)
-          .describe("Have Velero's data mover copy the data of snapshots into the bucket."),
-        dataMover: z.string().max(63).optional().describe("Name of another data mover than Velero's own."),
+          .describe("Use Velero's data mover to copy snapshot data to the bucket."),
+        dataMover: z
+          .string()
+          .max(63)
+          .optional()
+          .describe("Name of a third-party data mover. Default: Velero's built-in one."),
       })
       .default({ namespace: 'velero', storageLocation: 'default', snapshotMoveData: false })
-      .describe('For `engine: velero`.'),
+      .describe('Settings for `engine: velero`.'),
     store: store.describe(
-      "Where recovery points are kept. Default: the operator's own store directory. With `engine: velero`, the storage location's bucket.",
+      "Where recovery points are stored. Default: a directory on the operator's volume. With `engine: velero`, the bucket of the BackupStorageLocation.",
     ),
-    keep: z.int().min(1).max(100).default(5).describe('Newest recovery points kept.'),
-    retention: retention.describe('Recovery points kept beyond the newest ones, or dropped early.'),
+    keep: z.int().min(1).max(100).default(5).describe('Number of most recent recovery points to keep.'),
+    retention: retention.describe('Additional retention rules, and a maximum age.'),
     schedule: schedule.describe(
-      'Limits to when and how fast points are made; how often follows from the RPO.',
+      'Limits on when and how fast captures run. Their frequency is derived from the RPO.',
     ),
     standby: z
       .enum(['None', 'Warm'])
       .default('None')
       .describe(
-        'Warm: objects are kept applied in the recovery region without running anything, so that failover only starts them.',
+        'Warm: keep objects applied but inactive in the recovery region, so that a failover only has to start them.',
       ),
     conflicts: z
       .enum(['Report', 'Recreate'])
       .default('Report')
       .describe(
-        'What to do with an object of ours in the recovery region that cannot be changed into the captured one, e.g. for an immutable field: stop and say so, or delete and create it. Claims and volumes are never recreated.',
+        'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.',
       ),
-    volumes: volumes.describe('How the data of volumes is copied.'),
-    transforms: transforms.describe('How objects differ in the recovery region.'),
-    hooks: hooks.describe('Commands in Pods around a capture and after a restore.'),
+    volumes: volumes.describe('How volume data is replicated.'),
+    transforms: transforms.describe('Changes applied to objects in the recovery region.'),
+    hooks: hooks.describe('Commands to run in Pods before and after a capture, and after a restore.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -102,7 +110,7 @@ export const replication = z
           'engine velero needs store.s3: the bucket of the BackupStorageLocation, and the folder its prefix `<folder>/velero` is in',
       },
       {
-        // As many as status can list: what it does not list cannot be chosen for a failover.
+        // The status lists at most 100 points, and only listed points can be chosen for a failover.
         rule: 'self.keep + (has(self.retention.hourly) ? self.retention.hourly : 0) + self.retention.daily + self.retention.weekly + self.retention.monthly <= 100',
         message: 'keep and the counts of retention are more than 100 points together: lower them',
       },

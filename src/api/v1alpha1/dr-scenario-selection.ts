@@ -1,4 +1,4 @@
-/** The parts of a DRScenario's spec that say what is protected and what must be ready before what. */
+/** `spec.resources` and `spec.dependencies` of a DRScenario: what is protected, and the restore order. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
 import { textMatching } from './text.ts';
@@ -8,7 +8,7 @@ const kindName = textMatching(
   'must be a kind such as Deployment, with its group when it is not unique: Certificate.cert-manager.io',
   { max: 253 },
 ).describe(
-  'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.',
+  'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.',
 );
 
 const objectKey = textMatching(
@@ -16,7 +16,7 @@ const objectKey = textMatching(
   'must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace',
   { min: 3, max: 512 },
 ).describe(
-  '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.',
+  '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.',
 );
 
 const labelSelector = z.object({
@@ -29,8 +29,8 @@ const labelSelector = z.object({
     .array(
       z
         .object({
-          key: z.string().min(1).max(317).describe('The label.'),
-          operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']).describe('How it is compared.'),
+          key: z.string().min(1).max(317).describe('Label key.'),
+          operator: z.enum(['In', 'NotIn', 'Exists', 'DoesNotExist']).describe('Comparison operator.'),
           values: z
             .array(z.string().max(63))
             .max(64)
@@ -50,7 +50,7 @@ const labelSelector = z.object({
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Further conditions on labels; all must hold.'),
+    .describe('Label requirements. All must match.'),
 });
 
 export const resources = z
@@ -60,31 +60,33 @@ export const resources = z
       .max(64)
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'Namespaces whose objects are protected. None only with `suspend`: then those that could be named are published.',
+        'Namespaces to protect. May be empty only with `suspend`, in which case the available namespaces are published.',
       ),
     labelSelector: labelSelector
       .optional()
-      .describe('Only objects with these labels, what they refer to, and what serves them.'),
+      .describe(
+        'Protect only objects with these labels, their dependencies, and objects that serve them, such as Services.',
+      ),
     includeKinds: z
       .array(kindName)
       .max(128)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
       .describe(
-        'Only these kinds, what they refer to, and what serves them. Default: every kind the cluster serves.',
+        'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.',
       ),
     excludeKinds: z
       .array(kindName)
       .max(128)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('Kinds to leave out.'),
+      .describe('Kinds to exclude.'),
     exclude: z
       .array(objectKey)
       .max(256)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'set' })
-      .describe('Single objects to leave out, also when something refers to them.'),
+      .describe('Objects to exclude, even if other objects refer to them.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -97,37 +99,37 @@ export const resources = z
 
 const edge = z
   .object({
-    before: objectKey.describe('Must be ready first: `Kind/namespace/name`.'),
-    after: objectKey.describe('Is started only then: `Kind/namespace/name`.'),
+    before: objectKey.describe('The object that must be ready first, as `Kind/namespace/name`.'),
+    after: objectKey.describe('The object that waits for it, as `Kind/namespace/name`.'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: 'self.before != self.after',
-        message: 'before and after name the same object: nothing can wait for itself',
+        message: 'before and after name the same object: an object cannot depend on itself',
       },
     ],
   });
 
-/** CEL; read and type-checked by domain/graph/user-rules, whose limits these are. */
+/** A CEL expression. domain/graph/user-rules parses and type-checks it, with the same length limit. */
 const expression = z.string().min(1).max(1024);
 
 const rule = z.object({
-  name: dnsLabel.describe('Shown as evidence of the dependencies it makes: `user:<name>`.'),
+  name: dnsLabel.describe('Rule name. Its dependencies are labelled `user:<name>`.'),
   match: expression.describe(
-    "Which objects need something: CEL over `object` that gives true or false, e.g. `object.kind == 'Deployment'`.",
+    "Selects the dependent objects: a boolean CEL expression over `object`, e.g. `object.kind == 'Deployment'`.",
   ),
   needs: z
     .object({
       object: expression
         .optional()
         .describe(
-          "By name: CEL over `object` that gives `Kind/namespace/name`, or a list of them, e.g. `'StatefulSet/' + object.metadata.namespace + '/queue'`. Objects outside the selection are found and copied too.",
+          "Names the dependencies: a CEL expression over `object` that returns `Kind/namespace/name` or a list of them, e.g. `'StatefulSet/' + object.metadata.namespace + '/queue'`. Objects outside the selection are replicated too.",
         ),
       match: expression
         .optional()
         .describe(
-          "By what they are: CEL over `object` and `other`, true when `object` needs `other`, e.g. `other.kind == 'StatefulSet' && other.metadata.namespace == object.metadata.namespace`.",
+          "Selects the dependencies: a CEL expression that is true when `object` depends on `other`, e.g. `other.kind == 'StatefulSet' && other.metadata.namespace == object.metadata.namespace`.",
         ),
     })
     .meta({
@@ -138,33 +140,30 @@ const rule = z.object({
         },
       ],
     })
-    .describe('What they need: it is ready first. Exactly one of `object` and `match`.'),
-  optional: z
-    .boolean()
-    .default(false)
-    .describe('Whether they work without: nothing is said when what they need is not there.'),
+    .describe('The dependencies, which must be ready first. Set exactly one of `object` and `match`.'),
+  optional: z.boolean().default(false).describe('Suppresses the warning when a dependency does not exist.'),
 });
 
 export const readinessRule = z.object({
-  name: dnsLabel.describe('Shown wherever something is not ready by this rule.'),
+  name: dnsLabel.describe('Rule name, shown when an object is not ready under this rule.'),
   match: expression.describe(
-    "Which objects it is about: CEL over `object` that gives true or false, e.g. `object.kind == 'Cluster'`.",
+    "Selects the objects: a boolean CEL expression over `object`, e.g. `object.kind == 'Cluster'`.",
   ),
   ready: expression.describe(
-    "When such an object is ready: CEL over the live `object`, status included, e.g. `object.status.phase == 'Running'`. As long as a field it names is not there, the object is not ready.",
+    "CEL expression over the live `object` that is true when it is ready, e.g. `object.status.phase == 'Running'`. The object is not ready while a referenced field is missing.",
   ),
   failed: expression
     .optional()
     .describe(
-      "When waiting is in vain: CEL over the live `object`, e.g. `object.status.phase == 'Broken'`. The restore of what needs it is then given up at once, not after `failover.stepTimeout`.",
+      "CEL expression over the live `object` that is true when it has failed, e.g. `object.status.phase == 'Broken'`. The step then fails immediately instead of after `failover.stepTimeout`.",
     ),
 });
 
-// 128 edges are what the API server's budget for comparing each with each allows. Longer cycles
-// need a search, which CEL cannot do: they become Accepted=False with their path.
+// The API server's CEL cost budget allows comparing at most 128 edges pairwise. CEL cannot find longer
+// cycles, so the controller reports those with Accepted=False.
 export const dependencies = z
   .object({
-    infer: z.boolean().default(true).describe('Find references between objects and order by them.'),
+    infer: z.boolean().default(true).describe('Infer the restore order from references between objects.'),
     edges: z
       .array(edge)
       .max(128)
@@ -179,14 +178,14 @@ export const dependencies = z
           },
         ],
       })
-      .describe('Order that no reference between the objects tells.'),
+      .describe('Explicit dependencies that cannot be inferred.'),
     rules: z
       .array(rule)
       .max(64)
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .describe(
-        'Order by rules of your own, for every object they match. They win over what is found between objects; one that contradicts `edges` or another rule is refused.',
+        'Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.',
       ),
     readiness: z
       .array(readinessRule)
@@ -194,7 +193,7 @@ export const dependencies = z
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
       .describe(
-        'When objects are ready, where Antipode cannot know it. Used instead of its own judgement for every object they match; an object that several of them match is ready when all of them say so.',
+        'Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.',
       ),
   })
   .default({ infer: true, edges: [], rules: [], readiness: [] });

@@ -1,35 +1,37 @@
-/** The part of a DRScenario's status that says what is held ready in the recovery region. */
+/** `status.standby` of a DRScenario: the state of the warm standby. */
 import { z } from 'zod';
 import { objectName, sentence, timestamp } from './common.ts';
 
 const difference = z.object({
   object: z.string().max(600).describe('`Kind/namespace/name`.'),
-  message: sentence.describe('In what it is not as it should be, and why.'),
+  message: sentence.describe('How the object differs from the desired state, and why.'),
 });
 
 const heldBack = z.object({
-  reason: sentence.describe('Why.'),
-  objects: z.int().describe('How many.'),
+  reason: sentence.describe('Why the objects are deferred until a failover.'),
+  objects: z.int().describe('Number of objects.'),
 });
 
 export const standbyStatus = z.object({
-  region: z.string().max(253).describe('The region that it is in.'),
-  point: objectName.describe('The recovery point it is of.'),
-  at: timestamp.describe('When it was looked at last.'),
-  objects: z.int().describe('Objects of the point.'),
-  applied: z.int().describe('Objects that are there as they should be, doing nothing.'),
-  heldBack: z.int().describe('Objects that only a failover creates.'),
+  region: z.string().max(253).describe('The region of the standby.'),
+  point: objectName.describe('The recovery point that the standby is based on.'),
+  at: timestamp.describe('When the standby was last reconciled.'),
+  objects: z.int().describe('Number of objects in the recovery point.'),
+  applied: z.int().describe('Number of objects that are applied and inactive.'),
+  heldBack: z.int().describe('Number of objects that only a failover creates.'),
   heldBackWhy: z
     .array(heldBack)
     .max(32)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Why they are held back.'),
-  drifted: z.int().describe('Objects that somebody had changed, and that were put right in the last look.'),
-  pruned: z.int().describe('Objects removed in the last look, because the source has them no more.'),
+    .describe('Why those objects are deferred.'),
+  drifted: z.int().describe('Number of objects whose drift was corrected in the last reconcile.'),
+  pruned: z
+    .int()
+    .describe('Number of objects deleted in the last reconcile because they no longer exist in the source.'),
   differences: z
     .array(difference)
     .max(16)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('What is not as it should be.'),
+    .describe('Objects that differ from the desired state.'),
 });
 export type StandbyStatus = z.infer<typeof standbyStatus>;

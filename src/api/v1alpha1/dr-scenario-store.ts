@@ -1,4 +1,4 @@
-/** The part of a DRScenario's spec that says where recovery points are kept, and which of them for how long. */
+/** `spec.replication.store` and `retention` of a DRScenario. */
 import { z } from 'zod';
 import { objectName } from './common.ts';
 import { durationText, textMatching } from './text.ts';
@@ -30,31 +30,31 @@ const s3 = z.object({
   prefix: keyPrefix
     .optional()
     .describe(
-      "Folder in the bucket. Everything below it is Antipode's: points under `velero/`, records under `antipode/`.",
+      'Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.',
     ),
   region: z.string().min(1).max(63).default('us-east-1').describe('Region of the bucket.'),
   endpoint: endpoint.optional().describe('Address of an S3 server that is not AWS.'),
   forcePathStyle: z
     .boolean()
     .default(false)
-    .describe('Name the bucket in the path, not in the host name, as most servers other than AWS need it.'),
+    .describe('Use path-style addressing, which most S3 servers other than AWS require.'),
   credentialsSecret: objectName
     .optional()
     .describe(
-      "Secret in the operator's namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator's own identity, e.g. IRSA.",
+      "Secret in the operator's namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator's own identity, e.g. IRSA.",
     ),
   caSecret: objectName
     .optional()
-    .describe("Secret in the operator's namespace whose key `ca.crt` signs the server's certificate."),
+    .describe("Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate."),
   encryption: z
     .object({
-      algorithm: z.enum(['AES256', 'aws:kms']).describe('How the server encrypts what it keeps.'),
+      algorithm: z.enum(['AES256', 'aws:kms']).describe('Server-side encryption algorithm.'),
       kmsKeyId: z
         .string()
         .min(1)
         .max(2048)
         .optional()
-        .describe('Key for `aws:kms`. Default: that of the bucket.'),
+        .describe("KMS key for `aws:kms`. Default: the bucket's key."),
     })
     .optional()
     .meta({
@@ -65,7 +65,7 @@ const s3 = z.object({
         },
       ],
     })
-    .describe('Encryption at rest, by the server. Default: as the bucket is set.'),
+    .describe("Server-side encryption. Default: the bucket's setting."),
 });
 export type S3StoreSpec = z.infer<typeof s3>;
 
@@ -94,21 +94,21 @@ const buckets = (unit: string) =>
     .min(0)
     .max(1000)
     .default(0)
-    .describe(`Keep the newest point of each of the last so many ${unit} as well.`);
+    .describe(`Also keep the newest point of each of this many recent ${unit}.`);
 
 export const retention = z
   .object({
     maxAge: durationText('1m')
       .optional()
       .describe(
-        'Points older than this go, also when fewer than `keep` are left; never the newest verified one.',
+        'Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.',
       ),
-    // Scenarios of the first release have a 0 here, which it wrote as the default.
+    // The first release stored 0 here as the default.
     hourly: buckets('hours (UTC)')
       .removeDefault()
       .optional()
       .describe(
-        'The newest point of each of so many hours (UTC) that have any. Default: 24 while points hold no data of volumes, as they cost next to nothing then, else 0.',
+        'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.',
       ),
     daily: buckets('days (UTC)'),
     weekly: buckets('weeks (from Monday, UTC)'),

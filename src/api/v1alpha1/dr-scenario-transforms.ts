@@ -1,17 +1,20 @@
 /**
- * The part of a DRScenario's spec that says how objects differ in the recovery
- * region. Applied in the order given, but namespaces, which are renamed last:
- * `match` and `patch` name them as the source does.
+ * `spec.replication.transforms` of a DRScenario: changes to objects in the recovery region.
+ * Transforms are applied in order, except that namespaces are renamed last, so
+ * `match` and `patch` use the source's namespace names.
  */
 import { z } from 'zod';
 import { dnsLabel, labelValue, objectName } from './common.ts';
 import { textMatching } from './text.ts';
 
-/** Old and new names, keyed by the old. */
+/** A list of renames, keyed by the source name. */
 const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: To, most = 64) =>
   z
     .array(
-      z.object({ from: from.describe('As in the source.'), to: to.describe('As in the recovery region.') }),
+      z.object({
+        from: from.describe('Name in the source region.'),
+        to: to.describe('Name in the recovery region.'),
+      }),
     )
     .min(1)
     .max(most)
@@ -19,7 +22,7 @@ const mapping = <From extends z.ZodType, To extends z.ZodType>(from: From, to: T
 
 const registry = textMatching(
   /^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$/,
-  'must be the beginning of image names, e.g. registry.eu-west.example.com or registry.example.com/shop',
+  'must be an image name prefix, e.g. registry.eu-west.example.com or registry.example.com/shop',
   { max: 253 },
 );
 const labelText = z.string().min(1).max(317);
@@ -32,49 +35,49 @@ const pointer = textMatching(
 
 const patchOperation = z
   .object({
-    op: z.enum(['add', 'remove', 'replace', 'test']).describe('As in RFC 6902.'),
+    op: z.enum(['add', 'remove', 'replace', 'test']).describe('JSON Patch operation (RFC 6902).'),
     path: pointer.describe('JSON pointer to the field.'),
     value: z
       .string()
       .max(16384)
       .optional()
       .describe(
-        'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.',
+        'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.',
       ),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: "has(self.value) == (self.op != 'remove')",
-        message: 'value is needed for add, replace and test, and has no place in remove',
+        message: 'value is required for add, replace and test, and not allowed for remove',
       },
     ],
   });
 
 const transformFields = z.object({
-  name: dnsLabel.describe('Shown where it takes effect, and in messages.'),
+  name: dnsLabel.describe('Name of the transform, shown in plans and messages.'),
   match: expression
     .optional()
     .describe(
-      "Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.",
+      "Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.",
     ),
   storageClasses: mapping(objectName, objectName)
     .optional()
     .describe(
-      'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.',
+      'Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.',
     ),
   ingressClasses: mapping(objectName, objectName)
     .optional()
     .describe(
-      'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.',
+      'Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.',
     ),
   images: mapping(registry, registry)
     .optional()
-    .describe('Beginnings of image names in Pod templates: the longest that fits wins.'),
+    .describe('Maps image name prefixes in Pod templates. The longest matching prefix wins.'),
   nodeLabels: z
     .array(
       z.object({
-        key: labelText.describe('Label of nodes, e.g. `topology.kubernetes.io/zone`.'),
+        key: labelText.describe('Node label key, e.g. `topology.kubernetes.io/zone`.'),
         from: labelValue.describe('Value in the source.'),
         to: labelValue.describe('Value in the recovery region.'),
       }),
@@ -83,11 +86,11 @@ const transformFields = z.object({
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['key', 'from'] })
-    .describe('Values in node selectors, node affinity, and the zones and regions of volumes.'),
+    .describe('Maps label values in node selectors, node affinity and volume topology.'),
   namespaces: mapping(dnsLabel, dnsLabel)
     .optional()
     .describe(
-      'Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.',
+      'Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.',
     ),
   patch: z
     .array(patchOperation)
@@ -96,7 +99,7 @@ const transformFields = z.object({
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe(
-      'JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.',
+      'JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.',
     ),
 });
 
@@ -113,7 +116,7 @@ const transform = transformFields.meta({
     },
     {
       rule: '!has(self.namespaces) || !has(self.match)',
-      message: 'namespaces cannot have a match: a namespace moves with everything in it',
+      message: 'namespaces cannot have a match: a namespace is always renamed with all its contents',
     },
   ],
 });
@@ -123,5 +126,5 @@ const listed = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': 
 
 export const transforms = z.array(transform).max(32).default([]).meta(listed);
 
-/** As an execution keeps them: they were judged with the spec. */
+/** Transforms as stored in an execution's plan. They were validated with the spec, so they have no CEL rules. */
 export const frozenTransforms = z.array(transformFields).max(32).meta(listed);

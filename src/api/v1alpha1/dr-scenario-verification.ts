@@ -1,15 +1,15 @@
-/** `spec.verification` of a DRScenario: what proves that it can be recovered, and how often that is tried. */
+/** `spec.verification` of a DRScenario: the checks and schedule of DR tests. */
 import { z } from 'zod';
 import { dnsLabel } from './common.ts';
 import { celText, durationText, textMatching } from './text.ts';
 
-/** A server on the way may go by them: the request would reach another Service, or the API itself. */
-const UPWARDS = /(^|\/)([.]|%2[eE]){1,2}([/?#]|$)/;
-const UPWARDS_REMEDY = "must not hold the segments '.' and '..'";
-/** By these the API server knows who asks, or how. */
+/** A proxy may resolve `.` and `..` segments, so the request could reach another Service or the Kubernetes API. */
+const DOT_SEGMENTS = /(^|\/)([.]|%2[eE]){1,2}([/?#]|$)/;
+const DOT_SEGMENTS_REMEDY = "must not hold the segments '.' and '..'";
+/** Headers that the API server uses for authentication or transport. */
 const RESERVED =
   /^(authorization|connection|content-length|host|impersonate-.*|te|transfer-encoding|upgrade|x-remote-.*)$/;
-const RESERVED_REMEDY = 'is a header that the API server keeps for itself: leave it out';
+const RESERVED_REMEDY = 'is a header reserved by the API server: remove it';
 
 const inNamespace = (what: string, example: string) =>
   textMatching(
@@ -30,15 +30,17 @@ const http = z.object({
   service: inNamespace(
     'namespace/name of a Service, with a port where it has several',
     'shop/web:http',
-  ).describe('Asked through the API server, so no route to it is needed. Namespaces as in the source.'),
-  scheme: z.enum(['http', 'https']).default('http').describe('How the Service is spoken to.'),
-  method: z.enum(['GET', 'HEAD', 'POST', 'PUT', 'DELETE']).default('GET').describe('Of the request.'),
+  ).describe(
+    "The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.",
+  ),
+  scheme: z.enum(['http', 'https']).default('http').describe('URL scheme.'),
+  method: z.enum(['GET', 'HEAD', 'POST', 'PUT', 'DELETE']).default('GET').describe('HTTP method.'),
   path: textMatching(/^\/\S*$/, "must begin with '/' and hold no blanks, e.g. /healthz", { max: 2048 }, [
-    { rule: `!self.matches(${celText(UPWARDS)})`, message: UPWARDS_REMEDY },
+    { rule: `!self.matches(${celText(DOT_SEGMENTS)})`, message: DOT_SEGMENTS_REMEDY },
   ])
-    .refine((path) => !UPWARDS.test(path), UPWARDS_REMEDY)
+    .refine((path) => !DOT_SEGMENTS.test(path), DOT_SEGMENTS_REMEDY)
     .default('/')
-    .describe('With its query, if it has one.'),
+    .describe('Request path, including any query string.'),
   headers: z
     .array(
       z.object({
@@ -46,20 +48,25 @@ const http = z.object({
           { rule: `!self.lowerAscii().matches(${celText(RESERVED)})`, message: RESERVED_REMEDY },
         ])
           .refine((name) => !RESERVED.test(name.toLowerCase()), RESERVED_REMEDY)
-          .describe('Not one that tells who asks: the API server takes those off.'),
+          .describe('Header name. Authentication headers are not allowed.'),
         value: textMatching(/^[^\r\n]*$/, 'must be one line', { min: 0, max: 4096 }).describe(
-          'As it is sent.',
+          'Header value.',
         ),
       }),
     )
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Sent with the request.'),
-  body: z.string().max(65_536).optional().describe('Test data. It never reaches the application at work.'),
+    .describe('Request headers.'),
+  body: z.string().max(65_536).optional().describe('Request body. It is never sent to production.'),
   expect: z
     .object({
-      status: z.int().min(100).max(599).optional().describe('Default: any from 200 to 299.'),
+      status: z
+        .int()
+        .min(100)
+        .max(599)
+        .optional()
+        .describe('Expected status code. Default: any from 200 to 299.'),
       bodyMatches: z
         .string()
         .min(1)
@@ -69,41 +76,41 @@ const http = z.object({
           'must be a regular expression: put \\ before characters such as ( [ { * + ? .',
         )
         .optional()
-        .describe('A regular expression of JavaScript that the answer has to match somewhere.'),
+        .describe('JavaScript regular expression that the response body must contain a match for.'),
     })
     .default({})
-    .describe('What a good answer is.'),
+    .describe('The expected response.'),
 });
 
 const exec = z.object({
-  namespace: dnsLabel.describe('Of the Pods, as in the source.'),
+  namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
   podSelector: z
     .record(z.string().min(1).max(317), z.string().max(63))
     .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
     .meta({ maxProperties: 16 })
-    .describe('Labels of the Pods: the command runs in one of them.'),
-  container: dnsLabel.optional().describe('Default: the first of the Pod.'),
+    .describe('Selects the Pods. The command runs in one of them.'),
+  container: dnsLabel.optional().describe("Container name. Default: the Pod's first container."),
   command: z
     .array(z.string().max(4096))
     .min(1)
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Program and arguments; no shell is put around them. Good is an exit code of 0.'),
+    .describe('Command and arguments, run without a shell. The check passes on exit code 0.'),
 });
 
 const job = z.object({
   fromCronJob: inNamespace('namespace/name of a CronJob', 'shop/order-check').describe(
-    'A CronJob of the application, which may be suspended there: it is run once, and good when it completes.',
+    'A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.',
   ),
 });
 
 const check = z
   .object({
-    name: z.string().min(1).max(128).describe('What it shows, for the report: `order can be placed`.'),
-    http: http.optional().describe('A request to a Service.'),
-    exec: exec.optional().describe('A command in a Pod.'),
-    job: job.optional().describe('A Job.'),
-    timeout: durationText('1s').default('30s').describe('How long it may take until it is good.'),
+    name: z.string().min(1).max(128).describe('Name shown in the report, e.g. `order can be placed`.'),
+    http: http.optional().describe('Sends an HTTP request to a Service.'),
+    exec: exec.optional().describe('Runs a command in a Pod.'),
+    job: job.optional().describe('Runs a Job.'),
+    timeout: durationText('1s').default('30s').describe('How long to wait for the check to pass.'),
   })
   .meta({
     'x-kubernetes-validations': [
@@ -122,31 +129,33 @@ const checks = z
 
 const customResources = z.array(z.string().min(1).max(317)).max(64).meta({ 'x-kubernetes-list-type': 'set' });
 
-/** As a test goes by it, whatever the scenario says by now. */
+/** The settings as stored in a Test's plan. Later edits to the scenario do not affect the running test. */
 export const frozenVerification = z.object({
-  checks: checks.describe('What the application has to answer.'),
-  customResources: customResources.describe('Kinds of custom resources that are restored.'),
-  withoutIsolation: z.boolean().describe('Whether it is tested although the application may get out.'),
+  checks: checks.describe('Checks to run.'),
+  customResources: customResources.describe('Custom resource kinds that are restored.'),
+  withoutIsolation: z.boolean().describe('Whether the test may run without network isolation.'),
 });
 
 export const verification = z
   .object({
     every: durationText('1h')
       .optional()
-      .describe('How often it is tested by itself. Default: never; a test by hand is always possible.'),
+      .describe('Interval between scheduled DR tests. Default: manual tests only.'),
     checks: checks
       .default([])
-      .describe('What the restored application has to answer. Without any, that it is ready is the check.'),
+      .describe(
+        'Checks to run against the restored application. Without checks, the test passes when all units are ready.',
+      ),
     customResources: customResources
       .default([])
       .describe(
-        'Kinds of custom resources (`Cluster.postgresql.cnpg.io`) that a test may restore. Others are left out, since their controllers may act on the bucket or database that is at work.',
+        'Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.',
       ),
     withoutIsolation: z
       .boolean()
       .default(false)
       .describe(
-        'Whether it is tested also where the network enforces no policies, so that a restored application can reach what is at work.',
+        'Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.',
       ),
   })
   .default({ checks: [], customResources: [], withoutIsolation: false });

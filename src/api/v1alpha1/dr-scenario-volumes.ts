@@ -1,4 +1,4 @@
-/** The part of a DRScenario's spec that says how the data of volumes is copied, and what runs around a capture. */
+/** Volume replication and hooks in the spec and status of a DRScenario. */
 import { z } from 'zod';
 import { dnsLabel, objectName, sentence, timestamp } from './common.ts';
 import { durationText, textMatching } from './text.ts';
@@ -10,13 +10,13 @@ export type MethodName = (typeof METHOD_NAMES)[number];
 const strategy = z.enum(['Auto', ...METHOD_NAMES, 'Exclude']);
 export type VolumeStrategy = z.infer<typeof strategy>;
 
-const claimName = textMatching(
+const pvcPattern = textMatching(
   /^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$/,
-  'must name claims as namespace/name, e.g. shop/data-db-0 or shop/data-db-*',
+  'must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*',
   { max: 317 },
 );
 
-const place = textMatching(
+const storageLocation = textMatching(
   /^[^\s/]+$/,
   'must be the name of a server, without port and path, or of a CSI driver, e.g. files.example or efs.csi.aws.com',
   { max: 253 },
@@ -30,7 +30,7 @@ const mover = z.object({
       'Keeps a filled volume for each PVC in the recovery region, so that failover time does not depend on the amount of data. With false, a failover downloads all data. Default: true.',
     ),
   allowLiveCopy: z
-    .array(claimName)
+    .array(pvcPattern)
     .max(128)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
@@ -77,25 +77,25 @@ export const volumes = z
     claims: z
       .array(
         z.object({
-          claim: claimName.describe('`namespace/name`; `*` stands for any text in the name.'),
-          strategy: strategy.describe('For these claims.'),
+          claim: pvcPattern.describe('PVC as `namespace/name`; `*` matches any text in the name.'),
+          strategy: strategy.describe('Strategy for the matching PVCs.'),
         }),
       )
       .max(128)
       .default([])
       .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] })
-      .describe('Exceptions; the first that fits wins.'),
+      .describe('Per-PVC overrides. The first match wins.'),
     sharedStorage: z
-      .array(place)
+      .array(storageLocation)
       .max(64)
       .optional()
       .meta({ 'x-kubernetes-list-type': 'atomic' })
       .describe(
-        'Storage outside of the source that the recovery region reaches as well: servers (of NFS, SMB, iSCSI, Ceph) and CSI drivers (such as efs.csi.aws.com); `*` stands for any text. Volumes on it are not copied but restored with their claims, and hold the same data: stop the source before the recovery region writes to them. Default: what the recovery region has a PersistentVolume of.',
+        'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.',
       ),
     snapshotTimeout: durationText('1s')
       .default('5m')
-      .describe('How long snapshots may take to become ready, on either side.'),
+      .describe('How long snapshots may take to become ready, in either region.'),
     snapshotClass: objectName
       .optional()
       .describe("VolumeSnapshotClass to use. Default: the driver's default class, else its only one."),
@@ -133,14 +133,14 @@ const volumeStatus = z.object({
   strategy: z
     .enum([...METHOD_NAMES, 'Shared', 'Exclude'])
     .describe(
-      'How its data is in the newest verified point; Shared: it is on storage that both regions reach; Exclude: it is not.',
+      'The replication method in the newest verified point. Shared: both regions reach the same storage. Exclude: the data is not replicated.',
     ),
-  reason: sentence.describe('Why this strategy.'),
+  reason: sentence.describe('Why this strategy was chosen.'),
   hasData: z
     .boolean()
     .optional()
-    .describe('False: there is nothing to copy, since the claim has no volume yet. Absent: there is.'),
-  instant: timestamp.optional().describe('The instant the data is of.'),
+    .describe('False if the PVC is not bound yet and has no data to copy. Otherwise absent.'),
+  instant: timestamp.optional().describe('The point in time that the data represents.'),
   consistency: consistency
     .optional()
     .describe(
@@ -159,7 +159,7 @@ const volumeStatus = z.object({
     .describe('For Mover: its restic repository, below `antipode/volumes/`.'),
   snapshot: z.string().max(64).optional().describe('For Mover: ID of the restic snapshot.'),
   bytes: z.int().optional().describe('For Mover: size of all files.'),
-  bytesUploaded: z.int().optional().describe('For Mover: what the last copy added to the bucket.'),
+  bytesUploaded: z.int().optional().describe('For Mover: bytes that the last copy added to the bucket.'),
   restored: z
     .object({
       region: z.string().max(253).describe('The region that restored it.'),
@@ -172,7 +172,7 @@ const volumeStatus = z.object({
   prefill: prefill.optional().describe('For Mover: the last restore in the recovery region.'),
 });
 export type VolumeStatus = z.infer<typeof volumeStatus>;
-/** Of the schema: the claims that status lists. */
+/** Maximum number of PVCs listed in a status. */
 export const MAX_VOLUME_STATUSES = 128;
 export const volumesStatus = z
   .array(volumeStatus)
@@ -198,57 +198,55 @@ export const transfersStatus = z
   .max(MAX_VOLUME_STATUSES)
   .meta({ 'x-kubernetes-list-type': 'atomic' });
 
-const claimState = z.object({
+const pvcState = z.object({
   claim: z.string().max(600).describe('`PersistentVolumeClaim/namespace/name`, in the recovery region.'),
   state: z
     .enum(['HasData', 'Empty', 'Waiting', 'Wrong'])
     .describe(
-      'HasData: its own. Empty: a new volume. Waiting: for its data or its volume. Wrong: what it has is not its own.',
+      'HasData: restored with its data. Empty: bound to a new, empty volume. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.',
     ),
-  message: sentence.describe('As of when its data is, why it is empty, or which volume it waits for.'),
+  message: sentence.describe('The age of the data, why the PVC is empty, or which volume it is waiting for.'),
   lost: z
     .string()
     .max(64)
     .optional()
-    .describe(
-      'Its own achieved RPO, e.g. `41s`: how old its data was at the moment up to which loss is counted. Absent when it has no data of the recovery point.',
-    ),
+    .describe('Achieved RPO of this PVC, e.g. `41s`. Absent when it has no data from the recovery point.'),
 });
-export type ClaimState = z.infer<typeof claimState>;
+export type ClaimState = z.infer<typeof pvcState>;
 export const claimStatesStatus = z
-  .array(claimState)
+  .array(pvcState)
   .max(MAX_VOLUME_STATUSES)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });
 
 const hook = z.object({
-  name: dnsLabel.describe('Shown in messages.'),
+  name: dnsLabel.describe('Name of the hook, shown in messages.'),
   when: z
     .enum(['BeforeCapture', 'AfterCapture', 'AfterRestore'])
     .describe(
-      'Before the snapshots are cut, after them (also when they failed), or when a unit of the recovery region is ready.',
+      'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterRestore: when the restored unit is ready.',
     ),
-  namespace: dnsLabel.describe('Namespace of the Pods, as in the source.'),
+  namespace: dnsLabel.describe('Namespace of the Pods, with its source name.'),
   podSelector: z
     .record(z.string().min(1).max(317), z.string().max(63))
     .refine((labels) => Object.keys(labels).length > 0, 'must have a label')
     .meta({ maxProperties: 16 })
-    .describe('Labels of the Pods: the command runs in each. None that runs is an error.'),
+    .describe('Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.'),
   container: dnsLabel
     .optional()
     .describe(
-      'Default: the one that the annotation kubectl.kubernetes.io/default-container of the Pod names, else the first.',
+      "Container name. Default: the Pod's kubectl.kubernetes.io/default-container annotation, otherwise its first container.",
     ),
   command: z
     .array(z.string().max(4096))
     .min(1)
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
-    .describe('Program and arguments; no shell is put around them.'),
-  timeout: durationText('1s').default('30s').describe('How long it may take in one Pod.'),
+    .describe('Command and arguments, run without a shell.'),
+  timeout: durationText('1s').default('30s').describe('Timeout for each Pod.'),
   onFailure: z
     .enum(['Fail', 'Continue'])
     .default('Fail')
-    .describe('Fail: there is no recovery point without it. Continue: a warning.'),
+    .describe('Fail: a failing hook fails the capture or step. Continue: it only adds a warning.'),
 });
 export type HookSpec = z.infer<typeof hook>;
 

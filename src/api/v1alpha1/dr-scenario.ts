@@ -1,4 +1,4 @@
-/** DRScenario: the wish (regions, RPO, RTO, what to protect) and the living state of its protection. */
+/** DRScenario: what to protect, in which regions and with which objectives, and the current state of protection. */
 import { z } from 'zod';
 import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
@@ -17,37 +17,37 @@ import type { KindDefinition } from './kind-definition.ts';
 import { placement } from './placement.ts';
 import { durationText } from './text.ts';
 
-// Kubernetes allows 63 characters in a label; names derived from a scenario's append up to eleven.
-const LONGEST_NAME = 52;
+// Label values are limited to 63 characters, and derived names append up to 11 to the scenario's name.
+const MAX_NAME_LENGTH = 52;
 
 export const drScenarioSpec = z.object({
   source: z
     .object({ region: objectName.describe('Name of a RegionHealth.') })
-    .describe('The region that serves, and is protected.'),
+    .describe('The primary region, where the application normally runs.'),
   recovery: z
     .object({ region: objectName.describe('Name of a RegionHealth other than the source.') })
-    .describe('The region that takes over.'),
+    .describe('The region to fail over to.'),
   objectives: z
     .object({
-      rpo: durationText('1s').describe('How much data, in time, may be lost.'),
+      rpo: durationText('1s').describe('Recovery point objective: the maximum data loss, as a duration.'),
       rto: durationText('1s').describe(
-        'How long recovery may take, from the decision to all ready and DNS answering.',
+        'Recovery time objective: the maximum time from the decision to fail over until all units are ready and DNS is switched.',
       ),
     })
-    .describe('How well it must be recoverable.'),
-  resources: resources.describe('What is protected.'),
-  dependencies: dependencies.describe('What must be ready before what.'),
-  replication: replication.describe('How recovery points are made and kept.'),
-  failover: failover.describe('Who decides on a failover, and its limits.'),
+    .describe('Recovery objectives.'),
+  resources: resources.describe('The objects to protect.'),
+  dependencies: dependencies.describe('Restore order and readiness rules.'),
+  replication: replication.describe('How recovery points are captured and retained.'),
+  failover: failover.describe('Failover mode and safety limits.'),
   priority,
-  dns: dns.describe('Names that move to the recovery region.'),
-  verification: verification.describe('What proves that it can be recovered.'),
+  dns: dns.describe('DNS records to switch on failover.'),
+  verification: verification.describe('DR test schedule and checks.'),
   notify: notify.optional(),
   suspend: z
     .boolean()
     .default(false)
     .describe(
-      'Whether protection rests: nothing is copied, tested or started by itself. The source is looked at, and what would be copied is in status.graph and status.volumes. Recovery points stay, and a person can still fail over.',
+      'Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.',
     ),
 });
 export type DRScenarioSpec = z.infer<typeof drScenarioSpec>;
@@ -64,104 +64,94 @@ const scenarioPhase = z.enum([
 ]);
 
 export const drScenarioStatus = z.object({
-  observedGeneration: z.int().optional().describe('The generation of the spec this status speaks of.'),
-  phase: scenarioPhase.optional().describe('State of protection, in a word.'),
-  activeRegion: z.string().max(253).optional().describe('The region that serves now.'),
-  placement: placement.optional().describe('Where the last move has put it.'),
-  gates: gatesStatus.optional().describe('Whether its Pods may start, in each region.'),
-  divergence: divergenceStatus.optional().describe('What the region that a failover left had of its own.'),
+  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  phase: scenarioPhase.optional().describe('Summary of the protection state.'),
+  activeRegion: z.string().max(253).optional().describe('The region where the application runs now.'),
+  placement: placement
+    .optional()
+    .describe('Where the last failover, switchover or failback placed the application.'),
+  gates: gatesStatus.optional().describe('State of the fence in each region.'),
+  divergence: divergenceStatus
+    .optional()
+    .describe('Unreplicated changes in the region that the last failover left.'),
   movedBy: movedBy.optional(),
   acceptedGeneration: z
     .int()
     .optional()
-    .describe('The generation in force: a later, unacceptable one changes nothing.'),
+    .describe('The spec generation in effect. A later generation that was rejected has no effect.'),
   acceptedSpec: drScenarioSpec.optional().describe('The spec of that generation.'),
   recoveryPoint: pointStatus
     .optional()
     .describe(
-      'Newest point that is verified for the recovery region: the RPO is counted from its confirmedAt.',
+      'The newest recovery point verified for the recovery region. The current RPO is measured from its confirmedAt.',
     ),
-  recoveryPoints: pointsStatus.optional().describe('All points that are kept.'),
+  recoveryPoints: pointsStatus.optional().describe('All retained recovery points.'),
   missingPoints: missingStatus
     .optional()
     .describe(
-      'Points that were listed and are not whole in the store any more, though nothing here removed them. What is left of them is kept.',
+      'Previously listed points that are incomplete or missing in the store although Antipode did not delete them. Their remaining data is kept.',
     ),
   vanished: vanishedStatus
     .optional()
     .describe(
-      'What of the source has vanished at once, and that a person may not have meant: until one has answered, no failover starts by itself.',
+      'A mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.',
     ),
   failoverDeniedBy: z
     .string()
     .max(64)
     .optional()
     .describe('The safety rule that currently blocks an automatic failover, for example `MaxDataLoss`.'),
-  replication: replicationStatus.optional().describe('The last run of replication, and the next.'),
-  standby: standbyStatus
-    .optional()
-    .describe('What is held ready in the recovery region, with `standby: Warm`.'),
-  graph: graphStatus.optional().describe('What was found, and how it depends on each other.'),
+  replication: replicationStatus.optional().describe('The last capture and the next planned one.'),
+  standby: standbyStatus.optional().describe('State of the warm standby, with `standby: Warm`.'),
+  graph: graphStatus.optional().describe('Summary of the dependency graph.'),
   transfers: transfersStatus.optional().describe('Copies of volume data that are in progress.'),
   volumes: volumesStatus
     .optional()
-    .describe(
-      'How the data of each claim reaches the recovery region; those without data in the point first.',
-    ),
+    .describe('Replication state of each PVC. PVCs without data in the recovery point come first.'),
   data: z
     .string()
     .max(16)
     .optional()
-    .describe(
-      'PVCs whose data is protected, of all that have any, `2/3`; without those that the spec excludes.',
-    ),
+    .describe('Protected PVCs out of all PVCs that have data, e.g. `2/3`. Excluded PVCs are not counted.'),
   feasibility: feasibilityStatus
     .optional()
-    .describe('Whether it could be recovered as wished, if it had to be now.'),
+    .describe('Preflight results: whether a failover now would succeed and meet the objectives.'),
   rto: z
     .object({
-      achievedMillis: z
-        .int()
-        .optional()
-        .describe(
-          'Of the last successful failover: from verdict or request to all ready and DNS answering, in milliseconds.',
-        ),
-      predictedP50Millis: z
-        .int()
-        .optional()
-        .describe('What a failover would typically take now, along the critical path, in milliseconds.'),
+      achievedMillis: z.int().optional().describe('RTO of the last successful failover, in milliseconds.'),
+      predictedP50Millis: z.int().optional().describe('Predicted median failover time, in milliseconds.'),
       predictedP95Millis: z
         .int()
         .optional()
-        .describe('What 19 of 20 failovers would not exceed, in milliseconds.'),
+        .describe('Predicted 95th percentile failover time, in milliseconds.'),
       basis: z
         .enum(['measured', 'prior', 'mixed'])
         .optional()
         .describe(
-          'What the prediction rests on: earlier executions, estimates by kind because nothing was measured, or both.',
+          'Basis of the prediction: earlier executions (measured), built-in estimates (prior), or both (mixed).',
         ),
     })
     .optional()
     .describe('Recovery time.'),
   rpo: z
     .object({
-      achievedMillis: z.int().optional().describe('What the last failover lost, in milliseconds.'),
+      achievedMillis: z.int().optional().describe('Data loss of the last failover, in milliseconds.'),
     })
     .optional()
-    .describe('Loss.'),
+    .describe('Achieved RPO.'),
   proven: z
     .object({
-      at: timestamp.describe('When the newest test that succeeded ended.'),
-      execution: objectName.describe('That test.'),
-      recoveryPoint: objectName.describe('What it restored.'),
+      at: timestamp.describe('When the test finished.'),
+      execution: objectName.describe('Name of the DRExecution.'),
+      recoveryPoint: objectName.describe('The recovery point that was tested.'),
     })
     .optional()
-    .describe('The newest proof that it can be recovered.'),
+    .describe('The last successful DR test.'),
   lastExecution: z
     .object({
-      name: objectName.describe('Its name.'),
+      name: objectName.describe('Name of the DRExecution.'),
       kind: z.string().max(32).describe('The operation.'),
-      phase: z.string().max(32).describe('How far it is.'),
+      phase: z.string().max(32).describe('Execution phase.'),
     })
     .optional()
     .describe('The newest DRExecution of this scenario.'),
@@ -175,7 +165,7 @@ export const drScenarioKind: KindDefinition = {
   singular: 'drscenario',
   shortNames: ['drs'],
   scope: 'Namespaced',
-  description: 'What to keep recoverable, where, and how well; its status says how well it is.',
+  description: 'Declares which workloads to protect, in which regions, and with which RPO and RTO.',
   spec: drScenarioSpec,
   status: drScenarioStatus,
   rules: [
@@ -190,8 +180,8 @@ export const drScenarioKind: KindDefinition = {
       fieldPath: '.spec.resources.namespaces',
     },
     {
-      rule: `size(self.metadata.name) <= ${LONGEST_NAME}`,
-      message: `metadata.name must be ${LONGEST_NAME} characters or shorter: names of executions and recovery points are made from it`,
+      rule: `size(self.metadata.name) <= ${MAX_NAME_LENGTH}`,
+      message: `metadata.name must be ${MAX_NAME_LENGTH} characters or shorter: execution and recovery point names are derived from it`,
     },
   ],
   columns: [
@@ -199,19 +189,19 @@ export const drScenarioKind: KindDefinition = {
       name: 'Source',
       type: 'string',
       jsonPath: '.spec.source.region',
-      description: 'Region being protected.',
+      description: 'The primary region.',
     },
     {
       name: 'Recovery',
       type: 'string',
       jsonPath: '.spec.recovery.region',
-      description: 'Region it is recoverable in.',
+      description: 'The region to fail over to.',
     },
     {
       name: 'Active',
       type: 'string',
       jsonPath: '.status.activeRegion',
-      description: 'Region that serves now.',
+      description: 'The region where the application runs now.',
     },
     { name: 'Phase', type: 'string', jsonPath: '.status.phase', description: 'State of protection.' },
     {
@@ -224,14 +214,13 @@ export const drScenarioKind: KindDefinition = {
       name: 'Point age',
       type: 'date',
       jsonPath: '.status.recoveryPoint.confirmedAt',
-      description:
-        'Current RPO: time since the newest verified recovery point was known to be what the source has.',
+      description: 'Current RPO: time since the newest verified recovery point last matched the source.',
     },
     {
       name: 'Data',
       type: 'string',
       jsonPath: '.status.data',
-      description: 'Volume claims whose data is protected, of all that have any.',
+      description: 'Protected PVCs out of all PVCs that have data.',
     },
     {
       name: 'RTO',
@@ -243,7 +232,7 @@ export const drScenarioKind: KindDefinition = {
       name: 'Proven',
       type: 'date',
       jsonPath: '.status.proven.at',
-      description: 'Time since a test has last restored it and found it at work.',
+      description: 'Time since the last successful DR test.',
     },
     {
       name: 'Age',

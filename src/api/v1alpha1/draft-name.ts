@@ -1,6 +1,6 @@
 /**
- * Scenarios of such names are drafts: suspended, made by the console to look at a source before anything is
- * protected, and removed with its page. Overviews leave them out.
+ * Name prefix of draft scenarios. The console creates a suspended draft to preview a source region,
+ * and deletes it when the page is closed. Overviews hide drafts.
  */
 export const DRAFT_PREFIX = 'antipode-draft-';
 

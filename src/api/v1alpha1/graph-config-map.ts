@@ -1,13 +1,13 @@
 /**
- * Where a scenario's graph is published: what the operator and the command line
- * must agree on. A ConfigMap in the scenario's namespace, owned by it.
+ * The ConfigMap in which the operator publishes a scenario's dependency graph for the CLI and the console.
+ * It is in the scenario's namespace and owned by the scenario.
  */
 
 /** A scenario's name has 52 characters at most, so this is always a valid name. */
 export const graphConfigMapName = (scenario: string): string => `antipode-graph-${scenario}`;
-/** Key of its data: the graph as gzip of JSON, in base64. */
+/** Data key of the graph: gzipped JSON, base64-encoded. */
 export const GRAPH_KEY = 'graph';
-/** Annotation: what the graph's change is told by. */
+/** Digest of the graph, used to detect changes. */
 export const GRAPH_DIGEST_ANNOTATION = 'antipode.dev/graph-digest';
 
 /** The resource type of ConfigMaps, known without discovery. */

@@ -1,4 +1,4 @@
-/** What a CRD needs besides its schema. */
+/** The parts of a CRD other than its schema. */
 import type { z } from 'zod';
 
 /** A CEL rule put beside a schema node as `x-kubernetes-validations`. */

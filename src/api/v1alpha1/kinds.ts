@@ -1,4 +1,4 @@
-/** The kinds of this version of the API, in the order people meet them. */
+/** All kinds of this API version, in the order of the documentation. */
 import { drExecutionKind } from './dr-execution.ts';
 import { drScenarioKind } from './dr-scenario.ts';
 import type { KindDefinition } from './kind-definition.ts';

@@ -1,4 +1,4 @@
-/** Parsing custom resources at the edge: a strange object is a finding, never a crash further in. */
+/** Parses custom resources at the boundary, so that a malformed object is reported instead of causing a crash later. */
 import type { z } from 'zod';
 import type { KubeObject } from '../object.ts';
 

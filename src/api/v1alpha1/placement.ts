@@ -1,53 +1,63 @@
-/** Where an application runs and where it has left: written into the plan of a move, the status of its scenario, and both gates. */
+/** Where an application runs and which region it left. Stored in execution plans, the scenario's status and both fences. */
 import { z } from 'zod';
 import { dnsLabel, objectName, timestamp } from './common.ts';
 import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
 
-/** On a DRScenario, by a person: `<region>@<epoch>`. It counts once, when the epoch is higher than any before. */
+/** Set on a DRScenario by `kubectl dr open`, as `<region>@<epoch>`. It takes effect once, if the epoch is the highest so far. */
 export const RUNS_IN_ANNOTATION = 'antipode.dev/runs-in';
-/** On a DRScenario with gates, and on a planned move: neither goes while both regions may be closed. */
+/** Blocks deletion of a DRScenario with fences, or of a planned move, while both regions may be fenced. */
 export const GATES_FINALIZER = 'antipode.dev/gates';
-/** A gate names them in one CEL expression, which may have 100,000 characters. */
+/** A fence lists its members in one CEL expression, which is limited to 100,000 characters. */
 export const MAX_MEMBERS = 1000;
 
 const ATOMIC = { 'x-kubernetes-list-type': 'atomic' };
 const keys = z.array(z.string().max(600)).max(4096).meta(ATOMIC);
 const flag = z.literal(true).optional();
-const epoch = z.int().describe('Raised by each move. A gate never goes back to a lower one.');
+const epoch = z
+  .int()
+  .describe('Increases with each failover, switchover or failback. A fence never accepts a lower epoch.');
 
 const side = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
-  namespaces: z.array(dnsLabel).max(64).meta(ATOMIC).describe('As they are called there.'),
+  namespaces: z.array(dnsLabel).max(64).meta(ATOMIC).describe("The application's namespaces in this region."),
   members: keys
     .optional()
     .describe(
-      "Workloads and claims that are the scenario's, `Kind/namespace/name`. Absent: all in these namespaces.",
+      "The scenario's workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.",
     ),
-  tooMany: flag.describe(`It has more than ${MAX_MEMBERS} members, and cannot be closed.`),
+  tooMany: flag.describe(
+    `The scenario has more than ${MAX_MEMBERS} members, so the region cannot be fenced.`,
+  ),
 });
 export type Side = z.infer<typeof side>;
 
 const departure = z
   .object({
-    recoveryPoint: objectName.describe('Kept until the next move.'),
-    store: store.unwrap().optional().describe('Where it is.'),
-    lossless: flag.describe('It was made when the region was closed.'),
-    transforms: frozenTransforms.optional().describe('What was changed on the way.'),
-    leaveOut: keys.optional().describe('What was left out, or did not come up.'),
+    recoveryPoint: objectName.describe(
+      'The recovery point that was restored. It is kept until the active region changes again.',
+    ),
+    store: store.unwrap().optional().describe('The store that holds the point.'),
+    lossless: flag.describe('The point was captured after the region was fenced.'),
+    transforms: frozenTransforms.optional().describe('Transforms that were applied.'),
+    leaveOut: keys.optional().describe('Objects that were excluded or failed to restore.'),
     exclude: keys.optional().describe('Objects that the scenario excluded.'),
-    excludeKinds: keys.optional().describe('Kinds that it excluded.'),
+    excludeKinds: keys.optional().describe('Kinds that the scenario excluded.'),
   })
-  .describe('With what the application left a region: by this, what is still there is known.');
+  .describe(
+    'The recovery point with which the application left a region. It identifies the objects that remain there.',
+  );
 export type Departure = z.infer<typeof departure>;
 
 const reversed = z
   .object({
-    home: objectName.describe('`spec.source.region`: copies go there.'),
-    away: objectName.describe('`spec.recovery.region`: copies come from there.'),
-    strangers: keys.describe('What was in its namespaces there before it came: neither copied nor closed.'),
+    home: objectName.describe('`spec.source.region`, now the replication target.'),
+    away: objectName.describe('`spec.recovery.region`, now the replication source.'),
+    strangers: keys.describe(
+      'Objects that already existed in the recovery namespaces. They are neither replicated nor fenced.',
+    ),
   })
-  .describe('Present while protection flows against the direction of the spec.');
+  .describe('Present while replication is reversed.');
 export type Reversed = z.infer<typeof reversed>;
 
 export const placement = z.object({
@@ -55,30 +65,34 @@ export const placement = z.object({
   state: z
     .enum(['Moving', 'Partial', 'Whole'])
     .describe(
-      'Partial: users are served, and not all came up. Moving: only in gates, while an execution runs.',
+      'Whole: all units are restored. Partial: users are served, but some units failed. Moving: an execution is running (only recorded in fences).',
     ),
   execution: objectName
     .optional()
-    .describe('The DRExecution that has put it there. Absent: a person has said so.'),
-  startedAt: timestamp.describe('From when on it may have run there.'),
-  active: side.describe('Where it runs.'),
-  left: side.optional().describe('What is kept closed. Absent: nothing is.'),
+    .describe('The DRExecution that made this placement. Absent: set with `kubectl dr open`.'),
+  startedAt: timestamp.describe('The earliest time the application may have run in the active region.'),
+  active: side.describe('The active region.'),
+  left: side.optional().describe('The region that is kept fenced, if any.'),
   departure: departure.optional(),
   closedAt: timestamp
     .optional()
-    .describe('When the last of its Pods was seen ended in the region that it left.'),
-  settled: flag.describe('What that region had of its own is listed and kept.'),
+    .describe('When the last Pod in the previous region was observed to have stopped.'),
+  settled: flag.describe("The previous region's unreplicated changes have been recorded."),
   reversed: reversed.optional(),
 });
 export type Placement = z.infer<typeof placement>;
 
 export const move = z.object({
   epoch,
-  from: side.describe('What is left.'),
-  to: side.describe('What takes over.'),
-  planned: flag.describe('A Switchover or Failback: closed first, and undone when it fails.'),
-  closable: flag.describe('Antipode may close the region that is left.'),
-  returns: flag.describe('It has run there before, and what is left of that makes way.'),
+  from: side.describe('The region that the application leaves.'),
+  to: side.describe('The target region.'),
+  planned: flag.describe(
+    'A Switchover or Failback: the source is fenced first, and a failure is rolled back.',
+  ),
+  closable: flag.describe('Antipode is permitted to fence the region that the application leaves.'),
+  returns: flag.describe(
+    'The application ran in the target region before, so its leftover objects are replaced.',
+  ),
   departure: departure.optional(),
   reversed: reversed.optional(),
 });

@@ -1,7 +1,7 @@
 /**
- * RecoveryPoint: one copy in a store, as people and programs ask for it. The
- * manifest in the store is the truth; this object is made from it, and made
- * again when it is lost.
+ * RecoveryPoint: the Kubernetes view of one recovery point in a store. The manifest
+ * in the store is the source of truth; this object is derived from it and is
+ * recreated if it is lost.
  */
 import { z } from 'zod';
 import { objectName, sentence } from './common.ts';
@@ -9,24 +9,24 @@ import { pointStatus } from './dr-scenario-points.ts';
 import { store } from './dr-scenario-store.ts';
 import type { KindDefinition } from './kind-definition.ts';
 
-/** While it is there, deleting the object has its data removed first. */
+/** Ensures that deleting the object first deletes its data. */
 export const POINT_FINALIZER = 'antipode.dev/recovery-point';
 
 export const recoveryPointSpec = z
   .object({
-    scenario: objectName.describe('The DRScenario of the same namespace that it was made for.'),
+    scenario: objectName.describe('The DRScenario in the same namespace that the point belongs to.'),
     keep: z
       .string()
       .min(1)
       .max(1024)
       .optional()
       .describe(
-        'Why it is kept beyond all retention; it is not while this is absent. Antipode says so by itself where much of what the point has is gone from the source.',
+        'Set to a reason to exempt this recovery point from retention; remove it to allow pruning. Antipode sets it automatically when it detects a mass deletion in the source region.',
       ),
   })
   .meta({
     'x-kubernetes-validations': [
-      { rule: 'self.scenario == oldSelf.scenario', message: 'scenario cannot be changed: a point is of one' },
+      { rule: 'self.scenario == oldSelf.scenario', message: 'scenario cannot be changed' },
     ],
   });
 
@@ -34,22 +34,26 @@ const { name: _name, store: _store, ...facts } = pointStatus.shape;
 
 export const recoveryPointStatus = z.object({
   ...z.object(facts).partial().shape,
-  store: store.unwrap().optional().describe('Where it is.'),
+  store: store.unwrap().optional().describe('The store that holds the point.'),
   sourceRegion: objectName.optional().describe('The region it was captured in.'),
   data: z
     .string()
     .max(16)
     .optional()
-    .describe('Volume claims whose data is in it, of all that it has, `2/3`; absent when it has none.'),
-  size: z.string().max(16).optional().describe('Its size in the store, `1.2Mi`.'),
+    .describe('PVCs with data out of all PVCs in the point, e.g. `2/3`. Absent when there are none.'),
+  size: z.string().max(16).optional().describe('Size in the store, e.g. `1.2Mi`.'),
   missing: z
     .boolean()
     .optional()
     .describe(
-      'It is not whole in the store any more, though nothing here has removed it. What is left of it is kept until this object is deleted.',
+      'The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.',
     ),
-  kept: z.string().max(1024).optional().describe('What its store was told of spec.keep.'),
-  message: sentence.optional().describe('What its removal waits for.'),
+  kept: z
+    .string()
+    .max(1024)
+    .optional()
+    .describe('The value of spec.keep that was last recorded in the store.'),
+  message: sentence.optional().describe('Why the deletion is pending.'),
 });
 export type RecoveryPointStatus = z.infer<typeof recoveryPointStatus>;
 
@@ -59,7 +63,7 @@ export const recoveryPointKind: KindDefinition = {
   singular: 'recoverypoint',
   shortNames: ['rp'],
   scope: 'Namespaced',
-  description: 'One copy of what a scenario protects. Deleting it removes the copy with its data.',
+  description: "One copy of a scenario's objects and volume data. Deleting it deletes the stored data.",
   spec: recoveryPointSpec,
   status: recoveryPointStatus,
   rules: [],
@@ -68,31 +72,31 @@ export const recoveryPointKind: KindDefinition = {
       name: 'Scenario',
       type: 'string',
       jsonPath: '.spec.scenario',
-      description: 'The DRScenario it is of.',
+      description: 'The DRScenario.',
     },
     {
       name: 'Captured',
       type: 'date',
       jsonPath: '.status.capturedAt',
-      description: 'How long ago the copy is of.',
+      description: 'Age of the recovery point.',
     },
     {
       name: 'Verified',
       type: 'date',
       jsonPath: '.status.verifiedAt',
-      description: 'How long ago it was read back and compared with the source.',
+      description: 'Time since the point was read back and compared with the source.',
     },
     {
       name: 'Proven',
       type: 'date',
       jsonPath: '.status.provenAt',
-      description: 'How long ago a test has restored it and found it at work.',
+      description: 'Time since a DR test of this point last passed.',
     },
     {
       name: 'Data',
       type: 'string',
       jsonPath: '.status.data',
-      description: 'Volume claims whose data is in it, of all that it has.',
+      description: 'PVCs with data out of all PVCs in the point.',
     },
     { name: 'Size', type: 'string', jsonPath: '.status.size', description: 'Its size in the store.' },
     { name: 'Kept', type: 'string', jsonPath: '.spec.keep', description: 'Why it is kept beyond retention.' },
@@ -100,7 +104,7 @@ export const recoveryPointKind: KindDefinition = {
       name: 'Message',
       type: 'string',
       jsonPath: '.status.message',
-      description: 'What its removal waits for.',
+      description: 'Why the deletion is pending.',
       priority: 1,
     },
   ],

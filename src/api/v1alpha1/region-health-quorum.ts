@@ -1,4 +1,4 @@
-/** The part of a RegionHealth by which several clusters judge one region: whom to ask, what each says, and the count. */
+/** Quorum fields of a RegionHealth: the observers, their votes and the tally. */
 import { z } from 'zod';
 import { dnsLabel, objectName, sentence } from './common.ts';
 
@@ -8,7 +8,7 @@ const MAX_OBSERVERS = 8;
 const byName = { 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] };
 
 const observerRef = z.object({
-  name: dnsLabel.describe('What it is called in verdicts.'),
+  name: dnsLabel.describe('Name of the observer, shown in messages.'),
   secretName: objectName.describe(
     "Secret in the operator's namespace with a kubeconfig that may read RegionHealths in the observer's cluster.",
   ),
@@ -24,72 +24,83 @@ export const quorumSpec = z
       .max(MAX_OBSERVERS + 1)
       .optional()
       .describe(
-        'How many must see the region failed, of the observers and this cluster: more than half. Without it, the fewest that are.',
+        'Number of Failed votes required, counting this cluster. Must be a majority. Default: the smallest majority.',
       ),
     observers: z
       .array(observerRef)
       .min(1)
       .max(MAX_OBSERVERS)
       .meta(byName)
-      .describe('Other clusters that watch a RegionHealth of the same name.'),
+      .describe('Other clusters that monitor a RegionHealth with the same name.'),
   })
   .meta({
     'x-kubernetes-validations': [
       {
         rule: '!has(self.required) || self.required <= size(self.observers) + 1',
-        message: 'required is more than the observers and this cluster are: lower it, or add observers',
+        message: 'required exceeds the number of observers plus this cluster: lower it, or add observers',
       },
       {
         rule: '!has(self.required) || 2 * self.required > size(self.observers) + 1',
-        message:
-          'required must be more than half of the observers and this cluster: raise it, or leave it out',
+        message: 'required must be more than half of the observers and this cluster: raise it, or remove it',
       },
     ],
   });
 
 /**
- * Installations of other versions read this. Fields may be added, which they ignore; one that
- * changes its meaning needs another name.
+ * Other Antipode versions read this. Fields may be added, but a field whose meaning changes
+ * must get a new name.
  */
 export const sharedView = z.object({
-  sequence: z.int().describe('Grows with every observation: readers age the view by their own clocks.'),
+  sequence: z
+    .int()
+    .describe('Increases with every observation. Readers measure staleness with their own clocks.'),
   cluster: z
     .string()
     .max(128)
     .optional()
-    .describe('Uid of the namespace kube-system of the cluster that looks: each has one vote.'),
-  region: z.string().max(63).describe('The `spec.region` that it is of.'),
-  verdict: verdict.describe('What this cluster concludes by itself.'),
+    .describe("UID of the observing cluster's kube-system namespace. Each cluster has one vote."),
+  region: z.string().max(63).describe('The `spec.region` that was observed.'),
+  verdict: verdict.describe("This cluster's own verdict."),
   loss: z
     .object({
       zones: z
         .array(z.string().max(63))
         .max(64)
         .meta({ 'x-kubernetes-list-type': 'atomic' })
-        .describe('Those that are failed.'),
-      seconds: z.int().min(0).max(2_147_483_647).describe('For how long, without a break.'),
+        .describe('The failed zones.'),
+      seconds: z.int().min(0).max(2_147_483_647).describe('How long they have been continuously failed.'),
     })
     .optional()
-    .describe('Its vote: the region has looked failed for `failure.for`, and still does.'),
-  cutOff: z.boolean().describe('Whether it reaches no region at all: then its view does not count.'),
-  withheld: sentence.optional().describe('Why it would not vote though the whole region were lost.'),
-  message: sentence.describe('Why it concludes so.'),
+    .describe('The Failed vote. Present while the region has appeared failed for at least `failure.for`.'),
+  cutOff: z
+    .boolean()
+    .describe('True if this cluster can reach no region at all, in which case it cannot vote.'),
+  withheld: sentence
+    .optional()
+    .describe('Why this cluster could not vote Failed even if the whole region failed.'),
+  message: sentence.describe('Explanation of the verdict.'),
 });
 export type SharedView = z.infer<typeof sharedView>;
 
-const standing = z.enum(['Counts', 'Blind', 'Waiting', 'Stale', 'Unreadable', 'CutOff', 'Duplicate']);
-export type ViewStanding = z.infer<typeof standing>;
+const voterState = z.enum(['Counts', 'Blind', 'Waiting', 'Stale', 'Unreadable', 'CutOff', 'Duplicate']);
+export type ViewStanding = z.infer<typeof voterState>;
 
 export const quorumStatus = z.object({
-  required: z.int().describe('Views that must agree on Failed.'),
-  available: z.int().describe('Views that are fresh and would notice the loss of the region.'),
+  required: z.int().describe('Number of votes required for a Failed verdict.'),
+  available: z
+    .int()
+    .describe('Number of voters that are up to date and able to detect a failure of the region.'),
   views: z
     .array(
       z.object({
-        name: z.string().min(1).max(63).describe('Of the observer, or `this cluster`.'),
-        standing: standing.describe('Whether the view counts, or why not.'),
-        verdict: verdict.optional().describe('What it sees; absent unless the view is fresh and its own.'),
-        message: sentence.describe('Why it sees that, or what is wrong with the view and what to do.'),
+        name: z.string().min(1).max(63).describe('Name of the observer, or `this cluster`.'),
+        standing: voterState.describe('Whether the observer can vote, or why not.'),
+        verdict: verdict
+          .optional()
+          .describe("The observer's verdict. Absent if its view is stale or a duplicate."),
+        message: sentence.describe(
+          'Explanation of the verdict, or the problem with the observer and its fix.',
+        ),
       }),
     )
     .max(MAX_OBSERVERS + 1)

@@ -1,4 +1,4 @@
-/** RegionHealth: a region, how to reach its cluster, how it is judged, and what is seen of it. */
+/** RegionHealth: how to reach a region's cluster, its health checks, and its current health. */
 import { z } from 'zod';
 import { access } from './access.ts';
 import { conditions, dnsLabel, duration, labelValue, objectName, sentence, timestamp } from './common.ts';
@@ -13,7 +13,7 @@ const httpProbe = z.object({
     'must be an http or https URL without user and password, e.g. https://shop.example.com/healthz',
     { max: 2048 },
   ).describe(
-    'Requested with GET. Redirects on the same host are followed; one to another host tells nothing of the region.',
+    'URL to GET. Redirects to the same host are followed; a redirect to another host makes the probe inconclusive.',
   ),
   expectedStatus: z
     .array(z.int().min(100).max(599))
@@ -25,7 +25,7 @@ const httpProbe = z.object({
 
 const tcpProbe = z.object({
   host: z.string().min(1).max(253).describe('Name or IP address.'),
-  port: z.int().min(1).max(65535).describe('A connection that opens counts as success.'),
+  port: z.int().min(1).max(65535).describe('TCP port. The probe passes when the connection opens.'),
 });
 
 const probe = z
@@ -33,7 +33,7 @@ const probe = z
     name: dnsLabel.describe('Unique among the probes of this region.'),
     zone: labelValue
       .optional()
-      .describe('The zone this probe speaks for; without it, the region as a whole.'),
+      .describe('The zone that this probe checks. If absent, it checks the whole region.'),
     http: httpProbe.optional().describe('An HTTP request.'),
     tcp: tcpProbe.optional().describe('A TCP connection.'),
   })
@@ -73,7 +73,7 @@ const failure = z.object({
     .boolean()
     .optional()
     .describe(
-      'Whether failing probes alone make the region Failed, also while its API server answers and its nodes are ready. Without it, that is an outage of the application.',
+      'Whether failing probes alone mark the region Failed, even while its API server and nodes are healthy. By default that is treated as an application outage.',
     ),
   maxLatency: durationText('1ms').optional().describe('Probes slower than this make their zone Degraded.'),
   maxErrors: textMatching(/^[1-9]?[0-9]%$/, 'must be a percentage from 0% to 99%, e.g. 10%', {
@@ -81,7 +81,7 @@ const failure = z.object({
     max: 3,
   })
     .optional()
-    .describe('Probes that failed in a larger share of their last 20 tries make their zone Degraded.'),
+    .describe('A probe with a higher error rate over its last 20 attempts makes its zone Degraded.'),
 });
 
 export const regionHealthSpec = z.object({
@@ -93,20 +93,22 @@ export const regionHealthSpec = z.object({
       secretName: objectName.describe("Secret in the operator's namespace that holds a kubeconfig."),
       key: z.string().min(1).max(253).default('kubeconfig').describe('Key of the Secret.'),
     })
-    .describe('How the cluster of the region is reached.'),
+    .describe("How to connect to the region's cluster."),
   probes: z
     .array(probe)
     .max(64)
     .default([])
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
     .describe(
-      'What is asked of the workloads themselves: they tell a lost region from a lost control plane.',
+      "Checks of the application's endpoints. They distinguish a region failure from a control plane outage.",
     ),
   interval: durationText('500ms')
     .default('5s')
-    .describe('Time between observations; what is reported lost may be more than what was by this much.'),
-  // An observation lasts as long as its slowest probe. With more, that of a lost region would be cut off before it
-  // ends, again and again, and nothing would ever be concluded.
+    .describe(
+      'Time between health checks. Reported data loss can exceed the real loss by up to this interval.',
+    ),
+  // An observation lasts as long as its slowest probe. With a longer timeout, every observation of a failed
+  // region would exceed the reconcile deadline, and no verdict would ever be reached.
   probeTimeout: durationText('1ms', '30s').default('2s').describe('How long a probe may take.'),
   failure: failure.default(failure.parse({})).describe('When the region counts as failed.'),
   quorum: quorumSpec.optional().describe('Other clusters that must agree before the region is Failed.'),
@@ -118,60 +120,64 @@ export type Verdict = z.infer<typeof verdict>;
 export type ZoneState = z.infer<typeof zoneStatus>['state'];
 
 export const regionHealthStatus = z.object({
-  observedGeneration: z.int().optional().describe('The generation of the spec this status speaks of.'),
-  verdict: verdict.optional().describe('What the observers together conclude.'),
-  verdictSince: timestamp.optional().describe('Since when.'),
+  observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
+  verdict: verdict.optional().describe('Health of the region, combining all observers.'),
+  verdictSince: timestamp.optional().describe('When the verdict last changed.'),
   failingSince: timestamp
     .optional()
-    .describe('Of a Failed region: when the failure was first seen. Loss is counted up to here.'),
+    .describe('For a Failed region: when the failure was first observed. Data loss is measured up to here.'),
   lastServedAt: timestamp
     .optional()
-    .describe('When a probe of it last passed, on the clock of the observer: until then users were served.'),
+    .describe("When a probe last passed, by the observer's clock. Users were served until then."),
   withheld: sentence
     .optional()
     .describe(
-      'Why no failure of this region would start a failover by itself, as it is declared now; absent when one would.',
+      'Why a failure of this region could not trigger an automatic failover with the current spec. Absent if it could.',
     ),
-  message: sentence.optional().describe('Why.'),
-  zonesFailed: z.int().optional().describe('Zones judged Failed.'),
-  zonesTotal: z.int().optional().describe('Zones known.'),
-  zonesHealthy: z.string().max(16).optional().describe('Healthy zones of all, `2/3`.'),
+  message: sentence.optional().describe('Explanation of the verdict.'),
+  zonesFailed: z.int().optional().describe('Number of Failed zones.'),
+  zonesTotal: z.int().optional().describe('Number of known zones.'),
+  zonesHealthy: z.string().max(16).optional().describe('Healthy zones out of all zones, e.g. `2/3`.'),
   provenProbes: z
     .array(
       z.object({
-        name: dnsLabel.describe('Of the probe.'),
-        asked: z.string().min(1).max(64).describe('Digest of what it asked when it passed.'),
+        name: dnsLabel.describe('Name of the probe.'),
+        asked: z.string().min(1).max(64).describe("Digest of the probe's settings when it passed."),
       }),
     )
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe('Probes that have passed. Failures of others, and of those changed since, prove nothing.'),
+    .describe(
+      'Probes that have passed at least once with their current settings. Failures of other probes are ignored.',
+    ),
   clusterUid: z
     .string()
     .max(128)
     .optional()
-    .describe('Uid of the namespace kube-system of the cluster that nodes of the region were last seen in.'),
+    .describe("UID of the kube-system namespace of the cluster in which the region's nodes were last seen."),
   objective: z
     .literal(true)
     .optional()
     .describe(
-      'Antipode itself runs in this region: no scenario can be protected or recovered here. Absent when it does not, or when the nodes of its cluster do not say.',
+      "True if Antipode itself runs in this region, which then cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.",
     ),
   zones: z
     .array(zoneStatus)
     .max(64)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] })
-    .describe('Each zone.'),
+    .describe('State of each zone.'),
   observations: z
     .array(observation)
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['observer'] })
-    .describe('What this cluster sees by itself.'),
-  view: sharedView.optional().describe('What this cluster tells others: in an observer, and with a quorum.'),
-  quorum: quorumStatus.optional().describe('Whose views count, and what each sees.'),
+    .describe("This cluster's own observation."),
+  view: sharedView
+    .optional()
+    .describe('The view that this cluster shares with others, when it is an observer or has a quorum.'),
+  quorum: quorumStatus.optional().describe('The voters and their verdicts.'),
   conditions: conditions.optional(),
 });
 export type RegionHealthStatus = z.infer<typeof regionHealthStatus>;
@@ -182,7 +188,7 @@ export const regionHealthKind: KindDefinition = {
   singular: 'regionhealth',
   shortNames: ['rh'],
   scope: 'Cluster',
-  description: 'A region, how to reach its cluster, how it is judged, and what is seen of it.',
+  description: 'Declares a region: how to reach its cluster and how to check its health.',
   spec: regionHealthSpec,
   status: regionHealthStatus,
   rules: [],
@@ -197,25 +203,25 @@ export const regionHealthKind: KindDefinition = {
       name: 'Verdict',
       type: 'string',
       jsonPath: '.status.verdict',
-      description: 'What the observers together conclude.',
+      description: 'Health of the region.',
     },
     {
       name: 'Since',
       type: 'date',
       jsonPath: '.status.verdictSince',
-      description: 'How long the verdict has stood.',
+      description: 'Time since the verdict last changed.',
     },
     {
       name: 'Zones',
       type: 'string',
       jsonPath: '.status.zonesHealthy',
-      description: 'Healthy zones of all zones.',
+      description: 'Healthy zones out of all zones.',
     },
     {
       name: 'Control plane',
       type: 'string',
       jsonPath: ".status.conditions[?(@.type=='Reachable')].status",
-      description: 'Whether the API server answers.',
+      description: 'Whether the API server is reachable.',
     },
     {
       name: 'Age',
@@ -223,6 +229,12 @@ export const regionHealthKind: KindDefinition = {
       jsonPath: '.metadata.creationTimestamp',
       description: 'Age of this object.',
     },
-    { name: 'Message', type: 'string', jsonPath: '.status.message', description: 'Why.', priority: 1 },
+    {
+      name: 'Message',
+      type: 'string',
+      jsonPath: '.status.message',
+      description: 'Explanation of the verdict.',
+      priority: 1,
+    },
   ],
 };

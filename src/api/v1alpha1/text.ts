@@ -1,8 +1,8 @@
 /**
- * Texts that users write: names, durations. Each carries the rule it must
- * follow twice from one source: as a pattern, for reading at the edge, and as a
- * CEL rule whose message says what to write instead. The API server alone would
- * answer a wrong text with the regular expression, which helps nobody.
+ * Schemas for user-written strings such as names and durations. Each has its rule
+ * twice, from one source: as a pattern for parsing, and as a
+ * CEL rule whose message gives the fix. With only a pattern, the API server would
+ * reject a value by quoting the regular expression.
  */
 import { z } from 'zod';
 import type { CelRule } from './kind-definition.ts';
@@ -53,10 +53,10 @@ const DURATION_REMEDY =
  */
 export function durationText(shortest?: string, longest?: string): z.ZodString {
   const rules: CelRule[] = [];
-  // The first half keeps an unparsable text from failing twice: the pattern's rule has said it.
+  // The first half avoids a second error for a value that the pattern rule already rejects.
   const bound = (rule: string, message: string): void =>
     void rules.push({ rule: `!self.matches(${celText(DURATION)}) || size(self) == 0 || ${rule}`, message });
-  // The durations of CEL know no days: those are longer than every limit there is.
+  // CEL durations have no days. A value in days is longer than every limit in use.
   const isOfDays = `self.matches(${celText(/^[0-9]+d/)})`;
   if (shortest !== undefined)
     bound(`${isOfDays} || duration(self) >= duration('${shortest}')`, `must be ${shortest} or longer`);

@@ -3,73 +3,72 @@
 export const drExecutionReasons = {
   // Admitted
   SafetyRulesHold: 'Every safety rule allowed the execution.',
-  InvalidExecution: 'The spec of the execution cannot be understood; nothing was touched.',
-  ScenarioNotFound: 'spec.scenario names no DRScenario of the namespace; nothing was touched.',
-  ScenarioNotAccepted: 'The scenario has no accepted spec; nothing was touched.',
+  InvalidExecution: "The execution's spec is invalid. Nothing was changed.",
+  ScenarioNotFound: 'spec.scenario does not name a DRScenario in this namespace. Nothing was changed.',
+  ScenarioNotAccepted: 'The scenario has no accepted spec. Nothing was changed.',
   AccessDenied:
-    'The owner of a region does not let scenarios of this namespace do what the scenario says; the message names the rule that is missing; nothing was touched.',
-  OneExecutionAtATime: 'Another execution runs on the scenario; nothing was touched.',
+    "A region's spec.access does not allow this scenario. The message names the missing rule. Nothing was changed.",
+  OneExecutionAtATime: 'Another execution is running for the scenario. Nothing was changed.',
   AlreadyFailedOver:
-    'The scenario already runs in the recovery region, and restoring over it would lose changes; nothing was touched.',
-  AlreadyRun: 'A DRExecution of this name has moved the scenario before; nothing was touched.',
-  RunsElsewhere: 'The application is not in the region that the move is to leave; nothing was touched.',
-  NotClosable: 'A Switchover or Failback could not close one of the regions; nothing was touched.',
+    'The application already runs in the recovery region, and restoring over it would lose changes. Nothing was changed.',
+  AlreadyRun: 'A DRExecution with this name has already moved the scenario. Nothing was changed.',
+  RunsElsewhere:
+    'The application is not active in the region that this execution would leave. Nothing was changed.',
+  NotClosable: 'A Switchover or Failback requires permission to fence both regions. Nothing was changed.',
   CaptureTooSlow:
     'The last capture took longer than `failover.stepTimeout`, which also limits the final copy of a Switchover or Failback. Nothing was changed.',
   LastMoveUnsettled:
-    'The region that the last move left is not closed yet, or copying has not turned round; nothing was touched.',
-  NamesStuck: 'A name could not follow a Switchover or Failback; nothing was touched.',
+    'The previous region is not fenced yet, or replication has not been reversed. Nothing was changed.',
+  NamesStuck: 'A DNS record could not be switched by this Switchover or Failback. Nothing was changed.',
   NoVerifiedRecoveryPoint:
-    'There is no recovery point that may be taken: it does not exist, has the data of its volumes in another region than the recovery region, or is not verified while no person asked for it; nothing was touched.',
-  RecoveryPointDamaged: 'The recovery point no longer matches its digests; nothing was touched.',
-  Unplannable: 'The recovery point cannot be put into an order or is too large; nothing was touched.',
-  LeftOutUnknown: 'spec.leaveOut names an object that the recovery point does not have; nothing was touched.',
-  ObjectUnknown: 'spec.objects names an object that the recovery point does not have; nothing was touched.',
+    'No usable recovery point: it does not exist, its volume data is in another region, or it is unverified and the failover is automatic. Nothing was changed.',
+  RecoveryPointDamaged: 'The recovery point does not match its digests. Nothing was changed.',
+  Unplannable: 'The recovery point cannot be ordered or is too large. Nothing was changed.',
+  LeftOutUnknown: 'spec.leaveOut names an object that is not in the recovery point. Nothing was changed.',
+  ObjectUnknown: 'spec.objects names an object that is not in the recovery point. Nothing was changed.',
   ActiveRegionUnknown:
-    'It is not known in which region the application runs, so nothing can be put back there; nothing was touched.',
-  DNSTypesMixed: 'A record would change between A, AAAA and CNAME; nothing was touched.',
-  SourceNotFailed: 'An automatic failover found the source region not Failed; nothing was touched.',
-  ManualMode: 'failover.mode became Manual before an automatic failover had started; nothing was touched.',
+    'The active region is unknown, so there is no target for the Restore. Nothing was changed.',
+  DNSTypesMixed: 'A DNS record would change between A, AAAA and CNAME. Nothing was changed.',
+  SourceNotFailed:
+    'The source region was no longer Failed when the automatic failover was checked. Nothing was changed.',
+  ManualMode: 'failover.mode was set to Manual before the automatic failover started. Nothing was changed.',
   RecoveryRegionUnhealthy:
-    'An automatic failover found the recovery region failed or unreachable; nothing was touched.',
-  MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss; nothing was touched.',
+    'The recovery region is failed or unreachable, so the automatic failover was refused. Nothing was changed.',
+  MaxDataLoss: 'An automatic failover would lose more than failover.maxDataLoss. Nothing was changed.',
   VolumeDataMissing:
-    'An automatic failover, a Switchover or a Failback would bring volume claims back empty, and failover.allowEmptyVolumes does not allow it; nothing was touched.',
-  MuchVanished:
-    'Much of the application had vanished from the source, and nobody has said that it was meant; nothing was touched.',
-  WaitPeriod:
-    'An automatic failover would follow the last move sooner than failover.waitPeriod allows; nothing was touched.',
+    'An automatic failover, Switchover or Failback would restore PVCs empty, and failover.allowEmptyVolumes is false. Nothing was changed.',
+  MuchVanished: 'A mass deletion in the source region has not been confirmed. Nothing was changed.',
+  WaitPeriod: 'failover.waitPeriod has not passed since the active region last changed. Nothing was changed.',
   FailoversAtOnce:
-    'An automatic failover waits for its turn: the installation allows only so many at once. The message has its place.',
+    'The automatic failover is queued because of the concurrency limit. The message gives its position.',
   FailoversPerHour:
-    'An automatic failover waits for its turn: the installation allows only so many an hour. The message has its place.',
-  WaitsForApproval: 'It begins when a person approves it; the message says how.',
-  Cancelled: 'A person has cancelled it; the message says what stays.',
-  ReadingRecoveryPoint: 'The recovery point is being read; a large one over a slow line takes its time.',
-  OtherTestsRunning: 'Tests by schedule are made a few at a time.',
-  StoreUnavailable: 'The recovery point cannot be read for now; reading it is tried again.',
-  RecoveryPointUnread:
-    'The recovery point was not read within half an hour: its store gives too little, or nothing; nothing was touched.',
+    'The automatic failover is queued because of the hourly limit. The message gives its position.',
+  WaitsForApproval: 'The execution is waiting for approval. The message gives the command.',
+  Cancelled: 'The execution was cancelled. The message lists what was left in place.',
+  ReadingRecoveryPoint: 'The recovery point is being downloaded.',
+  OtherTestsRunning: 'The scheduled DR test is queued behind other tests.',
+  StoreUnavailable: 'The recovery point cannot be read at the moment. Antipode keeps retrying.',
+  RecoveryPointUnread: 'The recovery point could not be downloaded within 30 minutes. Nothing was changed.',
   // Complete
-  StepsRunning: 'Steps are still to be done.',
-  Paused: 'A person has paused it: no further step begins.',
-  Recovered: 'Every unit is ready in the recovery region and every name answers there.',
-  Moved: 'A Switchover or Failback has brought the application to its other region, with all its data.',
+  StepsRunning: 'Steps are still pending or running.',
+  Paused: 'The execution is paused. No new step starts.',
+  Recovered: 'All units are ready in the recovery region and all DNS records are switched.',
+  Moved: 'The Switchover or Failback moved the application without data loss.',
   RolledBack:
-    'A Switchover or Failback was given up before a name had moved; the message says why, and where the application is.',
-  Restored: 'What was asked for is there again.',
+    'The Switchover or Failback was rolled back before DNS was switched. The message gives the cause and the active region.',
+  Restored: 'The requested objects were restored.',
   FailoverBegan:
-    'A failover has begun meanwhile: nothing more is put back, and what was put back stays; of a test, everything is removed.',
-  Proven: 'A test has restored a recovery point, found the application at work, and removed it.',
-  StepsFailed: 'At least one step failed; the message names them and what to do.',
-  ScenarioDeleted: 'The scenario was deleted while the execution ran; what was restored stays.',
+    'A failover started, which ended this execution. Objects from a Restore stay; a Test is cleaned up.',
+  Proven: 'The DR test passed and was cleaned up.',
+  StepsFailed: 'At least one step failed. The message names the steps and what to do.',
+  ScenarioDeleted: 'The scenario was deleted during the execution. Restored objects stay.',
   // Serving
-  ApplicationServes: 'What users ask for runs in the recovery region, whatever became of the rest.',
-  NothingServes: 'No name has moved, or what has to go on running did not all come up.',
+  ApplicationServes: 'The application serves users from the recovery region, even if other steps failed.',
+  NothingServes: 'No DNS record was switched, or not all long-running workloads became ready.',
   // Events
   ExecutionStarted: 'The plan was recorded and the first step is being started.',
   ExecutionRefused: 'A safety rule refused the execution; the message names the rule.',
-  StepFailed: 'One step failed; steps that do not need it go on.',
+  StepFailed: 'A step failed. Steps that do not depend on it continue.',
 } as const satisfies Record<string, string>;
 
 export type DRExecutionReason = keyof typeof drExecutionReasons;

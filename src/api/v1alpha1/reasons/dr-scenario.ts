@@ -2,82 +2,82 @@
 
 export const drScenarioReasons = {
   // Accepted
-  SpecAccepted: 'The spec is valid and in force.',
-  InvalidSpec: 'A field of the spec cannot be understood; the last accepted spec stays in force.',
+  SpecAccepted: 'The spec is valid and in effect.',
+  InvalidSpec: 'A spec field is invalid. The last accepted spec stays in effect.',
   AccessDenied:
-    'The owner of a region, or whoever installed Antipode, does not let scenarios of this namespace do what the spec says; the message names the rule that is missing. Nothing is captured or restored.',
-  RegionNotFound: 'source.region or recovery.region names no RegionHealth.',
+    "A region's spec.access, or the operator's settings, do not allow this scenario. The message names the missing rule. Nothing is captured or restored.",
+  RegionNotFound: 'source.region or recovery.region does not name a RegionHealth.',
   ObjectiveInProtectedRegion:
     "The operator's own cluster is in the source or recovery region and would be lost with it.",
   DependencyCycle: 'The dependency edges form a cycle; the message shows its path.',
   UnknownDependency: 'An edge in dependencies.edges names an object that is not part of the selection.',
   InvalidRule:
-    'A rule in dependencies.rules or dependencies.readiness cannot be read or would cost too much; the message names it.',
+    'A rule in dependencies.rules or dependencies.readiness is invalid or too expensive. The message names it.',
   // Protected
   RecoveryPointVerified: 'A recovery point younger than the RPO exists and has been verified.',
   RecoveryPointTooOld: 'The newest verified recovery point is older than the RPO.',
   RecoveryPointAhead:
-    "The instant of the newest verified recovery point is ahead of the operator's clock, so its age is not known until the next capture.",
-  NoRecoveryPoint:
-    'There is no recovery point yet that is verified, and of which no other region than the recovery region has the data.',
-  FailedOver: 'The workload runs in the recovery region; nothing protects it there yet.',
+    'The newest verified recovery point has a timestamp in the future, so its age is unknown until the next capture.',
+  NoRecoveryPoint: 'There is no verified recovery point yet whose data the recovery region can use.',
+  FailedOver: 'The application runs in the recovery region and is not protected there yet.',
   // Proven
-  ProofSucceeded: 'The last test restored a recovery point and found the application at work.',
-  ProofFailed: 'The last test did not find the application at work; the message says why.',
+  ProofSucceeded: 'The last DR test passed.',
+  ProofFailed: 'The last DR test failed. The message gives the cause.',
   ProofTooOld: 'No test has succeeded for more than twice verification.every.',
-  NeverProven: 'verification.every asks for tests, and none has succeeded yet.',
+  NeverProven: 'verification.every is set, but no DR test has passed yet.',
   // SourceIntact
-  NothingVanished: 'The source has most of what the last recovery points have.',
+  NothingVanished: 'No unconfirmed mass deletion was detected in the source region.',
   MuchVanished:
-    'Much of what a recovery point has is gone from the source. That point is kept, no failover starts by itself and nothing is taken from the standby until a person has answered; the message says how.',
+    'A mass deletion was detected in the source region. The last complete recovery point is kept. Automatic failover and standby pruning are blocked until you confirm the deletion; the message gives the command.',
   // Replicated
   CaptureSucceeded: 'The last capture was published and verified.',
-  CaptureFailed: 'The last capture did not succeed; earlier recovery points stay in force.',
+  CaptureFailed: 'The last capture failed. Earlier recovery points remain usable.',
   VerificationFailed: 'The last capture differs from the source and is not used as a recovery point.',
   NothingSelected: 'The selection matches no object in the source.',
   SourceUnavailable: 'The source cluster cannot be reached, so nothing can be captured.',
   RecoveryUnavailable:
-    'The recovery cluster cannot be reached, so no recovery point can be shown to be of use there.',
-  SourceFailed: 'The source region is failed; capturing has stopped and recovery points are kept.',
+    'The recovery cluster is unreachable, so the recovery point cannot be verified for it.',
+  SourceFailed: 'The source region is Failed. Captures have stopped and recovery points are kept.',
   RecoveryPointsMissing:
-    'Points that were listed are not in the store any more; their snapshots and other remains are kept until you say that they are gone.',
+    'Previously listed points are missing from the store. Their snapshots and other data are kept until you confirm the loss.',
   NamesElsewhere:
-    'Names answer with another region than the source, and no failover to it ended well: nothing is captured and no name is touched until a person decides. The condition DNSReady says how.',
-  Suspended: 'spec.suspend is true: nothing is copied. The message says what would be.',
-  ExecutionRunning: 'An execution is running; capturing pauses until it has ended.',
+    'DNS records point to the recovery region although no failover succeeded. Captures and DNS updates are paused until you resolve it; see the DNSReady condition.',
+  Suspended: 'spec.suspend is true, so nothing is replicated. The message previews what would be.',
+  ExecutionRunning: 'Captures are paused while an execution is running.',
   StatusRefused:
-    'The API server refuses the status, which is then older than it says; captures go on. The message says what is refused.',
+    'The API server rejects status updates, so the status is stale. Captures continue. The message gives the error.',
   // Feasible
   Feasible:
-    'The objectives can be met as far as is measured, and the recovery cluster would take everything it could be asked about; the message counts what it could not.',
+    'Measurements indicate that the objectives can be met, and all objects that could be dry-run were accepted. The message counts the others.',
   StoreInSourceRegion:
     'The bucket, or the location of volume snapshots, is in the source region and would be lost with it.',
   Unplannable:
-    'The newest recovery point is too large for one execution, or cannot be put into an order; the message says what to do.',
-  RPOTooShort: 'The RPO is shorter than the captures take; the message says which would hold.',
-  RTOTooShort: 'The RTO is shorter than the predicted recovery; the message says where the time goes.',
+    'The newest recovery point is too large for one execution or cannot be ordered. The message gives the fix.',
+  RPOTooShort: 'Captures take too long for the RPO. The message gives an achievable value.',
+  RTOTooShort: 'The predicted recovery time exceeds the RTO. The message names the slowest steps.',
   RecoveryRefuses:
-    'The recovery cluster would refuse an object or lacks what it needs; the message names it and the remedy.',
-  RecoveryTooSmall: 'The nodes or quotas of the recovery cluster do not have room for all of the workload.',
-  NotRehearsed: 'The recovery cluster has not been asked yet, or cannot be; the message says why.',
+    'The recovery cluster would reject an object or is missing a dependency. The message names it and the fix.',
+  RecoveryTooSmall: "The recovery cluster's nodes or quotas have too little capacity for the workload.",
+  NotRehearsed:
+    'The dry run in the recovery cluster has not run yet or cannot run. The message gives the cause.',
   // StandbyReady
   StandbyApplied:
-    'The objects of the newest recovery point are in the recovery cluster and do nothing; the message counts them.',
+    'The objects of the newest recovery point are applied and inactive in the recovery cluster.',
   StandbyIncomplete:
-    'An object of the standby is not as it should be; the message and status.standby.differences say which and why.',
+    'A standby object differs from its desired state. See the message and status.standby.differences.',
   StandbyCollision:
-    'The recovery cluster has objects of somebody else under the same names; nothing of the standby was changed.',
-  StandbyInUse: 'Objects in the recovery cluster were put to work by an execution and are left as they are.',
-  StandbyPending: 'The standby has not been looked at yet.',
-  StandbyUnknown: 'The standby could not be looked at or changed; the message says why.',
-  StandbyUnsupported: 'The engine of the scenario cannot start what is held in standby.',
-  StandbyRepaired: 'Somebody had changed an object of the standby, and it was put right.',
-  NoStandby: 'The scenario asks for no standby.',
+    'Objects with the same names but another owner exist in the recovery cluster. The standby was not changed.',
+  StandbyInUse: 'An execution activated the standby objects, so they are no longer reconciled.',
+  StandbyPending: 'The standby has not been reconciled yet.',
+  StandbyUnknown: 'The standby could not be read or updated. The message gives the cause.',
+  StandbyUnsupported: "The scenario's engine does not support a warm standby.",
+  StandbyRepaired: 'A standby object was modified externally and has been reverted.',
+  NoStandby: 'The scenario has no warm standby configured.',
   // VolumeDataProtected
-  NoVolumes: 'The selection has no volume claims.',
-  VolumeDataCopied: 'The data of every volume claim that has any is part of the newest recovery point.',
+  NoVolumes: 'The selection contains no PVCs.',
+  VolumeDataCopied: 'The newest recovery point includes the data of every bound PVC.',
   VolumeDataNotCopied:
-    'Volume claims are recreated empty: their data is not part of the recovery point, or is in another region than the recovery region; the message says why.',
+    'Some PVCs would be restored empty: their data is not in the recovery point, or not in the recovery region. The message gives the cause.',
   RestoreNotVerified:
     'The data is in the recovery point, but the recovery region has not yet restored data by that method.',
   RestoreFailed:
@@ -86,42 +86,43 @@ export const drScenarioReasons = {
     'A PVC is copied while in use, without a snapshot or hooks, and is not listed in mover.allowLiveCopy.',
   // DNSReady
   RecordsServed:
-    'Every name answers with the active region on its authoritative servers, and nothing seen there keeps it from being moved.',
+    'The authoritative servers resolve every record to the active region, and nothing was found that would prevent a cutover.',
   RecordsNotServed:
-    'The authoritative servers of a name do not answer what is announced; the message says what they answer, and why.',
+    'The authoritative servers do not serve a record as published. The message gives their answer and the likely cause.',
   RecordsUnclear:
-    'Whether a name could be moved is not known: its servers cannot be asked, or its record seems to be held by somebody else; the message says which.',
+    'It is unknown whether a record can be switched: its servers are unreachable, or it appears to have another owner.',
   RecordsAnnounced:
-    'The records are announced to external-dns with the addresses of the active region, and the DNS servers have not been asked yet.',
+    "The records are published to external-dns with the active region's addresses. The DNS servers have not been queried yet.",
   NoRecords: 'The scenario has no DNS records.',
-  AnnouncementFailed: 'A record could not be announced; the message says which and why.',
+  AnnouncementFailed: 'A record could not be published to external-dns. The message gives the cause.',
   DNSTypesMixed:
-    'Names are announced, but a failover could not move one of them: its answer would change between A, AAAA and CNAME.',
+    'A record could not be switched by a failover, because its type would change between A, AAAA and CNAME.',
   // AutomaticFailover
-  ManualMode: 'Failover is started by hand.',
+  ManualMode: 'Failover must be started manually.',
   Armed: 'A failure of the source region starts a failover.',
   Withheld:
-    'A failure of the source region would not start a failover by itself, as things are; the message says why and what to do.',
+    'A failure of the source region would currently not start an automatic failover. The message gives the cause and the fix.',
   FailoverStarted: 'The source region failed and a failover was started.',
-  FailoverDenied: 'The source region failed but a safety rule holds the failover; the message names it.',
+  FailoverDenied:
+    'The source region failed, but a safety rule blocks the automatic failover. The message names the rule.',
   // Events only
-  NotificationDelayed: 'A receiver of spec.notify does not take what there is for it; it is tried again.',
-  NotificationLost: 'A receiver of spec.notify was not told of something within a day, and will not be.',
+  NotificationDelayed: 'Delivery to a receiver in spec.notify failed and is being retried.',
+  NotificationLost: 'A notification could not be delivered within a day and was dropped.',
   ReceiverNotAllowed:
-    'Whoever installed Antipode does not let scenarios name this receiver in spec.notify, so it is told nothing.',
+    "The operator's allowlist does not include this receiver from spec.notify, so nothing is sent to it.",
   // Closable
-  MayClose: 'Antipode may close both regions, and move the application both ways.',
-  MayNotClose:
-    'Antipode may not close a region: its account or the rules of its owner do not allow it. Failovers work all the same.',
+  MayClose: 'Antipode is permitted to fence both regions, so switchover and failback are available.',
+  MayNotClose: 'RBAC or spec.access does not permit fencing a region. Failover still works.',
   // Fenced
-  OtherRegionClosed: 'The application can run in its active region alone.',
-  RegionClosing: 'The region that was left is being closed, or what it had of its own is being listed.',
+  OtherRegionClosed: 'The other region is fenced, so the application can run only in the active region.',
+  RegionClosing: 'The previous region is being fenced, or its unreplicated changes are being recorded.',
   RegionSilent:
-    'The region that was left does not answer: it may serve those who reach it, and is closed when it answers.',
-  NotFenced: 'Antipode may not close the region that was left: stop the application there by hand.',
-  PersonDecides: 'It is in doubt where the application is to run; the message says how a person tells.',
-  GateClosed: 'The gate of the active region is closed: nothing runs there, and nothing is captured.',
-  GatesLeft: 'The scenario was deleted; the Event says which region stays closed, and how to open it.',
+    'The previous region is unreachable and may still accept writes (split-brain risk). It will be fenced when it is reachable.',
+  NotFenced: 'Antipode is not permitted to fence the previous region. Stop the application there manually.',
+  PersonDecides:
+    'It is unclear which region should be active. The message gives the `kubectl dr open` command to decide.',
+  GateClosed: 'The active region is fenced, so the application is not running and nothing is captured.',
+  GatesLeft: 'The scenario was deleted. The Event names the region that stays fenced and how to unfence it.',
 } as const satisfies Record<string, string>;
 
 export type DRScenarioReason = keyof typeof drScenarioReasons;

@@ -2,10 +2,10 @@
 
 export const recoveryPointReasons = {
   // Events
-  PointRemoved: 'The object was deleted by somebody, and the point with its data was removed.',
-  RemovalWaits: 'The object was deleted, and something needs the point still; the message says what.',
+  PointRemoved: 'The RecoveryPoint was deleted, and its data was removed from the store.',
+  RemovalWaits: 'The RecoveryPoint was deleted but is still in use. The message names what uses it.',
   DataKept:
-    'The object goes and the point stays in its store; the message says why. While its scenario is there, the object is made again.',
+    'The object is removed but its data stays in the store; the message gives the cause. The object is recreated while its scenario exists.',
 } as const satisfies Record<string, string>;
 
 export type RecoveryPointReason = keyof typeof recoveryPointReasons;

@@ -2,59 +2,58 @@
 
 export const regionHealthReasons = {
   // Accepted
-  SpecAccepted: 'The spec is valid and in force, and the kubeconfig can be used.',
-  InvalidSpec: 'A field of the spec cannot be understood; the region is not observed until it is corrected.',
+  SpecAccepted: 'The spec is valid and the kubeconfig is usable.',
+  InvalidSpec: 'A spec field is invalid. The region is not monitored until it is corrected.',
   RegionNotFound: 'The RegionHealth has only just been created; its cluster is not known yet.',
   KubeconfigSecretNotFound: "The Secret named by clusterRef does not exist in the operator's namespace.",
   KubeconfigInvalid: 'The kubeconfig in the Secret is missing or cannot be used; the message says why.',
   // Reachable
   ControlPlaneAnswers: 'The API server is ready and its nodes can be read.',
-  NoAnswer: 'The API server does not answer; this alone never makes a region Failed.',
+  NoAnswer: 'The API server is unreachable. This alone never makes a region Failed.',
   UntrustedCertificate:
     "The API server's certificate is not signed by the kubeconfig's authority, or has expired.",
   Unauthorized: 'The API server refuses the credentials of the kubeconfig.',
   Forbidden: 'The credentials of the kubeconfig do not allow listing nodes.',
-  NotReady: 'The API server answers that it is not ready or too busy.',
-  UnexpectedAnswer: 'Something answers that does not behave like an API server.',
-  NotAsked:
-    'There is no usable kubeconfig to ask the API server with, or its credentials cannot be obtained.',
+  NotReady: 'The API server reports that it is not ready or is overloaded.',
+  UnexpectedAnswer: 'The endpoint responds, but not like a Kubernetes API server.',
+  NotAsked: 'The API server was not queried because the kubeconfig or its credentials are unusable.',
   // CredentialsCurrent
-  CredentialsCurrent:
-    'The credentials of the kubeconfig are valid for more than a week, or do not say how long.',
+  CredentialsCurrent: "The kubeconfig's credentials are valid for more than a week, or have no known expiry.",
   CredentialsExpireSoon: 'The token or client certificate of the kubeconfig expires within a week.',
   CredentialsExpired: 'The token of the kubeconfig has expired.',
   // AccessRestricted
-  AccessRestricted: 'Only scenarios that spec.access names may protect and restore here.',
+  AccessRestricted: 'Only the scenarios listed in spec.access may protect and restore in this region.',
   OpenToAll:
-    'Whoever may create a DRScenario in any namespace can copy and restore everything here: set spec.access.',
+    'Any user who can create a DRScenario can copy and restore anything in this region. Set spec.access.',
   // Discovered
   ZonesDiscovered: "The region's zones have been read from its nodes, now or earlier.",
-  NoZonesSeen: 'No node of the region was ever seen in its cluster, so the region cannot be judged Failed.',
+  NoZonesSeen:
+    "No node with this region's label has been seen in the cluster, so the region cannot be marked Failed.",
   AnotherCluster:
-    'The kubeconfig leads to another cluster than the one that nodes of the region were seen in; nothing is concluded until it is put right.',
+    'The kubeconfig points to a different cluster than before. No verdict is given until it is corrected.',
   // Healthy
   RegionHealthy: 'All zones are healthy.',
   RegionDegraded: 'Some zones or probes fail or are slow, but not enough for the region to be failed.',
   RegionFailed: 'Enough zones have been failed for the configured time.',
-  ControlPlaneUnreachable:
-    'The control plane cannot be asked, and the probes do not say that the region is failed.',
-  NothingKnown: 'Neither nodes nor probes tell anything about the region.',
+  ControlPlaneUnreachable: 'The API server is unreachable, but the probes do not indicate a region failure.',
+  NothingKnown: 'Neither nodes nor probes provide any information about the region.',
   NoProbePassedYet:
-    'The region itself is well, but no probe of it has passed since it was declared or changed, so nothing tells whether users are served.',
+    'The nodes are healthy, but no probe has passed since it was added or changed, so it is unknown whether users are served.',
   ObserverIsolated:
-    'No watched region shows any sign of life, so the observer itself is probably cut off; nothing is concluded.',
+    'No monitored region is reachable, so the objective cluster itself is probably isolated. No verdict is given.',
   // Quorate
-  AllObserversCount: 'This cluster and every observer would notice the loss of the region.',
-  EnoughObserversCount: 'Some views do not count, but as many as the quorum needs do.',
-  WaitingForObservers: 'Observers were only just asked for the first time; a view counts once it has moved.',
+  AllObserversCount: 'This cluster and all observers are able to detect a failure of the region.',
+  EnoughObserversCount: 'Some observers cannot vote, but enough remain for a quorum.',
+  WaitingForObservers:
+    'The observers were just queried for the first time. An observer can vote once its view has been updated.',
   TooFewObservers:
-    'Fewer views count than the quorum needs: no failover starts by itself, while a person can start one.',
+    'Too few observers can vote to reach a quorum. Automatic failover is disabled; manual failover still works.',
   // Events only
-  RegionRecovered: 'A failed region has looked well for the configured time.',
+  RegionRecovered: 'A failed region has been healthy for `failure.recoverAfter`.',
   ZoneHealthy: 'A zone became healthy.',
   ZoneDegraded: 'A zone became degraded.',
   ZoneFailed: 'A zone became failed.',
-  ZoneUnknown: 'Nothing is known any more about a zone.',
+  ZoneUnknown: 'The state of a zone became unknown.',
 } as const satisfies Record<string, string>;
 
 export type RegionHealthReason = keyof typeof regionHealthReasons;
