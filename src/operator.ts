@@ -1,9 +1,9 @@
 /** Joins the parts of the operator and runs them: wiring, nothing else. */
 
 import { setMaxListeners } from 'node:events';
-import { LONGEST_READ } from './controllers/background-read.ts';
+import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
 import { createObserverLinks } from './controllers/region-health/observer-links.ts';
-import { type Clock, millis, minutes, seconds } from './domain/time.ts';
+import { type Clock, minutes, seconds } from './domain/time.ts';
 import type { BackoffPolicy, Random } from './kube/backoff.ts';
 import type { Cluster } from './kube/cluster.ts';
 import { createCluster } from './kube/cluster-client.ts';
@@ -13,6 +13,7 @@ import type { Connection } from './kube/kubeconfig.ts';
 import { type Leadership, runAsLeader } from './kube/leader-election.ts';
 import { LEASE_NAME, leaseLock } from './kube/lease-lock.ts';
 import type { Log } from './kube/log.ts';
+import type { Reconcile } from './kube/reconciler.ts';
 import { startRegionClusters } from './kube/region-clusters.ts';
 import type { RenewableCluster } from './kube/renewable-cluster.ts';
 import { createWorkQueue, RETRY_BACKOFF, type WorkQueue } from './kube/work-queue.ts';
@@ -31,12 +32,6 @@ export interface Ambient {
   readonly threads: number;
 }
 
-/** Moving the data of large volumes takes hours. */
-const CAPTURE_DEADLINE = minutes(6 * 60);
-/** Of one review of feasibility, or one look into a store: most of it may be the store's. */
-const REVIEW_DEADLINE = millis(LONGEST_READ + RUN_DEADLINE);
-/** Of one look at a standby; the first one writes the whole application. */
-const STANDBY_DEADLINE = minutes(15);
 /** Of the hooks of one step after a restore; each has a limit of its own, which the user sets. */
 const HOOKS_DEADLINE = minutes(6 * 60);
 /** Of a receiver of notifications that does not answer. */
@@ -94,6 +89,11 @@ interface Running extends Ambient {
   readonly leadership: Leadership;
 }
 
+interface Loop extends WorkerPool {
+  readonly queue: WorkQueue;
+  readonly reconcile: Reconcile;
+}
+
 async function runControllers(options: Options, running: Running, onSynced: () => void): Promise<void> {
   const { clock, random, log, metrics, leadership } = running;
   const { signal } = leadership;
@@ -108,17 +108,6 @@ async function runControllers(options: Options, running: Running, onSynced: () =
     points: queue('points'),
     drills: queue('drills'),
     executions: queue('executions'),
-    reviews: queue('reviews'),
-    captures: queue('captures'),
-    appearances: queue('appearances'),
-    standbys: queue('standbys'),
-    garbage: queue('garbage'),
-    volumes: queue('volumes'),
-    finds: queue('finds'),
-    gates: queue('gates'),
-    lookouts: queue('lookouts'),
-    names: queue('names'),
-    looks: queue('looks'),
     hooks: queue('hooks'),
     evidence: queue('evidence'),
     turns: queue('turns'),
@@ -135,36 +124,32 @@ async function runControllers(options: Options, running: Running, onSynced: () =
   const objectiveUid = await clusterUid(running.objective, log, signal);
   const { watched } = triggers;
   const observerLinks = createObserverLinks({ ...running, namespace: options.namespace });
-  const deps = { ...running, objectiveUid, watched, observerLinks };
+  const loops: Loop[] = [];
+  const declareJob: DeclareJob = (pool, create) => {
+    const jobQueue = queue(pool.name);
+    const job = create(jobQueue);
+    loops.push({ ...pool, queue: jobQueue, reconcile: job.reconcile });
+    return job;
+  };
+  const deps = { ...running, objectiveUid, watched, observerLinks, declareJob };
   const reconcilers = createReconcilers(options, deps, clusters, queues);
-  const run = (name: keyof typeof queues, workers: number, runDeadline = RUN_DEADLINE) =>
-    runController(
-      { name, queue: queues[name], workers, reconcile: reconcilers[name], log, clock, observer, runDeadline },
-      signal,
-    );
-  await Promise.all([
-    run('regions', 16),
-    run('scenarios', 8),
-    run('points', 2),
-    run('drills', 2),
-    run('executions', 8),
-    run('reviews', 4, REVIEW_DEADLINE),
-    run('captures', 8, CAPTURE_DEADLINE),
-    run('appearances', 2),
-    run('standbys', 2, STANDBY_DEADLINE),
-    run('garbage', 2),
-    // They only wait for mover Pods, which each region limits itself.
-    run('volumes', 64, CAPTURE_DEADLINE),
-    run('finds', 2, REVIEW_DEADLINE),
-    run('gates', 32, REVIEW_DEADLINE),
-    run('lookouts', 4),
-    run('names', 4),
-    run('looks', 4, REVIEW_DEADLINE),
-    run('hooks', 8, HOOKS_DEADLINE),
-    run('evidence', 2),
-    run('turns', 1),
-    run('news', 1),
-    run('deliveries', 4),
-  ]);
+  const addLoop = (name: keyof typeof queues, workers: number, deadline = RUN_DEADLINE): void => {
+    loops.push({ name, workers, deadline, queue: queues[name], reconcile: reconcilers[name] });
+  };
+  addLoop('regions', 16);
+  addLoop('scenarios', 8);
+  addLoop('points', 2);
+  addLoop('drills', 2);
+  addLoop('executions', 8);
+  addLoop('hooks', 8, HOOKS_DEADLINE);
+  addLoop('evidence', 2);
+  addLoop('turns', 1);
+  addLoop('news', 1);
+  addLoop('deliveries', 4);
+  await Promise.all(
+    loops.map(({ deadline = RUN_DEADLINE, ...loop }) =>
+      runController({ ...loop, log, clock, observer, runDeadline: deadline }, signal),
+    ),
+  );
   await observerLinks.close();
 }

@@ -1,22 +1,12 @@
 /** Gives every reconciler of the operator what it needs: wiring, nothing else. */
 
 import type { DRScenarioSpec } from './api/v1alpha1/dr-scenario.ts';
+import type { DeclareJob } from './controllers/background-jobs.ts';
 import { drExecutionReconciler } from './controllers/dr-execution/controller.ts';
 import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
 import { evidenceReconciler } from './controllers/dr-execution/write-evidence.ts';
-import { createCaptures } from './controllers/dr-scenario/capture/captures.ts';
-import { createAppearances } from './controllers/dr-scenario/capture/namespace-poller.ts';
-import { runCapture } from './controllers/dr-scenario/capture/run-capture.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
-import { createNameLooks } from './controllers/dr-scenario/dns/dns-checks.ts';
-import { createReviews } from './controllers/dr-scenario/feasibility/feasible-reviews.ts';
-import { createGateKeeper } from './controllers/dr-scenario/fencing/keeper.ts';
-import { createLookout } from './controllers/dr-scenario/fencing/lookout.ts';
-import { createDiscovery } from './controllers/dr-scenario/points/discovery.ts';
-import { createGarbage } from './controllers/dr-scenario/points/garbage.ts';
-import { createLooks } from './controllers/dr-scenario/preview/preview.ts';
-import { createStandbys } from './controllers/dr-scenario/standby/standbys.ts';
-import { createMaintenance } from './controllers/dr-scenario/volumes/maintenance.ts';
+import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
 import { drillGarbage } from './controllers/dr-test-cleanup.ts';
 import { failoverTurns } from './controllers/failover-queue/turns.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
@@ -54,21 +44,8 @@ import { ANTIPODE_VERSION } from './version.ts';
 /** Time one query to one authoritative DNS server may take. */
 const DNS_QUERY_TIMEOUT = seconds(2);
 
-/** Reviews, captures, appearances, standbys, garbage, volumes, finds, gates, lookouts and looks are triggered by scenarios alone, hooks, turns and evidence by executions, not by what is watched. */
-type OfScenarios =
-  | 'reviews'
-  | 'captures'
-  | 'appearances'
-  | 'standbys'
-  | 'garbage'
-  | 'volumes'
-  | 'finds'
-  | 'gates'
-  | 'lookouts'
-  | 'names'
-  | 'looks';
-export type AllQueues = Queues &
-  Readonly<Record<OfScenarios | 'hooks' | 'turns' | 'evidence' | 'deliveries', WorkQueue>>;
+/** Adds the queues that controllers fill to those that watches fill. The jobs of a scenario declare their own. */
+export type AllQueues = Queues & Readonly<Record<'hooks' | 'turns' | 'evidence' | 'deliveries', WorkQueue>>;
 
 export interface ReconcilerDeps {
   readonly clock: Clock;
@@ -83,6 +60,7 @@ export interface ReconcilerDeps {
   readonly leadership: Leadership;
   readonly watched: Watched;
   readonly observerLinks: ObserverLinks;
+  readonly declareJob: DeclareJob;
 }
 
 export function createReconcilers(
@@ -128,30 +106,12 @@ export function createReconcilers(
     removed: new Set<string>(),
     assertLeading: (): void => leadership.assertLeading(),
   };
-  const reviews = createReviews({ ...common, ...queues });
-  const standbys = createStandbys({ ...common, ...queues });
-  const garbage = createGarbage({ ...common, ...queues });
-  const maintenance = createMaintenance({ ...common, ...queues });
-  const finds = createDiscovery({ ...common, ...queues });
-  const lookout = createLookout({ ...common, ...queues });
-  const gates = createGateKeeper({
-    ...common,
-    ...queues,
-    lookout,
-    store: (spec) => stores.at(stores.place(spec)),
-  });
   const dns = {
     authority: authority({ timeout: DNS_QUERY_TIMEOUT }),
     resolveHost: hostResolver({ timeout: DNS_QUERY_TIMEOUT }),
   };
-  const nameLooks = createNameLooks({ ...common, ...queues, ...dns });
-  const looks = createLooks({ ...common, ...queues });
-  const captures = createCaptures({
-    ...queues,
-    clock,
-    run: (request, signal) => runCapture(request, common, signal),
-  });
-  const appearances = createAppearances({ ...common, ...queues });
+  const store = (spec: DRScenarioSpec) => stores.at(stores.place(spec));
+  const jobs = createScenarioJobs({ ...common, ...dns, store, scenarios: queues.scenarios }, deps.declareJob);
   const hooks = createHookRuns({ ...queues, clock });
   const turns = failoverTurns({ ...queues, clock, watched, limits: options.failovers });
   const { notify, namespace } = options;
@@ -175,34 +135,9 @@ export function createReconcilers(
       observerLinks: deps.observerLinks,
       lifetime: leadership.signal,
     }),
-    scenarios: drScenarioReconciler({
-      ...common,
-      metrics,
-      captures,
-      appearances,
-      reviews,
-      standbys,
-      garbage,
-      maintenance,
-      transfers,
-      finds,
-      gates,
-      nameLooks,
-      looks,
-    }),
+    scenarios: drScenarioReconciler({ ...common, metrics, jobs, transfers }),
     points: recoveryPointReconciler(common),
     drills: drillGarbage({ clusters, objectiveUid, log }),
-    captures: captures.reconcile,
-    appearances: appearances.reconcile,
-    reviews: reviews.reconcile,
-    standbys: standbys.reconcile,
-    garbage: garbage.reconcile,
-    volumes: maintenance.reconcile,
-    finds: finds.reconcile,
-    gates: gates.reconcile,
-    lookouts: lookout.reconcile,
-    names: nameLooks.reconcile,
-    looks: looks.reconcile,
     executions: drExecutionReconciler({
       ...common,
       ...dns,

@@ -1,4 +1,5 @@
 import { describe, expect, it } from 'vitest';
+import { manualClock } from '../../test/support/manual-clock.ts';
 import { seconds } from '../domain/time.ts';
 import { orAborted } from '../kube/deadline.ts';
 import { after, done, keyFromText } from '../kube/reconciler.ts';
@@ -45,6 +46,26 @@ describe('work beside the reconciles', () => {
     expect(told).toEqual([]);
   });
 
+  it('reuses a recent result for the same input, and runs again when the input changes or the result expires', async () => {
+    const clock = manualClock();
+    const inputs: string[] = [];
+    const { jobs } = running({
+      work: async (request) => `run ${inputs.push(request)}`,
+      cache: { clock, inputKey: (request) => request, refreshAfter: () => seconds(10) },
+    });
+    const run = async (request: string) => {
+      jobs.start(key, request);
+      await jobs.reconcile(key, signal);
+    };
+    await run('a');
+    await clock.advance(seconds(9));
+    await run('a');
+    expect(inputs).toEqual(['a']);
+    await run('b');
+    await clock.advance(seconds(10));
+    await run('b');
+    expect(inputs).toEqual(['a', 'b', 'b']);
+  });
   it('does nothing without a request', async () => {
     const { jobs, queued } = running();
     jobs.start(key, undefined);

@@ -1,46 +1,71 @@
 /**
- * Work that takes longer than a reconcile. Who needs it starts a job for a key, takes
- * what has come of it so far, and never waits for a cluster. A queue of its own bounds
- * how many run at once. Of the two things that are kept for a key each has one writer,
- * so nobody loses what the other says: the request is the caller's, the result the job's.
+ * Runs work that takes longer than a reconcile. The caller starts a job for a key, gets the latest result, and never
+ * waits for a cluster. A dedicated queue limits how many jobs run at once. Only the caller writes the request and only
+ * the job writes the result, so neither overwrites the other.
  */
+import { between, type Clock, type Millis, type Tick } from '../domain/time.ts';
 import { follow } from '../kube/deadline.ts';
 import { done, type Key, keyText, type Next, type Reconcile } from '../kube/reconciler.ts';
 import type { WorkQueue } from '../kube/work-queue.ts';
 
+export interface WorkerPool {
+  /** Names the queue in logs and metrics. */
+  readonly name: string;
+  readonly workers: number;
+  /** The time limit for one run. Default: `RUN_DEADLINE`. */
+  readonly deadline?: Millis;
+}
+
+/** Creates the queue of a pool, builds the job on it, and registers the job's `reconcile` with the pool's workers. */
+export type DeclareJob = <Declared extends { readonly reconcile: Reconcile }>(
+  pool: WorkerPool,
+  create: (queue: WorkQueue) => Declared,
+) => Declared;
+
 export interface BackgroundJobs<Request, Result> {
   /**
-   * Starts the job of a key, or has it go on with this request.
-   * @param request undefined: nothing is started, and what runs is broken off
-   * @returns the result by now
+   * Starts the job for a key, or replaces its request.
+   * @param request undefined aborts the current run and keeps the last result
+   * @returns the latest result
    */
   start(key: Key, request: Request | undefined): Result | undefined;
-  /** Breaks off what runs, and forgets its result. */
+  /** Aborts the current run and discards the result. */
   cancel(key: Key): void;
-  /** Works on the request of one key, for the loop of the queue. */
+  /** Processes the request for one key. Called by the queue's workers. */
   readonly reconcile: Reconcile;
 }
 
-export interface BackgroundJobsDeps<Request, Result> {
+export interface JobQueues {
   readonly queue: Pick<WorkQueue, 'add'>;
-  /** Told of a key when its result is another. */
+  /** Receives a key when its result changes. */
   readonly callers: Pick<WorkQueue, 'add'>;
-  /** One piece of the work; answers `result` itself when there is nothing new. */
+}
+
+export interface BackgroundJobsDeps<Request, Result> extends JobQueues {
+  /** Performs one run. Returns `result` itself if nothing has changed. */
   readonly work: (
     request: Request,
     result: Result | undefined,
     signal: AbortSignal,
   ) => Promise<Result | undefined>;
-  /** Default: the job is done until it is started again. */
+  /** Skips `work` while the input is unchanged and the last run ended less than `refreshAfter` ago. */
+  readonly cache?: {
+    readonly clock: Pick<Clock, 'tick'>;
+    readonly inputKey: (request: Request) => string;
+    readonly refreshAfter: (result: Result) => Millis;
+  };
+  /** Schedules the next run. Default: none until the job is started again. */
   readonly next?: (result: Result | undefined) => Next;
-  /** What is requested when a job is started again before it is done. Default: the newer request. */
+  /** Combines a new request with the previous one. Default: the new request. */
   readonly merged?: (request: Request, before: Request | undefined) => Request;
 }
 
 interface Job<Request, Result> {
   request: Request | undefined;
   result: Result | undefined;
-  /** Breaks off what runs. */
+  /** The last completed run. Only recorded for jobs with a `cache`. */
+  lastRun?: { readonly inputKey: string; readonly endedAt: Tick };
+  /** Aborts the current run. */
   stop: AbortController;
 }
 
@@ -55,46 +80,53 @@ export function createBackgroundJobs<Request, Result>(
       const job = jobs.get(name) ?? { request: undefined, result: undefined, stop: new AbortController() };
       jobs.set(name, job);
       job.request = request === undefined ? undefined : merged(request, job.request);
-      if (request === undefined) breakOff(job);
+      if (request === undefined) abortRun(job);
       else queue.add(name);
       return job.result;
     },
     cancel(key) {
       const job = jobs.get(keyText(key));
       jobs.delete(keyText(key));
-      if (job !== undefined) breakOff(job);
+      if (job !== undefined) abortRun(job);
     },
     async reconcile(key, signal) {
       const job = jobs.get(keyText(key));
-      return job?.request === undefined ? done : workOn(key, job, job.request, deps, signal);
+      return job?.request === undefined ? done : runJob(key, job, job.request, deps, signal);
     },
   };
 }
 
-async function workOn<Request, Result>(
+async function runJob<Request, Result>(
   key: Key,
   job: Job<Request, Result>,
   request: Request,
-  { work, callers, next = () => done }: BackgroundJobsDeps<Request, Result>,
+  { work, cache, callers, next = () => done }: BackgroundJobsDeps<Request, Result>,
   signal: AbortSignal,
 ): Promise<Next> {
-  const { result, stop: stopped } = job;
+  const { result, lastRun, stop: cancellation } = job;
+  const isFresh =
+    cache !== undefined &&
+    result !== undefined &&
+    lastRun?.inputKey === cache.inputKey(request) &&
+    between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
+  if (isFresh) return next(result);
   const stop = new AbortController();
-  const undo = [follow(signal, stop), follow(stopped.signal, stop)];
+  const subscriptions = [follow(signal, stop), follow(cancellation.signal, stop)];
   try {
     job.result = await work(request, result, stop.signal);
   } catch (error) {
     signal.throwIfAborted();
-    if (!stopped.signal.aborted) throw error;
+    if (!cancellation.signal.aborted) throw error;
     return done;
   } finally {
-    for (const each of undo) each();
+    for (const unsubscribe of subscriptions) unsubscribe();
   }
+  if (cache !== undefined) job.lastRun = { inputKey: cache.inputKey(request), endedAt: cache.clock.tick() };
   if (job.result !== result) callers.add(keyText(key));
   return next(job.result);
 }
 
-function breakOff(job: Job<unknown, unknown>): void {
+function abortRun(job: Job<unknown, unknown>): void {
   job.stop.abort(new Error('the job was cancelled'));
   job.stop = new AbortController();
 }

@@ -187,18 +187,18 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
   };
   const reviews = createReviews({
     ...common,
-    reviews: { add: () => void (woken.reviews += 1) },
-    scenarios: { add: () => void (woken.scenarios += 1) },
+    queue: { add: () => void (woken.reviews += 1) },
+    callers: { add: () => void (woken.scenarios += 1) },
   });
   const appearances = createAppearances({
     ...common,
-    appearances: { add: ignore },
-    scenarios: { add: ignore },
+    queue: { add: ignore },
+    callers: { add: ignore },
   });
-  const finds = createDiscovery({ ...common, finds: { add: ignore }, scenarios: { add: ignore } });
+  const finds = createDiscovery({ ...common, queue: { add: ignore }, callers: { add: ignore } });
   const captures = createCaptures({
-    captures: { add: ignore },
-    scenarios: { add: () => void (ended += 1) },
+    queue: { add: ignore },
+    callers: { add: () => void (ended += 1) },
     clock,
     run: (request, stop) =>
       runCapture(
@@ -214,8 +214,6 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     objectiveRegion: async () => 'us-east-1',
     accessPolicy: OPEN_TO_ALL,
     announcer: { announce: unexpected },
-    captures,
-    appearances,
     events: { record: (_, type, reason) => void events.push(`${type} ${reason}`) },
     metrics: {
       ...metrics,
@@ -226,26 +224,30 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
         metrics.scenario(name, facts);
       },
     },
-    reviews,
-    garbage: {
-      start: (_, request) => {
-        cleared.push(request?.point);
-        for (const name of request?.listed ?? []) spared.add(name);
-        return undefined;
+    jobs: {
+      captures,
+      namespacePoller: appearances,
+      feasibility: reviews,
+      garbageCollection: {
+        start: (_, request) => {
+          cleared.push(request?.point);
+          for (const name of request?.listed ?? []) spared.add(name);
+          return undefined;
+        },
+        cancel: ignore,
       },
-      cancel: ignore,
+      discovery: finds,
+      fencing: {
+        start: () => undefined,
+        hasLooked: () => true,
+        cancel: ignore,
+      },
+      dnsChecks: { start: () => undefined, cancel: ignore },
+      preview: { start: () => undefined, cancel: ignore },
+      volumeMaintenance: { start: () => undefined, cancel: ignore },
+      standby: { start: () => undefined, cancel: ignore },
     },
-    finds,
-    gates: {
-      start: () => undefined,
-      hasLooked: () => true,
-      cancel: ignore,
-    },
-    nameLooks: { start: () => undefined, cancel: ignore },
-    looks: { start: () => undefined, cancel: ignore },
-    maintenance: { start: () => undefined, cancel: ignore },
     transfers: { of: () => [] },
-    standbys: { start: () => undefined, cancel: ignore },
     engines: { forget: ({ namespace, name }) => void forgotten.push(`${namespace}/${name}`) },
     assertLeading: ignore,
   });

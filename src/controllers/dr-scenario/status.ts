@@ -15,6 +15,7 @@ import { newestFirst } from '../../domain/protection/point-order.ts';
 import { placing } from '../../domain/protection/point-store.ts';
 import { elsewhereOnly, unprovenOnly } from '../../domain/protection/verified-points.ts';
 import { elapsed, type Instant } from '../../domain/time.ts';
+import type { ExecutionView } from '../executions.ts';
 import type { CaptureState } from './capture/captures.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
@@ -30,7 +31,6 @@ import type { Decision } from './decide.ts';
 import { dnsCondition, type NamesOutcome } from './dns/dns-condition.ts';
 import { proofOf } from './dr-test/schedule.ts';
 import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/feasible-view.ts';
-import { lastExecution } from './last-execution.ts';
 import type { Discovered } from './points/discovery.ts';
 import { pointsAfter } from './points/points-after.ts';
 import { intactCondition, vanishedAfter } from './points/vanished.ts';
@@ -235,4 +235,27 @@ function warningsOf(warnings: readonly string[]): { warnings?: string[] } {
   return warnings.length === 0
     ? {}
     : { warnings: warnings.slice(0, 16).map((warning) => warning.slice(0, 1024)) };
+}
+
+/** Sorts an execution that has not started yet after all others. */
+const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): string =>
+  startedAt ?? finishedAt ?? '~';
+
+/** The newest execution, and the RPO and RTO that the newest successful failover achieved. */
+function lastExecution(world: ScenarioWorld, before: DRScenarioStatus) {
+  const ordered = world.executions.toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
+  const last = ordered.at(-1);
+  // A failed execution also has a report, but it achieved no RPO or RTO.
+  const report = ordered.findLast(
+    ({ spec, status }) =>
+      spec.kind === 'Failover' && status.phase === 'Succeeded' && status.report !== undefined,
+  )?.status.report;
+  return {
+    lastExecution:
+      last === undefined
+        ? before.lastExecution
+        : { name: last.name, kind: last.spec.kind, phase: last.status.phase ?? 'Pending' },
+    rpo: report === undefined ? before.rpo : { achievedMillis: report.achievedRpoMillis },
+    rto: report === undefined ? before.rto : { ...before.rto, achievedMillis: report.achievedRtoMillis },
+  };
 }

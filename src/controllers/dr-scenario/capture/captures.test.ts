@@ -16,8 +16,8 @@ function running() {
   const queued: string[] = [];
   let passed = 0;
   const captures = createCaptures({
-    captures: { add: (name) => void queued.push(name) },
-    scenarios: { add: (name) => void woken.push(name) },
+    queue: { add: (name) => void queued.push(name) },
+    callers: { add: (name) => void woken.push(name) },
     clock: { now: () => instant(0), tick: () => tick(passed) },
     run: async ({ spec }, stop) => {
       const name = spec.resources.namespaces[0] ?? '';
@@ -135,7 +135,7 @@ it('breaks off a capture that is withdrawn, tells nothing of it, and takes the n
   request('a', 1);
   const run = begin('a');
 
-  captures.withdraw(key('a'));
+  captures.cancel(key('a'));
 
   expect(await run).toEqual({ kind: 'done' });
   expect(captures.outcome(key('a'))).toBeUndefined();
@@ -149,7 +149,7 @@ it('forgets a desired that is taken back before it began', async () => {
   const { captures, request, begin, started } = running();
   request('a', 1);
 
-  captures.withdraw(key('a'));
+  captures.cancel(key('a'));
   await begin('a');
 
   expect(started).toEqual([]);

@@ -15,7 +15,7 @@ import {
 import { between, type Clock, type Instant, type Tick } from '../../../domain/time.ts';
 import { follow } from '../../../kube/deadline.ts';
 import { done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
+import type { JobQueues } from '../../background-jobs.ts';
 import type { Subject } from './capture.ts';
 import type { CaptureEnd } from './run-capture.ts';
 
@@ -40,7 +40,7 @@ export interface Captures {
   /** Asks for a capture, or renews what was asked while it waits; nothing while one runs. */
   request(key: Key, desired: DesiredCapture): void;
   /** Takes the request back, and breaks off what runs: an execution goes before any capture. */
-  withdraw(key: Key): void;
+  cancel(key: Key): void;
   state(key: Key): CaptureState;
   /** The outcome of the last capture, until it is acknowledged. */
   outcome(key: Key): CaptureEnd | undefined;
@@ -53,10 +53,8 @@ export interface Captures {
   readonly reconcile: Reconcile;
 }
 
-export interface CapturesDeps {
-  readonly captures: Pick<WorkQueue, 'add'>;
-  /** Told of a scenario when its capture starts and ends. */
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+/** `callers` receives a scenario when its capture starts and when it ends. */
+export interface CapturesDeps extends JobQueues {
   /** Rejects only when it is aborted. */
   readonly run: (desired: DesiredCapture, signal: AbortSignal) => Promise<CaptureEnd>;
   readonly clock: Pick<Clock, 'now' | 'tick'>;
@@ -83,7 +81,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
   };
   const lookAgain = (region: string): void => {
     for (const [key, { desired, running }] of slots)
-      if (running === undefined && regionOf(desired) === region) deps.captures.add(key);
+      if (running === undefined && regionOf(desired) === region) deps.queue.add(key);
   };
   return {
     request(key, desired) {
@@ -91,9 +89,9 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const slot = slots.get(name);
       if (slot === undefined) slots.set(name, { desired, running: undefined });
       else if (slot.running === undefined) slot.desired = desired;
-      deps.captures.add(name);
+      deps.queue.add(name);
     },
-    withdraw(key) {
+    cancel(key) {
       const name = keyText(key);
       const slot = slots.get(name);
       outcomes.delete(name);
@@ -117,7 +115,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const stop = new AbortController();
       const unfollow = follow(signal, stop);
       slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
-      deps.scenarios.add(name);
+      deps.callers.add(name);
       try {
         outcomes.set(name, await deps.run(slot.desired, stop.signal));
       } catch (error) {
@@ -126,7 +124,7 @@ export function createCaptures(deps: CapturesDeps): Captures {
       } finally {
         unfollow();
         slots.delete(name);
-        deps.scenarios.add(name);
+        deps.callers.add(name);
         lookAgain(regionOf(slot.desired));
       }
       return done;

@@ -11,21 +11,18 @@ import type { Clusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { after, done, type Key, type Reconcile } from '../../../kube/reconciler.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
-import { createBackgroundJobs } from '../../background-jobs.ts';
+import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { ScenarioWorld } from '../world.ts';
 
 export interface Appearances {
   /** What is remembered of the captures of a scenario, with what has changed in the source since. */
   look(key: Key, world: ScenarioWorld, cache: PastCaptures | undefined): PastCaptures;
-  forget(key: Key): void;
+  cancel(key: Key): void;
   /** For the loop of the queue `appearances`. */
   readonly reconcile: Reconcile;
 }
 
-export interface AppearancesDeps {
-  readonly appearances: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+export interface AppearancesDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
 }
 
@@ -36,10 +33,10 @@ interface Awaited {
 
 const PAUSE = seconds(3);
 
-export function createAppearances({ appearances, scenarios, clusters }: AppearancesDeps): Appearances {
+export function createAppearances({ queue, callers, clusters }: AppearancesDeps): Appearances {
   const jobs = createBackgroundJobs<Awaited, readonly string[]>({
-    queue: appearances,
-    callers: scenarios,
+    queue,
+    callers,
     work: async (awaited, before = [], signal) => {
       const present = await presentOf(awaited, clusters, signal);
       return present.join() === before.join() ? before : present;
@@ -56,7 +53,7 @@ export function createAppearances({ appearances, scenarios, clusters }: Appearan
       const present = jobs.start(key, isAwaited ? { region, names } : undefined) ?? [];
       return afterLook(cache, { isUnreachable: isAway, present });
     },
-    forget: (key) => jobs.cancel(key),
+    cancel: (key) => jobs.cancel(key),
     reconcile: jobs.reconcile,
   };
 }

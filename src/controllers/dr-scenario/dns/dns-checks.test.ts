@@ -16,8 +16,8 @@ function answering(first: string) {
   let asked = 0;
   const clock = manualClock();
   const looks = createNameLooks({
-    names: { add: () => undefined },
-    scenarios: { add: () => undefined },
+    queue: { add: () => undefined },
+    callers: { add: () => undefined },
     authority: {
       ask: async (): Promise<ServerView[]> => {
         asked += 1;

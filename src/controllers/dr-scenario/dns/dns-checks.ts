@@ -10,9 +10,8 @@ import { aliasOf } from '../../../domain/dns/alias.ts';
 import { needsHosts } from '../../../domain/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
 import { classifyName, type SeenName } from '../../../domain/dns/movable.ts';
-import { between, type Clock, minutes, seconds, type Tick } from '../../../domain/time.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type Clock, minutes, seconds } from '../../../domain/time.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { ScenarioWorld } from '../world.ts';
 
 export interface NamesRequest {
@@ -27,14 +26,11 @@ export interface NamesLook {
   readonly names: readonly SeenName[];
   /** Tells looks at other answers apart. */
   readonly question: string;
-  readonly at: Tick;
 }
 
 export type NameLooks = BackgroundJobs<NamesRequest, NamesLook>;
 
-export interface NameLooksDeps {
-  readonly names: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+export interface NameLooksDeps extends JobQueues {
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly clock: Clock;
@@ -55,9 +51,15 @@ export function namesRequestOf(
 
 export function createNameLooks(deps: NameLooksDeps): NameLooks {
   const jobs = createBackgroundJobs<NamesRequest, NamesLook>({
-    queue: deps.names,
-    callers: deps.scenarios,
-    work: (request, before, signal) => look(request, before, deps, signal),
+    queue: deps.queue,
+    callers: deps.callers,
+    work: (request, _last, signal) => look(request, deps, signal),
+    cache: {
+      clock: deps.clock,
+      inputKey: questionOf,
+      refreshAfter: ({ names }) =>
+        names.every(({ state }) => state === 'ready') ? REST : REST_WHILE_NOT_READY,
+    },
   });
   return {
     ...jobs,
@@ -71,25 +73,14 @@ export function createNameLooks(deps: NameLooksDeps): NameLooks {
 
 const questionOf = ({ spec, names }: NamesRequest): string => JSON.stringify([spec.dns, names]);
 
-async function look(
-  request: NamesRequest,
-  before: NamesLook | undefined,
-  deps: NameLooksDeps,
-  signal: AbortSignal,
-): Promise<NamesLook> {
-  const { clock } = deps;
-  const question = questionOf(request);
-  if (before?.question === question) {
-    const isReady = before.names.every(({ state }) => state === 'ready');
-    if (between(before.at, clock.tick()) < (isReady ? REST : REST_WHILE_NOT_READY)) return before;
-  }
+async function look(request: NamesRequest, deps: NameLooksDeps, signal: AbortSignal): Promise<NamesLook> {
   const seen = await Promise.all(
     request.spec.dns.records.map(async (record) => {
       const name = request.names.find(({ hostname }) => hostname === record.hostname);
       return name === undefined ? [] : [await lookAt(record, name, request, deps, signal)];
     }),
   );
-  return { names: seen.flat(), question, at: clock.tick() };
+  return { names: seen.flat(), question: questionOf(request) };
 }
 
 async function lookAt(

@@ -3,7 +3,7 @@ import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { AUTOMATIC_LABEL } from '../../../domain/execution/admit.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { KubeError } from '../../../kube/errors.ts';
+import { createUnlessThere } from '../../../kube/create-unless-there.ts';
 import type { ScenarioWorld } from '../world.ts';
 
 /** Creates the execution of an automatic failover; the same failure makes the same name, so again is harmless. */
@@ -21,9 +21,5 @@ export async function startFailover(
     metadata: { name: start.name, ...inNamespace, labels: { [AUTOMATIC_LABEL]: 'true' } },
     spec: start.spec,
   };
-  try {
-    await objective.create(execution, signal);
-  } catch (error) {
-    if (!(error instanceof KubeError && error.code === 'AlreadyExists')) throw error;
-  }
+  await createUnlessThere(execution, objective, signal);
 }

@@ -1,25 +1,19 @@
 /** Runs the reviews of feasibility beside the scenarios' own reconciles, a few seconds of each at a time. */
 import { millis } from '../../../domain/time.ts';
 import { after, done } from '../../../kube/reconciler.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { type FeasibilityCache, type ReviewDeps, review } from './feasible.ts';
 import type { Question } from './question.ts';
 
 export type Reviews = BackgroundJobs<Question, FeasibilityCache>;
 
-export interface ReviewsDeps extends ReviewDeps {
-  readonly reviews: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
-}
-
 /** Room for others between two passes over one large point. */
 const GO_ON = millis(100);
 
-export function createReviews(deps: ReviewsDeps): Reviews {
+export function createReviews(deps: ReviewDeps & JobQueues): Reviews {
   return createBackgroundJobs({
-    queue: deps.reviews,
-    callers: deps.scenarios,
+    queue: deps.queue,
+    callers: deps.callers,
     work: (question, cache, signal) => review(question, cache, deps, signal),
     next: (cache) => (cache?.underWay === undefined ? done : after(GO_ON)),
     merged: withFingerprint,

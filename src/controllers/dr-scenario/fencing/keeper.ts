@@ -3,8 +3,7 @@ import { isDeepStrictEqual } from 'node:util';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { gateRights } from '../../../fencing/rbac.ts';
 import { after, type Key, keyText } from '../../../kube/reconciler.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { keepGates } from './keep-gates.ts';
 import type { KeeperDeps } from './look-at-gates.ts';
 import type { Lookout } from './lookout.ts';
@@ -16,9 +15,7 @@ export interface GateKeeper extends BackgroundJobs<GateRequest, KeptGates> {
   hasLooked(request: GateRequest): boolean;
 }
 
-interface Given extends Omit<KeeperDeps, 'rights'> {
-  readonly gates: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+interface Given extends Omit<KeeperDeps, 'rights'>, JobQueues {
   readonly lookout: Omit<Lookout, 'reconcile'>;
 }
 
@@ -56,8 +53,8 @@ export function createGateKeeper(given: Given): GateKeeper {
     return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);
   };
   const jobs = createBackgroundJobs<GateRequest, KeptGates>({
-    queue: given.gates,
-    callers: given.scenarios,
+    queue: given.queue,
+    callers: given.callers,
     work: async (request, before, signal) => {
       const name = keyText(request.scenario);
       const [last, at, access] = [looks.get(name), clock.tick(), accessOf(request)];

@@ -12,8 +12,8 @@ function setUp() {
   const lookout = createLookout({
     clusters: { region: (name) => ({ kind: 'available', cluster: partialCluster(name, { raw }) }) },
     clock: manualClock(),
-    lookouts: { addAfter: (region) => queued.add(region) },
-    gates: { add: (scenario) => woken.push(scenario) },
+    queue: { addAfter: (region) => queued.add(region) },
+    callers: { add: (scenario) => woken.push(scenario) },
   });
   const look = () => lookout.reconcile({ name: 'eu-west' }, new AbortController().signal);
   return { lookout, look, raw, woken, queued };

@@ -14,9 +14,9 @@ export interface LookoutDeps {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Clock;
   /** That of `reconcile`, by names of regions. */
-  readonly lookouts: Pick<WorkQueue, 'addAfter'>;
+  readonly queue: Pick<WorkQueue, 'addAfter'>;
   /** Told of each scenario whose region has answered. */
-  readonly gates: Pick<WorkQueue, 'add'>;
+  readonly callers: Pick<WorkQueue, 'add'>;
 }
 
 /** Scenarios are `namespace/name`. */
@@ -35,7 +35,7 @@ export function createLookout(deps: LookoutDeps): Lookout {
       awaited.delete(scenario);
       if (region === undefined) return;
       awaited.set(scenario, region);
-      deps.lookouts.addAfter(region, EVERY);
+      deps.queue.addAfter(region, EVERY);
     },
     isWaiting: (scenario) => awaited.has(scenario),
     async reconcile({ name }, signal) {
@@ -43,7 +43,7 @@ export function createLookout(deps: LookoutDeps): Lookout {
       if (await isSilent(name, deps, signal)) return after(EVERY);
       for (const scenario of waitingFor(name)) {
         awaited.delete(scenario);
-        deps.gates.add(scenario);
+        deps.callers.add(scenario);
       }
       return done;
     },

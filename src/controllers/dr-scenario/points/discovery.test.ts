@@ -39,8 +39,8 @@ beforeEach(() => {
   looks = 0;
   told = 0;
   finds = createDiscovery({
-    finds: { add: () => undefined },
-    scenarios: { add: () => void (told += 1) },
+    queue: { add: () => undefined },
+    callers: { add: () => void (told += 1) },
     engine: () => ({
       points: async () => {
         looks += 1;

@@ -5,23 +5,14 @@
  * since a store may be slow or away, and ever less often while there is nothing.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import {
-  between,
-  type Clock,
-  type Millis,
-  millis,
-  minutes,
-  seconds,
-  type Tick,
-} from '../../../domain/time.ts';
+import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/time.ts';
 import type { Log } from '../../../kube/log.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
 import { placeKey } from '../../../store/stores.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { ReadTimeoutError, readBounded } from '../../background-read.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
@@ -38,16 +29,13 @@ export interface Discovered {
   readonly problem: string | undefined;
   /** Of the store that was looked into. */
   readonly place: string;
-  readonly at: Tick;
   /** No look before that time is over. */
   readonly rest: Millis;
 }
 
 export type Discovery = BackgroundJobs<DiscoveryRequest, Discovered>;
 
-export interface DiscoveryDeps {
-  readonly finds: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+export interface DiscoveryDeps extends JobQueues {
   readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'points'>;
   readonly clock: Clock;
   readonly log: Log;
@@ -68,8 +56,13 @@ export function discoveryRequestOf(
 
 export function createDiscovery(deps: DiscoveryDeps): Discovery {
   const jobs = createBackgroundJobs<DiscoveryRequest, Discovered>({
-    queue: deps.finds,
-    callers: deps.scenarios,
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: {
+      clock: deps.clock,
+      inputKey: ({ spec }) => placeKey(spec.replication.store),
+      refreshAfter: ({ rest }) => rest,
+    },
     work: (request, before, signal) => look(request, before, deps, signal),
   });
   return {
@@ -92,7 +85,6 @@ async function look(
   const { clock } = deps;
   const place = placeKey(spec.replication.store);
   const isSame = before?.place === place;
-  if (isSame && between(before.at, clock.tick()) < before.rest) return before;
   const rest = isSame ? millis(Math.min(2 * before.rest, LONGEST_REST)) : FIRST_REST;
   const name = `${scenario.namespace}/${scenario.name}`;
   const read = (bounded: AbortSignal) => deps.engine(spec).points(scenario, bounded);
@@ -100,10 +92,10 @@ async function look(
     const points = await readBounded(`the list of recovery points of ${name}`, read, clock, signal);
     if (points.length > 0)
       deps.log.info({ scenario: name, points: points.length }, 'found recovery points that were not listed');
-    return { points, problem: undefined, place, at: clock.tick(), rest };
+    return { points, problem: undefined, place, rest };
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof ReadTimeoutError) || signal.aborted) throw error;
     deps.log.warn({ scenario: name, problem: error.message }, 'the store is looked into again later');
-    return { points: [], problem: error.message, place, at: clock.tick(), rest };
+    return { points: [], problem: error.message, place, rest };
   }
 }

@@ -22,7 +22,7 @@ function collecting(answers: Readonly<Record<string, string>> = {}, away: readon
       : { kind: 'available', cluster: partialCluster(name, {}) };
   const ignore = () => undefined;
   const garbage = createGarbage({
-    garbage: { add: ignore },
+    queue: { add: ignore },
     engine: () => ({
       collectGarbage: async (_, { name }) => {
         asked.push(name);

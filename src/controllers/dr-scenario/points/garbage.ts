@@ -30,7 +30,7 @@ export interface Cleared {
 export type Garbage = BackgroundJobs<GarbageRequest, Cleared>;
 
 export interface GarbageDeps {
-  readonly garbage: Pick<WorkQueue, 'add'>;
+  readonly queue: Pick<WorkQueue, 'add'>;
   readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'collectGarbage'>;
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Pick<Clock, 'tick'>;
@@ -42,7 +42,7 @@ const CLEAR_AGAIN = minutes(10);
 
 export function createGarbage(deps: GarbageDeps): Garbage {
   return createBackgroundJobs({
-    queue: deps.garbage,
+    queue: deps.queue,
     // Nothing of it is shown.
     callers: { add: () => undefined },
     work: (request, cleared, signal) => clear(request, cleared, deps, signal),

@@ -44,8 +44,8 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
           return survey();
         },
       }),
-    looks: { add: () => undefined },
-    scenarios: { add: () => undefined },
+    queue: { add: () => undefined },
+    callers: { add: () => undefined },
   });
   const request = () =>
     lookRequestOf(world, decide(world, nothingRemembered, { tick: clock.tick(), instant: clock.now() }));

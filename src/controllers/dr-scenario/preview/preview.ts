@@ -7,12 +7,11 @@ import { accessProblem } from '../../../domain/access.ts';
 import { type GraphRecord, recordOf } from '../../../domain/graph/render/record.ts';
 import { compareText } from '../../../domain/graph/sorting.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { between, type Clock, minutes, seconds, type Tick, toRfc3339 } from '../../../domain/time.ts';
+import { type Clock, minutes, seconds, toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster, Clusters } from '../../../kube/cluster.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
 import type { Engine } from '../../../replication/engine.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import { explain, type Failure, refusedCapture } from '../capture/capture-by.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
@@ -34,17 +33,14 @@ export interface Seen {
 
 export interface Look {
   readonly generation: number;
-  readonly at: Tick;
   readonly found: Seen | Failure;
 }
 
 export type Looks = BackgroundJobs<LookRequest, Look>;
 
-export interface LookDeps {
+export interface LookDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'survey'>;
-  readonly looks: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
   readonly clock: Clock;
 }
 
@@ -84,21 +80,22 @@ export const answerTo = (
   request !== undefined && request.generation === look?.generation ? look.found : undefined;
 
 export function createLooks(deps: LookDeps): Looks {
-  return createBackgroundJobs({
-    queue: deps.looks,
-    callers: deps.scenarios,
-    work: async (request, before, signal) => {
-      if (before !== undefined && !isDue(before, request, deps.clock.tick())) return before;
+  return createBackgroundJobs<LookRequest, Look>({
+    queue: deps.queue,
+    callers: deps.callers,
+    cache: {
+      clock: deps.clock,
+      inputKey: ({ generation }) => String(generation),
+      refreshAfter: ({ found }) => (found.kind === 'seen' ? AGAIN : RETRY),
+    },
+    work: async (request, _last, signal) => {
       const found = await lookAt(request, deps, signal).catch((error: unknown) =>
         explain(error, request.spec),
       );
-      return { generation: request.generation, at: deps.clock.tick(), found };
+      return { generation: request.generation, found };
     },
   });
 }
-
-const isDue = ({ generation, at, found }: Look, request: LookRequest, now: Tick): boolean =>
-  generation !== request.generation || between(at, now) >= (found.kind === 'seen' ? AGAIN : RETRY);
 
 /** @throws KubeError, InvalidRulesError */
 async function lookAt(

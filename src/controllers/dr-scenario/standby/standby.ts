@@ -14,6 +14,7 @@ import type { EventRecorder } from '../../../kube/events.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Removal, StandbyReport } from '../../../replication/standby-report.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import type { ActDeps } from '../deps.ts';
@@ -124,10 +125,22 @@ function awayOf(world: ScenarioWorld, region: string): string | undefined {
 }
 
 /**
+ * An execution that starts cancels this job. Requests that are still in flight at that moment cannot change objects
+ * that the execution has activated (see replication/restore/standby/guard.ts).
+ */
+export function createStandbys(deps: StandbyDeps & JobQueues): BackgroundJobs<StandbyRequest, StandbyCache> {
+  return createBackgroundJobs({
+    queue: deps.queue,
+    callers: deps.callers,
+    work: (request, cache, signal) => look(request, cache, deps, signal),
+  });
+}
+
+/**
  * One look, if one is due; else `cache` itself. What goes wrong is an answer
  * `unknown`; thrown is only the abort of `signal`, and the loss of the lease.
  */
-export async function look(
+async function look(
   request: StandbyRequest,
   cache: StandbyCache | undefined,
   deps: StandbyDeps,

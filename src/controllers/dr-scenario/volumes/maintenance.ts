@@ -15,12 +15,11 @@ import type { Clusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { keyText } from '../../../kube/reconciler.ts';
-import type { WorkQueue } from '../../../kube/work-queue.ts';
 import { type Engine, type MaintenanceRequest, PointDamagedError } from '../../../replication/engine.ts';
 import { InvalidTransformsError } from '../../../replication/points/transformed-point.ts';
 import type { Maintained, RestoreResults } from '../../../replication/volumes/methods/method.ts';
 import { StoreError } from '../../../store/store.ts';
-import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Decision } from '../decide.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
@@ -44,9 +43,7 @@ export interface MaintenanceResult {
 
 export type Maintenance = BackgroundJobs<Request, MaintenanceResult>;
 
-export interface MaintenanceDeps {
-  readonly volumes: Pick<WorkQueue, 'add'>;
-  readonly scenarios: Pick<WorkQueue, 'add'>;
+export interface MaintenanceDeps extends JobQueues {
   readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'maintainVolumes'>;
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Pick<Clock, 'tick'>;
@@ -74,8 +71,8 @@ export function maintenanceRequestOf(
 
 export function createMaintenance(deps: MaintenanceDeps): Maintenance {
   return createBackgroundJobs({
-    queue: deps.volumes,
-    callers: deps.scenarios,
+    queue: deps.queue,
+    callers: deps.callers,
     work: (request, last, signal) =>
       work(request, last?.region === request.spec.recovery.region ? last : undefined, deps, signal),
   });

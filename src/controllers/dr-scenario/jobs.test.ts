@@ -1,0 +1,39 @@
+import { expect, test, vi } from 'vitest';
+import { manualClock } from '../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../test/support/region.ts';
+import { silent } from '../../../test/support/silent-log.ts';
+import { createWorkQueue } from '../../kube/work-queue.ts';
+import { createMetrics } from '../../metrics/metrics.ts';
+import { createScenarioJobs } from './jobs.ts';
+
+test('each job has its own queue, under the name that metrics and dashboards use', () => {
+  const clock = manualClock();
+  const unused = vi.fn<() => never>();
+  const objective = partialCluster('objective', {});
+  const deps = {
+    objective,
+    clusters: { objective, region: unused },
+    engine: unused,
+    store: unused,
+    outlines: new Map(),
+    announcer: { announce: unused },
+    authority: { ask: unused, claims: unused },
+    resolveHost: unused,
+    events: { record: unused },
+    scenarios: { add: unused },
+    assertLeading: unused,
+    clock,
+    log: silent,
+  };
+  const observer = createMetrics(clock).reconciles;
+  const names: string[] = [];
+
+  createScenarioJobs(deps, ({ name }, create) => {
+    names.push(name);
+    return create(createWorkQueue({ name, clock, random: () => 0, observer }));
+  });
+
+  expect(names.toSorted().join(' ')).toBe(
+    'appearances captures finds garbage gates lookouts looks names reviews standbys volumes',
+  );
+});

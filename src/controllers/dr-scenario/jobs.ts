@@ -1,0 +1,85 @@
+/**
+ * Declares the background jobs of a scenario. Each job has its own queue and worker pool, so that a slow store or an
+ * unreachable region delays neither the scenario's reconcile nor the other jobs. Queue names are metric labels.
+ */
+import { millis, minutes } from '../../domain/time.ts';
+import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
+import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { DeclareJob, JobQueues } from '../background-jobs.ts';
+import { LONGEST_READ } from '../background-read.ts';
+import { createCaptures } from './capture/captures.ts';
+import { createAppearances } from './capture/namespace-poller.ts';
+import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
+import { createNameLooks, type NameLooksDeps } from './dns/dns-checks.ts';
+import { createReviews } from './feasibility/feasible-reviews.ts';
+import { createGateKeeper } from './fencing/keeper.ts';
+import type { KeeperDeps } from './fencing/look-at-gates.ts';
+import { createLookout } from './fencing/lookout.ts';
+import { createDiscovery } from './points/discovery.ts';
+import { createGarbage } from './points/garbage.ts';
+import { createLooks } from './preview/preview.ts';
+import { createStandbys, type StandbyDeps } from './standby/standby.ts';
+import { createMaintenance } from './volumes/maintenance.ts';
+
+export interface ScenarioJobsDeps
+  extends RunCaptureDeps,
+    Pick<StandbyDeps, 'events'>,
+    Pick<KeeperDeps, 'store'>,
+    Pick<NameLooksDeps, 'authority' | 'resolveHost'> {
+  /** Receives the key of a scenario when one of its jobs has a new result. */
+  readonly scenarios: Pick<WorkQueue, 'add'>;
+}
+
+/** Copying large volumes takes hours. */
+const VOLUME_COPY_DEADLINE = minutes(6 * 60);
+/** For jobs that may spend most of a run reading from a slow store. */
+const STORE_READ_DEADLINE = millis(LONGEST_READ + RUN_DEADLINE);
+/** The first sync of a standby writes the whole application. */
+const STANDBY_DEADLINE = minutes(15);
+
+export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJob) {
+  const withQueue = (queue: WorkQueue): ScenarioJobsDeps & JobQueues => ({
+    ...deps,
+    queue,
+    callers: deps.scenarios,
+  });
+  return {
+    captures: declareJob({ name: 'captures', workers: 8, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
+      createCaptures({ ...withQueue(queue), run: (request, signal) => runCapture(request, deps, signal) }),
+    ),
+    namespacePoller: declareJob({ name: 'appearances', workers: 2 }, (queue) =>
+      createAppearances(withQueue(queue)),
+    ),
+    feasibility: declareJob({ name: 'reviews', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>
+      createReviews(withQueue(queue)),
+    ),
+    standby: declareJob({ name: 'standbys', workers: 2, deadline: STANDBY_DEADLINE }, (queue) =>
+      createStandbys(withQueue(queue)),
+    ),
+    garbageCollection: declareJob({ name: 'garbage', workers: 2 }, (queue) =>
+      createGarbage({ ...deps, queue }),
+    ),
+    discovery: declareJob({ name: 'finds', workers: 2, deadline: STORE_READ_DEADLINE }, (queue) =>
+      createDiscovery(withQueue(queue)),
+    ),
+    dnsChecks: declareJob({ name: 'names', workers: 4 }, (queue) => createNameLooks(withQueue(queue))),
+    preview: declareJob({ name: 'looks', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>
+      createLooks(withQueue(queue)),
+    ),
+    // These workers only wait for mover Pods, and each region has its own limit on those.
+    volumeMaintenance: declareJob({ name: 'volumes', workers: 64, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
+      createMaintenance(withQueue(queue)),
+    ),
+    fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
+      const lookout = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
+        createLookout({ ...deps, queue: regions, callers: queue }),
+      );
+      return createGateKeeper({ ...withQueue(queue), lookout });
+    }),
+  };
+}
+
+type DeclaredJobs = ReturnType<typeof createScenarioJobs>;
+
+/** The jobs as the scenario controller uses them. Only the worker pools call `reconcile`. */
+export type ScenarioJobs = { readonly [Name in keyof DeclaredJobs]: Omit<DeclaredJobs[Name], 'reconcile'> };
