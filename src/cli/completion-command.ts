@@ -1,4 +1,4 @@
-/** `antipode completion`: a script that teaches a shell to complete the command line. */
+/** `antipode completion`: prints a shell completion script. */
 import { Argument } from 'commander';
 import { COMPLETE } from './completion.ts';
 import type { AddCommand } from './with-objective.ts';
@@ -6,7 +6,7 @@ import type { AddCommand } from './with-objective.ts';
 const SHELLS = ['bash', 'zsh', 'fish'] as const;
 type Shell = (typeof SHELLS)[number];
 
-// Each asks the program itself; its last line says whether files fit as well.
+// Each script calls the program. The last output line tells the shell whether to complete file names too.
 const SCRIPTS: Readonly<Record<Shell, string>> = {
   bash: `_antipode() {
   local line last=
@@ -55,7 +55,7 @@ complete -c antipode -f -a '(__antipode_complete)'
 export const addCompletionCommand: AddCommand = (program, _, ended) => {
   program
     .command('completion')
-    .description('print a script that completes command lines in a shell')
-    .addArgument(new Argument('<shell>', 'which shell').choices(SHELLS))
+    .description('Print a shell completion script')
+    .addArgument(new Argument('<shell>', 'the shell').choices(SHELLS))
     .action((shell: Shell) => ended({ kind: 'done', text: SCRIPTS[shell], notes: [] }));
 };

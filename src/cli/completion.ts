@@ -1,21 +1,21 @@
 /**
- * What could come next on a half-written command line. Shells and kubectl ask
- * for it in the way of cobra (`__complete WORD…`): a candidate a line, with its
- * description after a tab, then what the shell is to do besides.
+ * Computes completions for a partial command line. Shells and kubectl use
+ * cobra's protocol (`__complete WORD…`): one candidate per line, with its
+ * description after a tab, followed by a directive for the shell.
  */
 import { Command, type Option } from 'commander';
-import { textAt } from '../api/fields.ts';
 import { type KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../api/v1alpha1/dr-scenario.ts';
 import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
+import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import type { ResourceType } from '../kube/cluster.ts';
 import type { Surroundings } from './surroundings.ts';
 import { line } from './terminal-escape.ts';
 import { type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
-/** What a shell asks with. */
+/** The hidden command that shells call. */
 export const COMPLETE = '__complete';
 
 /** cobra's ShellCompDirectiveDefault and ShellCompDirectiveNoFileComp. */
@@ -29,41 +29,43 @@ interface Candidates {
   readonly isFile?: true;
 }
 
-/** By the name of an argument or option in the help, what of the cluster it names. */
-const NAMED: ReadonlyMap<string, ResourceType> = new Map([
+/** The resource type to list for each argument or option name. */
+const RESOURCE_BY_ARGUMENT: ReadonlyMap<string, ResourceType> = new Map([
   ['scenario', resourceOf(drScenarioKind)],
-  // Those that the scenario names: not everybody may list RegionHealths.
+  // Regions are taken from the scenario, because not all users may list RegionHealths.
   ['region', resourceOf(drScenarioKind)],
   ['from', resourceOf(drScenarioKind)],
   ['execution', resourceOf(drExecutionKind)],
   ['point', resourceOf(recoveryPointKind)],
 ]);
 
-/** @param words after the program's name; the last one is being written */
+/** @param words the arguments after the program name; the last one is incomplete */
 export async function complete(
   program: Command,
   words: readonly string[],
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<string> {
   const last = words.at(-1) ?? '';
-  const { lines, isFile } = await candidates(program, words.slice(0, -1), last, around);
-  const fitting = lines.filter((text) => text.startsWith(last));
-  return [...fitting.map(fit), isFile === true ? FILES_TOO : NO_FILES].map((text) => `${text}\n`).join('');
+  const { lines, isFile } = await candidates(program, words.slice(0, -1), last, cli);
+  const matching = lines.filter((text) => text.startsWith(last));
+  return [...matching.map(escapeCandidate), isFile === true ? FILES_TOO : NO_FILES]
+    .map((text) => `${text}\n`)
+    .join('');
 }
 
-/** Tabs stay: they part a candidate from its description. */
-const fit = (text: string): string => text.split('\t').map(line).join('\t');
+/** Escapes a candidate but keeps the tab before its description. */
+const escapeCandidate = (text: string): string => text.split('\t').map(line).join('\t');
 
 async function candidates(
   program: Command,
   before: readonly string[],
   last: string,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Candidates> {
-  const { command, given, open } = follow(program, before);
+  const { command, given, open } = parsePosition(program, before);
   if (open !== undefined)
     return open.argChoices === undefined
-      ? named(open.attributeName(), before, around)
+      ? namesFromCluster(open.attributeName(), before, cli)
       : { lines: open.argChoices };
   if (last.startsWith('-')) return { lines: optionsOf(command) };
   const commands = given === 0 ? command.commands.map((one) => `${one.name()}\t${one.description()}`) : [];
@@ -71,26 +73,27 @@ async function candidates(
   const argument = wanted[given] ?? (wanted.at(-1)?.variadic === true ? wanted.at(-1) : undefined);
   if (argument === undefined) return { lines: commands };
   if (argument.argChoices !== undefined) return { lines: argument.argChoices };
-  const found = await named(argument.name(), before, around);
+  const found = await namesFromCluster(argument.name(), before, cli);
   return { ...found, lines: [...commands, ...found.lines] };
 }
 
 const optionsOf = (command: Command): readonly string[] =>
   command.options.flatMap(({ long, description }) => (long ? `${long}\t${description}` : []));
 
-interface Place {
+interface Position {
   readonly command: Command;
-  /** Arguments that it has already. */
+  /** Number of positional arguments already given. */
   readonly given: number;
   /** The option whose value comes next. */
   readonly open: Option | undefined;
 }
 
-function follow(program: Command, words: readonly string[]): Place {
-  let place: Place = { command: program, given: 0, open: undefined };
+function parsePosition(program: Command, words: readonly string[]): Position {
+  let place: Position = { command: program, given: 0, open: undefined };
   for (const word of words) {
     const { command, given, open } = place;
-    const inner = given === 0 ? command.commands.find((one) => one.name() === word) : undefined;
+    const inner =
+      given === 0 ? command.commands.find((one) => [one.name(), ...one.aliases()].includes(word)) : undefined;
     if (open !== undefined) place = { command, given, open: undefined };
     else if (word.startsWith('-')) {
       const option = command.options.find(({ short, long }) => word === short || word === long);
@@ -101,33 +104,37 @@ function follow(program: Command, words: readonly string[]): Place {
   return place;
 }
 
-async function named(what: string, words: readonly string[], around: Surroundings): Promise<Candidates> {
-  const type = NAMED.get(what);
+async function namesFromCluster(
+  argumentName: string,
+  words: readonly string[],
+  cli: Surroundings,
+): Promise<Candidates> {
+  const type = RESOURCE_BY_ARGUMENT.get(argumentName);
   if (type === undefined)
-    return ['file', 'filename', 'key', 'kubeconfig'].includes(what)
+    return ['file', 'filename', 'key', 'kubeconfig'].includes(argumentName)
       ? { lines: [], isFile: true }
       : { lines: [] };
   const options = withCommonOptions(new Command()).allowUnknownOption();
   options.parseOptions([...words]);
   let names: readonly string[] = [];
   try {
-    await withObjective(options.opts<CommonOptions>(), around, async (objective, namespace) => {
-      const { items } = await objective.list(type, { namespace }, around.signal);
-      names = items.flatMap((object) => namesIn(object, what, words));
+    await withObjective(options.opts<CommonOptions>(), cli, async (objective, namespace) => {
+      const { items } = await objective.list(type, { namespace }, cli.signal);
+      names = items.flatMap((object) => namesIn(object, argumentName, words));
       return { kind: 'done', text: '', notes: [] };
     });
   } catch {
-    // Whoever presses Tab wants no error in the middle of their line.
+    // An error message would corrupt the command line being typed, so offer no candidates instead.
   }
   return { lines: names };
 }
 
-/** Points and regions are those of the scenario that stands before. */
-function namesIn(object: KubeObject, what: string, words: readonly string[]): readonly string[] {
+/** Points and regions are limited to the scenario named earlier on the command line. */
+function namesIn(object: KubeObject, argumentName: string, words: readonly string[]): readonly string[] {
   const { name } = object.metadata;
-  if (what === 'region' || what === 'from')
+  if (argumentName === 'region' || argumentName === 'from')
     return words.includes(name)
-      ? ['source', 'recovery'].flatMap((side) => textAt(object, 'spec', side, 'region') ?? [])
+      ? (['source', 'recovery'] as const).flatMap((side) => storedScenario(object).spec?.[side]?.region ?? [])
       : [];
-  return what !== 'point' || words.includes(textAt(object, 'spec', 'scenario') ?? '') ? [name] : [];
+  return argumentName !== 'point' || words.includes(storedPoint(object).spec?.scenario ?? '') ? [name] : [];
 }

@@ -1,4 +1,4 @@
-/** Says what a failover would cost now, and lets the user decide. */
+/** Shows the data loss and risks of a failover, and asks for confirmation. */
 import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
 import { isReversed, type Surveyed } from '../domain/overview/facts.ts';
@@ -10,50 +10,55 @@ import { span } from './span.ts';
 import { type StartOptions, teller } from './start-execution.ts';
 import type { Surroundings } from './surroundings.ts';
 
-/** @returns why there is to be none; undefined when it may begin */
+/** @returns the outcome if the user declined, or undefined to proceed */
 export function confirmFailover(
   facts: Surveyed,
   options: StartOptions & Consent,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
   const preview = previewFailover(facts, options.point ?? 'latest');
   const { from, to, source } = preview;
-  const lacksFrom = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
+  const needsFromOption = isReversed(facts.scenario) && options.from === undefined && mayServe(preview);
   const unverified = unverifiedData(facts.scenario);
   const lines = [
-    ...costOf(preview),
+    ...describeLoss(preview),
     ...(unverified === undefined ? [] : [unverified]),
-    `source: ${preview.closes === true && source !== 'Left' ? closing(preview) : SOURCE[source](from)}`,
-    ...(lacksFrom
-      ? [`a failover home needs --from ${from} unless that is lost; a failback loses nothing`]
+    `source: ${preview.closes === true && source !== 'Left' ? describeFencing(preview) : SOURCE_STATES[source](from)}`,
+    ...(needsFromOption
+      ? [
+          `${from} is not Failed, so a failover to the primary region requires --from ${from}. Use failback instead to avoid data loss`,
+        ]
       : []),
   ];
-  teller(options.output, around)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
-  return askFor(name, 'fail over', options, around);
+  teller(options.output, cli)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
+  return askFor(name, 'fail over', options, cli);
 }
 
 const mayServe = ({ source }: FailoverPreview): boolean => source === 'Serves' || source === 'Unknown';
 
-const closing = ({ from, source }: FailoverPreview): string =>
+const describeFencing = ({ from, source }: FailoverPreview): string =>
   source === 'Serves'
-    ? `${from} still serves, and is closed after the failover: what changes there until then is lost too`
-    : `${from} ${source === 'Lost' ? 'is lost' : 'may still serve'}; after the failover it is closed as soon as it answers`;
+    ? `${from} is still serving. It will be fenced after the failover; writes made there until then are lost too`
+    : `${from} ${source === 'Lost' ? 'is down' : 'may still be serving'}. After the failover it will be fenced as soon as it is reachable`;
 
-const SOURCE: Readonly<Record<FailoverPreview['source'], (from: string) => string>> = {
-  Left: () => 'it has failed over already: only a failover that did not end well can be repeated',
+const SOURCE_STATES: Readonly<Record<FailoverPreview['source'], (from: string) => string>> = {
+  Left: () => 'the scenario has already failed over; only an unsuccessful failover can be repeated',
   Serves: (from) =>
-    `${from} still serves: what changes there from now on is lost too, and it goes on beside the copy until you stop it`,
-  Unknown: (from) => `it is not known whether ${from} still serves: if it does, it goes on beside the copy`,
-  Lost: (from) => `${from} is lost`,
+    `${from} is still serving. New writes there will be lost, and both regions will run the application until you stop it (split-brain risk)`,
+  Unknown: (from) =>
+    `${from} may still be serving. If so, both regions will run the application (split-brain risk)`,
+  Lost: (from) => `${from} is down`,
 };
 
-function costOf(preview: FailoverPreview): readonly string[] {
+function describeLoss(preview: FailoverPreview): readonly string[] {
   const { point, noPoint, lossMillis, emptyClaims, emptyClaimNames } = preview;
   const loss = lossMillis === undefined ? 'an unknown time' : span(lossMillis);
   const names = emptyClaimNames.length === 0 ? '' : `: ${firstFew(emptyClaimNames, 5)}`;
   return [
-    ...(point === undefined ? [`recovery point: ${noPoint}`] : [`recovery point: ${point}`, `lost: ${loss}`]),
-    ...(emptyClaims === 0 ? [] : [`without data: ${counted(emptyClaims, 'volume claim')}${names}`]),
+    ...(point === undefined
+      ? [`recovery point: ${noPoint}`]
+      : [`recovery point: ${point}`, `data loss: ${loss}`]),
+    ...(emptyClaims === 0 ? [] : [`restored empty: ${counted(emptyClaims, 'PVC')}${names}`]),
   ];
 }

@@ -1,4 +1,4 @@
-/** Says what a switchover or failback would do now, and lets the user decide. */
+/** Shows the steps of a switchover or failback, and asks for confirmation. */
 import type { Surveyed } from '../domain/overview/facts.ts';
 import { type MovePreview, type PlannedKind, previewMove } from '../domain/overview/move-preview.ts';
 import { announcement, askFor, type Consent } from './confirm.ts';
@@ -11,34 +11,35 @@ export const VERBS: Readonly<Record<PlannedKind, string>> = {
   Failback: 'fail back',
 };
 
-/** @returns why there is to be none; undefined when it may begin */
+/** @returns the outcome if it is impossible or the user declined, or undefined to proceed */
 export async function confirmMove(
   kind: PlannedKind,
   facts: Surveyed,
   options: StartOptions & Consent,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
   const preview = previewMove(facts);
-  const against = wrongWay(kind, options.from, preview) ?? preview.against;
-  if (against !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${against}`);
+  const obstacle = checkDirection(kind, options.from, preview) ?? preview.against;
+  if (obstacle !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${obstacle}`);
   const lines = ['the application is DOWN during the move', ...preview.course];
   teller(
     options.output,
-    around,
+    cli,
   )(announcement(`${kind} of ${name} from ${preview.from} to ${preview.to}`, lines));
-  return askFor(name, VERBS[kind], options, around);
+  return askFor(name, VERBS[kind], options, cli);
 }
 
-/** A command that is given twice must not move it back. */
-function wrongWay(
-  asked: PlannedKind,
-  said: string | undefined,
+/** Running the same command twice must not move the application back. */
+function checkDirection(
+  requested: PlannedKind,
+  requestedFrom: string | undefined,
   { kind, from, to }: MovePreview,
 ): string | undefined {
-  if (said !== undefined) return said === from ? undefined : `it runs in ${from}, not in ${said}`;
-  if (asked === kind) return undefined;
-  return asked === 'Failback'
-    ? `it runs in ${from}, which is its home`
-    : `it runs in ${from} already; a failback brings it to ${to}, and so does --from ${from}`;
+  if (requestedFrom !== undefined)
+    return requestedFrom === from ? undefined : `it runs in ${from}, not in ${requestedFrom}`;
+  if (requested === kind) return undefined;
+  return requested === 'Failback'
+    ? `it already runs in its primary region ${from}`
+    : `it already runs in ${from}. To move it to ${to}, run failback or pass --from ${from}`;
 }

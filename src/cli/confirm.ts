@@ -1,4 +1,4 @@
-/** What commands share that ask before they act. */
+/** The confirmation prompt shared by commands that change production. */
 import type { Command } from 'commander';
 import { type Surveyed, survey } from '../domain/overview/facts.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -12,14 +12,16 @@ export interface Consent {
   readonly yes?: true;
 }
 
-/** Adds `--yes`; without it and a terminal the usage is wrong. @param verb completes "to …" */
+/** Adds `--yes`, which is required without a terminal. @param verb completes "to …" */
 export const withConsent = (command: Command, verb: string, { ask }: Surroundings): Command =>
-  command.option('--yes', 'do not ask; needed where nobody can answer').hook('preAction', () => {
-    if (command.opts<Consent>().yes !== true && ask === undefined)
-      command.error(`error: nobody can be asked without a terminal: pass --yes to ${verb}`);
-  });
+  command
+    .option('--yes', 'skip the confirmation prompt; required without a terminal')
+    .hook('preAction', () => {
+      if (command.opts<Consent>().yes !== true && ask === undefined)
+        command.error(`error: cannot prompt for confirmation without a terminal: pass --yes to ${verb}`);
+    });
 
-/** @returns why nothing is to be done; undefined when the user has typed the name, or agreed beforehand */
+/** @returns the outcome if the user declined; undefined if they typed the name or passed --yes */
 export async function askFor(
   name: string,
   verb: string,
@@ -28,7 +30,9 @@ export async function askFor(
 ): Promise<Outcome | undefined> {
   if (yes === true) return undefined;
   const answer = await ask?.(`Type ${name} to ${verb}: `);
-  return answer?.trim() === name ? undefined : problem(`nothing was done: the answer was not ${name}`);
+  return answer?.trim() === name
+    ? undefined
+    : problem(`cancelled: the answer was not ${name}. Nothing was changed`);
 }
 
 export const announcement = (title: string, lines: readonly string[]): string =>

@@ -1,4 +1,4 @@
-/** `console`: serves the web console to the user of this machine, with their own rights, until it is stopped. */
+/** `antipode console`: serves the web console on loopback with the user's own credentials until interrupted. */
 import { InvalidArgumentError } from 'commander';
 import { textAt } from '../api/fields.ts';
 import { loopbackGuard } from '../console/guard.ts';
@@ -28,13 +28,13 @@ interface ConsoleSurroundings extends Pick<KubeconfigChoice, 'environment' | 're
   readonly signal: AbortSignal;
 }
 
-export const addConsoleCommand: AddCommand = (program, around, ended) => {
+export const addConsoleCommand: AddCommand = (program, cli, ended) => {
   withCommonOptions(
-    program.command('console').description('serve a web console on this machine, with your own rights'),
+    program.command('console').description('Serve the web console on this machine, using your kubeconfig'),
   )
-    .option('--port <number>', 'port to listen on (default: any that is free)', portOf)
+    .option('--port <number>', 'port to listen on (default: any free port)', portOf)
     .option('--no-open', 'print the address without opening a browser')
-    .action(async (options: ConsoleOptions) => ended(await runConsole(options, around)));
+    .action(async (options: ConsoleOptions) => ended(await runConsole(options, cli)));
 };
 
 /** @throws InvalidArgumentError */
@@ -43,16 +43,16 @@ export function portOf(text: string): number {
   throw new InvalidArgumentError('It must be a number from 0 to 65535.');
 }
 
-/** Resolves when the signal aborts, or at once with what is in the way. */
-export async function runConsole(options: ConsoleOptions, around: ConsoleSurroundings): Promise<Outcome> {
-  const { environment, read, clock, console: means } = around;
+/** Resolves when the signal aborts, or immediately if the console cannot start. */
+export async function runConsole(options: ConsoleOptions, cli: ConsoleSurroundings): Promise<Outcome> {
+  const { environment, read, clock, console: consoleDeps } = cli;
   const { kubeconfig, context, port = 0 } = options;
   const chosen = await chooseConnection({ kubeconfig, context, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
-  if ((await means.readPage('index.html')) === undefined)
-    return problem('the pages of the console are not installed: build them with npm run build');
-  const session = createSession(means.randomBytes);
-  const transport = means.openTransport(chosen.connection);
+  if ((await consoleDeps.readPage('index.html')) === undefined)
+    return problem("the console's files are not installed: build them with npm run build");
+  const session = createSession(consoleDeps.randomBytes);
+  const transport = consoleDeps.openTransport(chosen.connection);
   const facts = {
     cluster: transport.host,
     context: chosen.context,
@@ -60,10 +60,10 @@ export async function runConsole(options: ConsoleOptions, around: ConsoleSurroun
     version: ANTIPODE_VERSION,
   };
   try {
-    const running = await listen(port, session, { transport, facts, readPage: means.readPage });
+    const running = await listen(port, session, { transport, facts, readPage: consoleDeps.readPage });
     if (typeof running === 'string') return problem(running);
-    announce(running.port, session, options.open, around);
-    await new Promise<void>((resolve) => onAbort(around.signal, resolve));
+    printUrl(running.port, session, options.open, cli);
+    await new Promise<void>((resolve) => onAbort(cli.signal, resolve));
     await running.close();
     return { kind: 'done', text: '', notes: [] };
   } finally {
@@ -71,35 +71,35 @@ export async function runConsole(options: ConsoleOptions, around: ConsoleSurroun
   }
 }
 
-interface Shown {
+interface HandlerDeps {
   readonly transport: Transport;
   readonly facts: SessionFacts;
   readonly readPage: ReadPage;
 }
 
-/** @returns why not, when the port cannot be had */
+/** @returns the error message if the port is unavailable */
 async function listen(
   port: number,
   session: Session,
-  { transport, facts, readPage }: Shown,
+  { transport, facts, readPage }: HandlerDeps,
 ): Promise<RunningConsole | string> {
   try {
-    return await serveConsole({ host: '127.0.0.1', port }, (taken) =>
+    return await serveConsole({ host: '127.0.0.1', port }, (boundPort) =>
       createHandler({
-        guard: loopbackGuard(taken, session),
+        guard: loopbackGuard(boundPort, session),
         connectionOf: () => transport,
         sessionOf: async () => facts,
         readPage,
       }),
     );
   } catch (error) {
-    const reason = { EADDRINUSE: 'is in use', EACCES: 'is not for you' }[textAt(error, 'code') ?? ''];
+    const reason = { EADDRINUSE: 'is in use', EACCES: 'requires privileges' }[textAt(error, 'code') ?? ''];
     if (reason === undefined) throw error;
     return `port ${port} ${reason}: pass another --port, or none`;
   }
 }
 
-function announce(
+function printUrl(
   port: number,
   session: Session,
   open: boolean,
@@ -107,6 +107,6 @@ function announce(
 ): void {
   const urlWith = (token: string): string => `http://127.0.0.1:${port}/?token=${token}`;
   stdout(`${urlWith(session.token)}\n`);
-  stderr('The console runs until you press Ctrl-C. Who has this address has your rights.\n');
+  stderr('The console runs until you press Ctrl-C. Anyone with this URL can act with your permissions.\n');
   if (open) openBrowser(urlWith(session.tokenForOnce()));
 }

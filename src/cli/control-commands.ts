@@ -1,16 +1,17 @@
-/** `antipode pause`, `resume`, `approve`, `cancel`, `retry` and `skip`: what people ask of an execution that runs. */
+/** `antipode pause`, `resume`, `approve`, `switch-dns`, `cancel`, `retry` and `skip`: control a running execution. */
 import type { Command } from 'commander';
 import type { Control } from '../api/v1alpha1/dr-execution-control.ts';
 import { maySkip } from '../domain/execution/control.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { tooLateToCancel, whenCancelled } from '../domain/execution/went-back.ts';
+import { firstFew } from '../domain/first-few.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { Surroundings } from './surroundings.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
-/** What is changed in `spec.control`, and what is then said; or why it cannot be. */
+/** Returns the patch for `spec.control` and the message to print, or a problem. */
 type Change = (execution: ReadExecution) => Changed | Problem;
 interface Changed {
   readonly kind: 'changed';
@@ -19,72 +20,74 @@ interface Changed {
 }
 type Problem = ReturnType<typeof problem>;
 
-const changed = (control: Control, said: string): Changed => ({ kind: 'changed', control, said });
+const changed = (control: Control, message: string): Changed => ({ kind: 'changed', control, said: message });
 
 interface SkipOptions extends CommonOptions {
   readonly comment: string;
 }
 
-const ASKED: readonly {
+const CONTROL_COMMANDS: readonly {
   readonly name: string;
+  readonly aliases?: readonly string[];
   readonly description: string;
   readonly change: Change;
 }[] = [
   {
     name: 'pause',
-    description: 'let no further step of an execution begin',
-    change: () => changed({ paused: true }, 'begins no further step; those that have begun go on'),
+    description: 'Pause an execution: running steps finish, but no new step starts',
+    change: () => changed({ paused: true }, 'is paused; running steps continue, but no new step starts'),
   },
   {
     name: 'resume',
-    description: 'let an execution that was paused go on',
-    change: () => changed({ paused: false }, 'goes on'),
+    description: 'Resume a paused execution',
+    change: () => changed({ paused: false }, 'is resumed'),
   },
   {
     name: 'approve',
-    description: 'let an execution begin that waits for approval',
+    description: 'Approve an execution that is waiting for approval',
     change: ({ spec }) =>
       spec.approval === 'Required'
-        ? changed({ approved: true }, 'begins')
-        : problem('it needs no approval: nothing was changed'),
+        ? changed({ approved: true }, 'is approved')
+        : problem('the execution does not require approval. Nothing was changed'),
   },
   {
-    name: 'move-names',
-    description: 'let names move that wait for a person',
+    name: 'switch-dns',
+    aliases: ['move-names'],
+    description: 'Approve the DNS cutover of an execution (dns.moment: OnRequest)',
     change: ({ status }) =>
       status.plan?.namesOnRequest === true
-        ? changed({ moveNames: true }, 'moves its names as soon as that is ready which they lead to')
-        : problem('its names move by themselves: nothing was changed'),
+        ? changed({ moveNames: true }, 'will switch each DNS record once its backend is ready')
+        : problem('the execution switches DNS automatically. Nothing was changed'),
   },
   {
     name: 'cancel',
     description:
-      'end an execution; what was restored stays, of a test nothing does, a planned move goes back',
+      'Cancel an execution. Restored objects stay, a DR test is cleaned up, a switchover or failback is rolled back',
     change: ({ status }) => {
       const late = tooLateToCancel(status);
       return late === undefined
         ? changed({ cancelled: true }, whenCancelled(status))
-        : problem(`${late}: nothing was changed`);
+        : problem(`${late}. Nothing was changed`);
     },
   },
   {
     name: 'retry',
-    description: 'try the failed steps of an execution once more',
-    change: ({ spec }) =>
-      changed({ retry: (spec.control?.retry ?? 0) + 1 }, 'tries its failed steps once more'),
+    description: 'Retry the failed steps of an execution',
+    change: ({ spec }) => changed({ retry: (spec.control?.retry ?? 0) + 1 }, 'will retry its failed steps'),
   },
 ];
 
-export const addControlCommands: AddCommand = (program, around, ended) => {
-  for (const { name, description, change } of ASKED)
-    onExecution(program.command(name).description(description)).action(
-      async (wanted: string, options: CommonOptions) => ended(await ask(wanted, change, options, around)),
+export const addControlCommands: AddCommand = (program, cli, ended) => {
+  for (const { name, aliases = [], description, change } of CONTROL_COMMANDS)
+    onExecution(program.command(name).aliases(aliases).description(description)).action(
+      async (target: string, options: CommonOptions) =>
+        ended(await applyControl(target, change, options, cli)),
     );
-  onExecution(program.command('skip').description('leave out a step: what needs it goes on without it'))
-    .argument('<step>', 'id of the step, as status.steps of the DRExecution has it')
-    .requiredOption('--comment <text>', 'why; kept in the report')
-    .action(async (wanted: string, step: string, options: SkipOptions) => {
-      ended(await ask(wanted, skipping(step, options.comment), options, around));
+  onExecution(program.command('skip').description('Skip a step; steps that depend on it continue'))
+    .argument('<step>', 'step ID from status.steps of the DRExecution')
+    .requiredOption('--comment <text>', 'reason, recorded in the report')
+    .action(async (target: string, step: string, options: SkipOptions) => {
+      ended(await applyControl(target, skipping(step, options.comment), options, cli));
     });
 };
 
@@ -97,30 +100,28 @@ const skipping =
     const step = steps.find((one) => one.id === id);
     const open = steps.filter((one) => maySkip(one) && one.phase !== 'Succeeded').map((one) => one.id);
     if (step === undefined || !open.includes(id))
-      return problem(
-        `${id} is no step that can be left out now; these are: ${open.slice(0, 20).join(', ') || 'none'}`,
-      );
+      return problem(`${id} cannot be skipped now. Steps that can: ${firstFew(open, 20) || 'none'}`);
     const others = (spec.control?.skip ?? []).filter((one) => one.step !== id);
-    return changed({ skip: [...others, { step: id, comment }] }, `goes on without ${id}`);
+    return changed({ skip: [...others, { step: id, comment }] }, `continues without ${id}`);
   };
 
-const ask = (
-  wanted: string,
+const applyControl = (
+  target: string,
   change: Change,
   options: CommonOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> =>
   withObjective(
     options,
-    around,
+    cli,
     async (objective, namespace) => {
-      const found = await runningOf(objective, namespace, wanted, around.signal);
+      const found = await findRunning(objective, namespace, target, cli.signal);
       if (found.kind === 'problem') return found;
       const { name } = found.execution;
       const answer = change(found.execution);
       if (answer.kind === 'problem') return answer;
       const patch = { spec: { control: answer.control } };
-      await objective.mergePatch(EXECUTIONS, { namespace, name }, patch, around.signal);
+      await objective.mergePatch(EXECUTIONS, { namespace, name }, patch, cli.signal);
       return { kind: 'done', text: `${name} ${answer.said}\n`, notes: [] };
     },
     { patch: EXECUTIONS },
@@ -129,24 +130,24 @@ const ask = (
 type Found = { readonly kind: 'running'; readonly execution: ReadExecution } | Problem;
 
 /** @throws KubeError */
-async function runningOf(
+async function findRunning(
   objective: Cluster,
   namespace: string,
-  wanted: string,
+  target: string,
   signal: AbortSignal,
 ): Promise<Found> {
   const { items } = await objective.list(EXECUTIONS, { namespace }, signal);
   const all = items.flatMap((object) => executionOf(object) ?? []);
-  const meant = all.filter(({ name, spec }) => name === wanted || spec.scenario === wanted);
-  const running = meant.filter((one) => !hasEnded(one));
-  // Of a test and the failover that interrupts it, people mean the failover.
+  const matching = all.filter(({ name, spec }) => name === target || spec.scenario === target);
+  const running = matching.filter((one) => !hasEnded(one));
+  // If a failover has interrupted a DR test, the user means the failover.
   const [execution] = running.toSorted(
     (a, b) => Number(a.spec.kind === 'Test') - Number(b.spec.kind === 'Test'),
   );
   if (execution !== undefined) return { kind: 'running', execution };
   const why =
-    meant.length === 0
-      ? 'there is no execution of that name or scenario'
-      : 'it has ended; a new one goes on from what is there';
-  return problem(`nothing runs for ${namespace}/${wanted}: ${why}`);
+    matching.length === 0
+      ? 'no execution has that name or scenario'
+      : 'it has already finished. Start a new execution; it continues from the current state';
+  return problem(`no running execution for ${namespace}/${target}: ${why}`);
 }

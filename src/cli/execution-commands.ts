@@ -16,79 +16,86 @@ interface FailoverOptions extends StartOptions, Consent {
 
 const withFollowOptions = (command: Command): Command =>
   withAnswerOptions(command.argument('<scenario>', 'name of the DRScenario'))
-    .option('--reason <text>', 'why; kept in the report')
-    .option('--no-wait', 'do not follow it to its end');
+    .option('--reason <text>', 'reason, recorded in the report')
+    .option('--no-wait', 'return immediately instead of waiting for the result');
 
 const withStartOptions = (command: Command): Command =>
   withFollowOptions(command).option(
     '--point <name>',
-    'recovery point to take (default: the newest verified one)',
+    'recovery point to restore (default: the newest verified one)',
   );
 
 const withFrom = (command: Command): Command =>
-  command.option('--from <region>', 'the region to leave: refused when the application is not there');
+  command.option('--from <region>', 'the region to leave; refused if the application is not active there');
 
-/** @param confirm says why there is to be none. Default: nobody is asked */
+/** @param confirm returns an outcome to abort. Default: no confirmation */
 const startFor = (
-  wish: Wish,
+  request: Wish,
   options: StartOptions,
-  around: Surroundings,
+  cli: Surroundings,
   confirm?: (facts: Surveyed) => Promise<Outcome | undefined>,
 ): Promise<Outcome> =>
   withObjective(
     options,
-    around,
+    cli,
     async (objective, namespace) => {
-      const begin = () => start(objective, namespace, wish, options, around);
+      const begin = () => start(objective, namespace, request, options, cli);
       if (confirm === undefined) return begin();
-      const found = await readSurveyed(objective, { namespace, name: wish.scenario }, around);
+      const found = await readSurveyed(objective, { namespace, name: request.scenario }, cli);
       return found.kind === 'problem' ? found : ((await confirm(found.facts)) ?? begin());
     },
     executionsOnly,
   );
 
-export const addTestCommand: AddCommand = (program, around, ended) => {
+export const addTestCommand: AddCommand = (program, cli, ended) => {
   withStartOptions(
     program
       .command('test')
-      .description('restore a recovery point beside what is at work, ask the application, and remove it'),
+      .description(
+        'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
+      ),
   ).action(async (scenario: string, options: StartOptions) => {
-    ended(await startFor(wishOf(scenario, 'Test', options), options, around));
+    ended(await startFor(wishOf(scenario, 'Test', options), options, cli));
   });
 };
 
-export const addRestoreCommand: AddCommand = (program, around, ended) => {
+export const addRestoreCommand: AddCommand = (program, cli, ended) => {
   withStartOptions(
-    program.command('restore').description('put objects of a recovery point back where the application runs'),
+    program
+      .command('restore')
+      .description('Restore selected objects from a recovery point in the active region'),
   )
-    .argument('<object...>', 'what to put back: Kind/namespace/name')
+    .argument('<object...>', 'objects to restore, as Kind/namespace/name')
     .action(async (scenario: string, objects: string[], options: StartOptions) => {
-      const wish = { ...wishOf(scenario, 'Restore', options), objects };
-      ended(await startFor(wish, options, around));
+      const request = { ...wishOf(scenario, 'Restore', options), objects };
+      ended(await startFor(request, options, cli));
     });
 };
 
-export const addFailoverCommand: AddCommand = (program, around, ended) => {
+export const addFailoverCommand: AddCommand = (program, cli, ended) => {
   const command = program
     .command('failover')
-    .description('bring a scenario up in its other region, and move its names');
-  withConsent(withFrom(withStartOptions(command)), 'fail over', around)
-    .option('--leave-out <object...>', 'objects to leave out: Kind/namespace/name')
+    .description('Fail over: restore the newest recovery point in the other region and switch DNS');
+  withConsent(withFrom(withStartOptions(command)), 'fail over', cli)
+    .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
     .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;
-      const wish = { ...wishOf(scenario, 'Failover', options), ...(leaveOut && { leaveOut: [...leaveOut] }) };
-      ended(await startFor(wish, options, around, (facts) => confirmFailover(facts, options, around)));
+      const request = {
+        ...wishOf(scenario, 'Failover', options),
+        ...(leaveOut && { leaveOut: [...leaveOut] }),
+      };
+      ended(await startFor(request, options, cli, (facts) => confirmFailover(facts, options, cli)));
     });
 };
 
-export const addMoveCommands: AddCommand = (program, around, ended) => {
+export const addMoveCommands: AddCommand = (program, cli, ended) => {
   const add = (kind: PlannedKind, where: string): Command =>
-    withConsent(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], around)
-      .description(`move a scenario ${where} without loss; it is down meanwhile`)
+    withConsent(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], cli)
+      .description(`Move the application ${where} without data loss; it is down during the move`)
       .action(async (scenario: string, options: StartOptions & Consent) => {
-        const wish = wishOf(scenario, kind, options);
-        ended(await startFor(wish, options, around, (facts) => confirmMove(kind, facts, options, around)));
+        const request = wishOf(scenario, kind, options);
+        ended(await startFor(request, options, cli, (facts) => confirmMove(kind, facts, options, cli)));
       });
   withFrom(add('Switchover', 'to its recovery region'));
-  add('Failback', 'home');
+  add('Failback', 'back to its primary region');
 };

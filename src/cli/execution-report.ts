@@ -1,4 +1,4 @@
-/** `antipode report EXECUTION`: what came of an execution, from its status. */
+/** `antipode report EXECUTION`: prints the result of an execution from its status. */
 
 import { hasEnded } from '../domain/execution/ended.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -25,18 +25,18 @@ export async function showReport(
       `there is no DRExecution ${place}: see kubectl get drx -A, and choose its namespace with -n`,
     );
   const execution = executionOf(object);
-  if (execution === undefined) return problem(`DRExecution ${place} is of a version that cannot be read`);
+  if (execution === undefined) return problem(`DRExecution ${place} cannot be parsed by this CLI version`);
   const { status } = execution;
   if (!hasEnded(execution))
     return problem(
-      `DRExecution ${place} has not ended: ${status.progress ?? 'no'} steps are done; ${status.message ?? 'it waits for its turn'}`,
+      `DRExecution ${place} has not finished: ${status.progress ?? 'no'} steps are done; ${status.message ?? 'it is queued'}`,
     );
   return { kind: 'done', text: describeEnd(execution, output), notes: [] };
 }
 
 export function describeEnd(execution: ReadExecution, output: TextFormat): string {
   const record: ExecutionRecord = recordOf(execution, '');
-  // Which operator wrote it is known to the signed report alone.
+  // Only the signed report records the operator version.
   const { versions: _versions, ...known } = record;
   return output === 'json' ? json(known) : reportText(record);
 }

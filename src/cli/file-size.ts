@@ -1,4 +1,4 @@
-/** Reads a file no further than it may be long: a wrong one, or a device, has no end that is worth waiting for. */
+/** Reads a file up to a size limit, so that a wrong file or a device cannot exhaust memory. */
 
 export class FileTooLargeError extends Error {
   override readonly name = 'FileTooLargeError';
@@ -6,17 +6,17 @@ export class FileTooLargeError extends Error {
   readonly retry = 'never';
 }
 
-/** @param most bytes. Default: any number. @throws FileTooLargeError, and what the stream throws */
+/** @param maxBytes bytes. Default: any number. @throws FileTooLargeError, and what the stream throws */
 export async function bytesOf(
   stream: AsyncIterable<Uint8Array>,
-  most = Number.POSITIVE_INFINITY,
+  maxBytes = Number.POSITIVE_INFINITY,
 ): Promise<Uint8Array> {
   const chunks: Uint8Array[] = [];
   let length = 0;
   for await (const chunk of stream) {
     length += chunk.length;
     // Leaving the loop closes the stream.
-    if (length > most) throw new FileTooLargeError(`is larger than ${most} bytes`);
+    if (length > maxBytes) throw new FileTooLargeError(`is larger than ${maxBytes} bytes`);
     chunks.push(chunk);
   }
   return Buffer.concat(chunks);

@@ -1,4 +1,4 @@
-/** Follows an execution to its end, with a line for each step that ended. */
+/** Follows an execution until it finishes, printing a line for each finished step. */
 import type { StepStatus } from '../api/v1alpha1/dr-execution.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { describeStep } from '../domain/execution/step-kinds.ts';
@@ -12,47 +12,48 @@ import { span } from './span.ts';
 import type { Surroundings } from './surroundings.ts';
 import { line } from './terminal-escape.ts';
 
-const PAUSE = seconds(1);
+const POLL_INTERVAL = seconds(1);
 
 export type Followed =
   | { readonly kind: 'ended'; readonly execution: ReadExecution }
-  /** The user has interrupted; it goes on. */
+  /** The user interrupted the command. The execution continues. */
   | { readonly kind: 'left' }
-  /** Somebody has deleted it. */
+  /** The DRExecution was deleted. */
   | { readonly kind: 'gone' };
 
 /**
- * @param tell is given whole lines
- * @throws KubeError when the cluster refuses; while it does not answer, it is asked again
+ * @param print receives complete lines
+ * @throws KubeError if the request is rejected; an unreachable cluster is retried
  */
 export async function follow(
   objective: Cluster,
   key: ScenarioKey,
   { clock, signal }: Pick<Surroundings, 'clock' | 'signal'>,
-  tell: (text: string) => void,
+  print: (text: string) => void,
 ): Promise<Followed> {
-  const told = new Set<string>();
-  let said = '';
-  const say = (text: string): void => {
-    if (text !== said) tell(`${text}\n`);
-    said = text;
+  const printedSteps = new Set<string>();
+  let lastLine = '';
+  const printIfChanged = (text: string): void => {
+    if (text !== lastLine) print(`${text}\n`);
+    lastLine = text;
   };
   try {
     for (;;) {
-      const object = await readPatiently(objective, key, signal, say);
+      const object = await readOrRetry(objective, key, signal, printIfChanged);
       if (object === undefined) return { kind: 'gone' };
       const execution = object === 'silent' ? undefined : executionOf(object);
       if (execution !== undefined) {
         const { steps = [], message } = execution.status;
-        if (steps.length === 0 && message !== undefined && !hasEnded(execution)) say(line(message));
+        if (steps.length === 0 && message !== undefined && !hasEnded(execution))
+          printIfChanged(line(message));
         for (const step of steps) {
-          if (step.finishedAt === undefined || told.has(step.id)) continue;
-          told.add(step.id);
-          tell(`${stepLine(step)}\n`);
+          if (step.finishedAt === undefined || printedSteps.has(step.id)) continue;
+          printedSteps.add(step.id);
+          print(`${stepLine(step)}\n`);
         }
         if (hasEnded(execution)) return { kind: 'ended', execution };
       }
-      await clock.sleep(PAUSE, signal);
+      await clock.sleep(POLL_INTERVAL, signal);
     }
   } catch (error) {
     if (signal.aborted) return { kind: 'left' };
@@ -60,24 +61,24 @@ export async function follow(
   }
 }
 
-async function readPatiently(
+async function readOrRetry(
   objective: Cluster,
   key: ScenarioKey,
   signal: AbortSignal,
-  say: (text: string) => void,
+  printIfChanged: (text: string) => void,
 ) {
   try {
     return await objective.get(EXECUTIONS, key, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.retry === 'never') throw error;
-    say(`No contact, it is tried again: ${line(error.message)}`);
+    printIfChanged(`Cannot reach the API server, retrying: ${line(error.message)}`);
     return 'silent';
   }
 }
 
 function stepLine(step: StepStatus): string {
-  const worked = spanOf(step);
-  const took = worked === undefined ? '' : ` in ${span(elapsed(worked.from, worked.to))}`;
+  const stepSpan = spanOf(step);
+  const took = stepSpan === undefined ? '' : ` in ${span(elapsed(stepSpan.from, stepSpan.to))}`;
   const why = step.phase === 'Succeeded' || step.message === undefined ? '' : `: ${line(step.message)}`;
   const word =
     { Succeeded: 'done', Failed: 'FAILED', Skipped: 'skipped' }[step.phase as string] ?? step.phase;

@@ -16,7 +16,7 @@ export type GraphFormat = (typeof GRAPH_FORMATS)[number];
 
 /** Mermaid's default of `maxEdges`. */
 const MERMAID_EDGES = 500;
-const TOO_MANY_EDGES = `Mermaid draws no more than ${MERMAID_EDGES} edges unless its maxEdges is raised: -o dot has no limit`;
+const TOO_MANY_EDGES = `Mermaid renders at most ${MERMAID_EDGES} edges unless you raise maxEdges; -o dot has no limit`;
 
 export interface GraphRequest {
   readonly scenario: ScenarioKey;
@@ -51,7 +51,7 @@ export async function showGraph(
     ...(found.status.graph?.warnings ?? []),
     ...(found.status.feasibility?.notes ?? []).map(describeLack),
     ...(format === 'mermaid' && record.edges.length > MERMAID_EDGES ? [TOO_MANY_EDGES] : []),
-    // The tree says it itself.
+    // The tree format already includes this note.
     ...(omission === undefined || format === 'tree' ? [] : [omission]),
   ];
   return { kind: 'done', text: render(record, format, style), notes };
@@ -72,7 +72,7 @@ function render(record: GraphRecord, format: GraphFormat, style: Style): string 
 
 type Choice = { readonly kind: 'chosen'; readonly notes: readonly string[] } | ReturnType<typeof problem>;
 
-/** Whether the published graph is that of a point: it is of the one it names, and of all since. */
+/** The published graph applies to the point that it names and to all later points. */
 function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus): Choice {
   if (name === record.point) return { kind: 'chosen', notes: [] };
   const points = status.recoveryPoints ?? [];
@@ -85,7 +85,7 @@ function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus
   if (newer === found)
     return {
       kind: 'chosen',
-      notes: [`the graph of ${name} is the one published with ${record.point}: it has not changed since`],
+      notes: [`the graph of ${name} is unchanged since ${record.point}`],
     };
   return problem(
     `the graph has changed since recovery point ${name}, and only the newest is published (${record.point}). ` +
@@ -93,7 +93,7 @@ function choosePoint(record: GraphRecord, name: string, status: DRScenarioStatus
   );
 }
 
-/** The status is written with every capture: where it counts differently, the published graph is an old one. */
+/** The status is written after every capture, so different counts mean that the published graph is stale. */
 function ageNotes(record: GraphRecord, { graph }: DRScenarioStatus): readonly string[] {
   if (graph === undefined) return [];
   const isSame =
@@ -104,7 +104,7 @@ function ageNotes(record: GraphRecord, { graph }: DRScenarioStatus): readonly st
     ? []
     : [
         `the newest recovery point has ${count(graph.objects, 'object')}, ${count(graph.units, 'unit')} and ` +
-          `${count(graph.edges, 'dependency')}: the published graph is older. It follows within seconds; ` +
-          "if it does not, the operator's log says why",
+          `${count(graph.edges, 'dependency')}: the published graph is stale. It is normally updated within seconds; ` +
+          "otherwise check the operator's log",
       ];
 }

@@ -21,23 +21,18 @@ interface KeyOptions extends CommonOptions {
   readonly replace?: boolean;
 }
 
-type Action = (
-  file: string,
-  objective: Cluster,
-  options: KeyOptions,
-  around: Surroundings,
-) => Promise<Outcome>;
+type Action = (file: string, objective: Cluster, options: KeyOptions, cli: Surroundings) => Promise<Outcome>;
 
 const RIGHTS = { create: ({ metadata }: KubeObject) => metadata.name === KEY_SECRET.name, patch: SECRETS };
 
-export const addKeyCommand: AddCommand = (program, around, ended) => {
+export const addKeyCommand: AddCommand = (program, cli, ended) => {
   const key = program.command('key').description('manage the recovery key that encrypts volume data');
   const add = (name: string, description: string, action: Action) =>
     withClusterOptions(key.command(name).description(description).argument('<file>', 'the key file'))
       .addOption(operatorNamespaceOption())
       .action(async (file: string, options: KeyOptions) => {
-        const use = (objective: Cluster) => action(file, objective, options, around);
-        ended(await withObjective(options, around, use, RIGHTS));
+        const use = (objective: Cluster) => action(file, objective, options, cli);
+        ended(await withObjective(options, cli, use, RIGHTS));
       });
   add('create', 'write a new key to a file and install it in the objective cluster', create);
   add('install', 'install an existing key, for example in a rebuilt objective cluster', install).option(
@@ -91,13 +86,13 @@ const create: Action = async (file, objective, options, { name, signal, clock, c
   );
 };
 
-const install: Action = async (file, objective, options, around) => {
-  const key = await readKeyFile(file, around);
+const install: Action = async (file, objective, options, cli) => {
+  const key = await readKeyFile(file, cli);
   if (typeof key === 'string') return problem(key);
-  const existing = await objective.get(SECRETS, secretKey(options), around.signal);
+  const existing = await objective.get(SECRETS, secretKey(options), cli.signal);
   const installed = `The recovery key ${key.id} is installed in ${options.operatorNamespace}.`;
   if (existing === undefined) {
-    await objective.create(secretOf(key.secret, options), around.signal);
+    await objective.create(secretOf(key.secret, options), cli.signal);
     return done(installed);
   }
   const other = await parseRecoveryKey(
@@ -108,6 +103,6 @@ const install: Action = async (file, objective, options, around) => {
     return problem(
       `a different recovery key is installed${typeof other === 'string' ? '' : ` (${other.id})`}. Data encrypted with it cannot be read without it: make sure you have a copy, then pass --replace`,
     );
-  await objective.mergePatch(SECRETS, secretKey(options), { data: dataOf(key.secret) }, around.signal);
+  await objective.mergePatch(SECRETS, secretKey(options), { data: dataOf(key.secret) }, cli.signal);
   return done(installed);
 };

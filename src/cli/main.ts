@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-/** Starts the command line with the real terminal, files, clock and clusters. Everything else is in `program.ts`. */
+/** Entry point of the CLI: connects `program.ts` to the real terminal, files, clock and clusters. */
 import { randomBytes } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { writeFile } from 'node:fs/promises';
@@ -19,12 +19,12 @@ import { bytesOf } from './file-size.ts';
 import { runProgram } from './program.ts';
 
 const ignore = (): void => undefined;
-/** What matters to the user is in the outcome; the client's own log would be noise on their terminal. */
+/** Errors reach the user through the outcome, so the Kubernetes client's log is discarded. */
 const silent: Log = { debug: ignore, info: ignore, warn: ignore, error: ignore };
 
-async function read(path: string, most?: number): Promise<string | undefined> {
+async function read(path: string, maxBytes?: number): Promise<string | undefined> {
   try {
-    return decodeText(await bytesOf(path === '-' ? process.stdin : createReadStream(path), most));
+    return decodeText(await bytesOf(path === '-' ? process.stdin : createReadStream(path), maxBytes));
   } catch (error) {
     const code = textAt(error, 'code') ?? '';
     if (['ENOENT', 'ENOTDIR', 'EACCES', 'EISDIR'].includes(code)) return undefined;
@@ -35,7 +35,7 @@ async function read(path: string, most?: number): Promise<string | undefined> {
 const createPrivateFile = (path: string, text: string): Promise<string | undefined> =>
   writeFile(path, text, { flag: 'wx', mode: 0o600, flush: true }).then(() => undefined, describeError);
 
-// `antipode graph shop | head` closes the pipe early: no reason to complain.
+// `antipode graph shop | head` closes the pipe early, which is not an error.
 process.stdout.on('error', (error) => {
   if (textAt(error, 'code') !== 'EPIPE') throw error;
 });
@@ -43,15 +43,15 @@ process.stdout.on('error', (error) => {
 const stop = new AbortController();
 for (const signal of ['SIGTERM', 'SIGINT'] as const) process.once(signal, () => stop.abort());
 
-/** On stderr, so that stdout has the answer alone. */
+/** Prompts on stderr, so that stdout has only the result. */
 async function ask(question: string): Promise<string> {
   const terminal = createInterface({ input: process.stdin, output: process.stderr });
-  // Without this, an interrupt would be an answer that never comes.
+  // readline swallows SIGINT, so the prompt would otherwise never return.
   terminal.on('SIGINT', () => stop.abort());
   try {
     return await terminal.question(question, { signal: stop.signal });
   } catch {
-    // Interrupted, or the end of the input: no answer is not the right one.
+    // An interrupt or end of input counts as declining.
     process.stderr.write('\n');
     return '';
   } finally {
@@ -60,12 +60,14 @@ async function ask(question: string): Promise<string> {
 }
 
 const calledBy = basename(process.argv[1] ?? '');
-// By this name kubectl asks what could come next after `kubectl dr`.
+// kubectl calls this program name to complete `kubectl dr`.
 const args = [...(calledBy.startsWith('kubectl_complete-dr') ? [COMPLETE] : []), ...process.argv.slice(2)];
-/** A shell that waits for candidates cannot be used meanwhile. */
-const PATIENCE_MILLIS = 3000;
+/** The shell is blocked while it waits for completions. */
+const COMPLETION_TIMEOUT_MILLIS = 3000;
 const signal =
-  args[0] === COMPLETE ? AbortSignal.any([stop.signal, AbortSignal.timeout(PATIENCE_MILLIS)]) : stop.signal;
+  args[0] === COMPLETE
+    ? AbortSignal.any([stop.signal, AbortSignal.timeout(COMPLETION_TIMEOUT_MILLIS)])
+    : stop.signal;
 
 try {
   process.exitCode = await runProgram(args, {
@@ -84,7 +86,7 @@ try {
           random: Math.random,
           observer: unobservedClient,
         }),
-      // The same from the bundle and from the sources.
+      // This path is valid from both the bundle and the sources.
       readPage: pagesIn(new URL('../../dist/console/', import.meta.url)),
       randomBytes,
       openBrowser: (url) => openBrowser(url, process.platform),

@@ -1,7 +1,7 @@
 /**
- * The objective cluster as the user reaches it: which kubeconfig, which context,
- * which namespace, by the rules of kubectl. One file is read: the first of
- * KUBECONFIG that exists; files are not merged.
+ * Selects the kubeconfig, context and namespace for the objective cluster,
+ * following kubectl's rules, except that only the first existing file in
+ * KUBECONFIG is read; files are not merged.
  */
 import { delimiter, dirname, join } from 'node:path';
 import { load } from 'js-yaml';
@@ -10,11 +10,11 @@ import type { Instant } from '../domain/time.ts';
 import { type Connection, parseKubeconfig } from '../kube/kubeconfig.ts';
 
 export interface KubeconfigChoice {
-  /** Of the command line. */
+  /** The value of --kubeconfig. */
   readonly kubeconfig: string | undefined;
   readonly context: string | undefined;
   readonly environment: { readonly KUBECONFIG?: string | undefined; readonly HOME?: string | undefined };
-  /** The text of a file; undefined when there is none. */
+  /** Reads a file. Returns undefined if it does not exist. */
   readonly read: (path: string) => Promise<string | undefined>;
 }
 
@@ -24,7 +24,7 @@ export type Chosen =
       readonly connection: Connection;
       /** Its name in the kubeconfig. */
       readonly context: string;
-      /** Of the context; `default` when it names none. */
+      /** The context's namespace, or `default`. */
       readonly namespace: string;
     }
   | { readonly kind: 'problem'; readonly message: string };
@@ -63,7 +63,7 @@ function notFound(choice: KubeconfigChoice): string {
 /** The same kubeconfig with another current context, and that context's name and namespace. */
 function withContext(text: string, context: string | undefined) {
   const document = yamlOf(text);
-  // What is wrong with the text is for parseKubeconfig to say.
+  // parseKubeconfig reports the syntax error.
   if (!isFields(document)) return { text, chosen: { context: context ?? '', namespace: 'default' } };
   const current = context ?? textAt(document, 'current-context') ?? '';
   const entry = arrayAt(document, 'contexts').find((one) => textAt(one, 'name') === current);

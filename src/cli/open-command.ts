@@ -1,4 +1,4 @@
-/** `antipode open`: a person says where an application is to run. It annotates the scenario; the operator does the rest. */
+/** `antipode open`: chooses the active region manually. It annotates the scenario, and the operator updates the fences. */
 import { RUNS_IN_ANNOTATION } from '../api/v1alpha1/placement.ts';
 import { type ExecutionView, executionsOf } from '../controllers/executions.ts';
 import { findCondition } from '../domain/conditions.ts';
@@ -17,15 +17,15 @@ import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective }
 
 type OpenOptions = AnswerOptions & Consent;
 
-export const addOpenCommand: AddCommand = (program, around, ended) => {
-  withConsent(withAnswerOptions(program.command('open')), 'open a region', around)
-    .description('say where a scenario is to run, and have its other region closed; copies nothing')
+export const addOpenCommand: AddCommand = (program, cli, ended) => {
+  withConsent(withAnswerOptions(program.command('open')), 'open a region', cli)
+    .description('Make REGION the active region and fence the other one. Does not copy data or change DNS')
     .argument('<scenario>', 'name of the DRScenario')
-    .argument('<region>', 'where it is to run')
+    .argument('<region>', 'the region to activate')
     .action(async (name: string, region: string, options: OpenOptions) => {
       const use = (objective: Cluster, namespace: string) =>
-        open(objective, { namespace, name }, region, options, around);
-      ended(await withObjective(options, around, use, { patch: SCENARIOS }));
+        open(objective, { namespace, name }, region, options, cli);
+      ended(await withObjective(options, cli, use, { patch: SCENARIOS }));
     });
 };
 
@@ -35,25 +35,26 @@ async function open(
   key: ScenarioKey,
   region: string,
   options: OpenOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> {
   const { name, namespace } = key;
-  const opening = await readOpening(objective, key, region, around.signal);
+  const opening = await readOpening(objective, key, region, cli.signal);
   if (opening.kind === 'problem') return opening;
   const { epoch, course } = opening;
-  teller(options.output, around)(announcement(`${name} is to run in ${region}`, course));
-  const declined = await askFor(name, `open ${region}`, options, around);
+  teller(options.output, cli)(announcement(`Activate ${region} for ${name}`, course));
+  const declined = await askFor(name, `open ${region}`, options, cli);
   if (declined !== undefined) return declined;
-  // People take their time, and the operator passes over a word that is older than the last move.
-  const since = await readOpening(objective, key, region, around.signal);
+  // The prompt may have been open for a while, and the operator ignores a request with an outdated epoch.
+  const since = await readOpening(objective, key, region, cli.signal);
   if (since.kind === 'problem') return since;
-  if (since.epoch !== epoch) return problem(`nothing was done: ${name} was moved meanwhile`);
+  if (since.epoch !== epoch)
+    return problem(`the active region of ${name} changed in the meantime. Nothing was changed`);
   const annotations = { [RUNS_IN_ANNOTATION]: `${region}@${epoch}` };
-  await objective.mergePatch(SCENARIOS, key, { metadata: { annotations } }, around.signal);
+  await objective.mergePatch(SCENARIOS, key, { metadata: { annotations } }, cli.signal);
   const text =
     options.output === 'json'
       ? json({ scenario: key, region, epoch })
-      : `Requested. How far it is: ${around.name} status ${name} -n ${namespace}\n`;
+      : `Requested. Check progress with: ${cli.name} status ${name} -n ${namespace}\n`;
   return { kind: 'done', text, notes: [] };
 }
 
@@ -75,14 +76,16 @@ async function readOpening(
   const executions = await executionsOf(key, objective, signal);
   const running = executions.find((one) => moves(one.spec.kind) && !hasEnded(one));
   if (running !== undefined)
-    return problem(`${running.spec.kind} ${running.name} of ${name} is not over: wait for it, or cancel it`);
+    return problem(
+      `${running.spec.kind} ${running.name} of ${name} is still running: wait for it, or cancel it`,
+    );
   const regions = regionsOfLastMove(scenario, executions);
   if (regions.length === 0)
     return problem(
-      `no move of ${name} is known, so no region of it is closed: a switchover or failover moves it`,
+      `${name} has never changed regions, so no region is fenced. Use switchover or failover to move it`,
     );
   if (!regions.includes(region))
-    return problem(`${region} is no region of ${name}: choose ${regions.join(' or ')}`);
+    return problem(`${region} is not a region of ${name}: choose ${regions.join(' or ')}`);
   const { placement, gates = [], conditions = [] } = scenario.status;
   const other = regions.filter((one) => one !== region).join(' and ');
   const closable = findCondition(conditions, 'Closable');
@@ -91,15 +94,15 @@ async function readOpening(
     epoch: nextEpoch([placement, ...gates, ...executions.map(({ status }) => status.plan?.move)]),
     course: [
       closable?.status === 'False'
-        ? `${other} may NOT get closed, so stop the application there by hand: ${closable.message}`
-        : `${other} is closed as soon as it answers: the application's Pods there end`,
-      `${region} is opened, with the data that it has`,
-      'no data is copied, and no name is moved',
+        ? `${other} may NOT be fenced, so stop the application there manually: ${closable.message}`
+        : `${other} will be fenced as soon as it is reachable, which stops the application's Pods there`,
+      `${region} will be unfenced and run with its existing data`,
+      'no data is copied and DNS is not changed',
     ],
   };
 }
 
-/** Empty when there was none. After the loss of the objective cluster only gates tell of it. */
+/** Empty if the application never moved. After the objective cluster was replaced, only the fences record a move. */
 function regionsOfLastMove(
   { object, status }: Scenario,
   executions: readonly ExecutionView[],

@@ -1,9 +1,9 @@
-/** What a command comes to: text for stdout with notes for stderr, or a problem that says what to do. */
+/** The result of a command: text for stdout and notes for stderr, or a problem with its fix. */
 import type { KubeError } from '../kube/errors.ts';
 
 export type Outcome =
   | { readonly kind: 'done'; readonly text: string; readonly notes: readonly string[] }
-  /** `text` is what could be shown all the same. */
+  /** `text` is partial output to print despite the problem. */
   | {
       readonly kind: 'problem';
       readonly message: string;
@@ -17,15 +17,15 @@ export const problem = (message: string): Extract<Outcome, { kind: 'problem' }> 
 });
 
 const REMEDIES: Readonly<Partial<Record<KubeError['code'], string>>> = {
-  Unreachable: 'is the API server up, and reachable from here? Is this the right kubeconfig context?',
-  Unauthorized: 'the credentials of the kubeconfig are not accepted: log in again, or use another context',
-  Forbidden: 'ask an administrator of the cluster for this right',
-  UntrustedCertificate: 'the kubeconfig has the certificate authority of another cluster, or an old one',
+  Unreachable: 'check that the API server is up and reachable, and that this is the right kubeconfig context',
+  Unauthorized: "the kubeconfig's credentials were rejected: log in again, or use another context",
+  Forbidden: 'ask a cluster administrator for this RBAC permission',
+  UntrustedCertificate: "the kubeconfig's CA certificate is outdated or belongs to another cluster",
   NotFound:
-    'is Antipode installed there? It runs in the objective cluster: choose its context with --kubeconfig or --context',
+    'is Antipode installed in this cluster? Select the objective cluster with --kubeconfig or --context',
 };
 
-/** A failed call as a sentence that says what to do. */
+/** Describes a failed API request and how to fix it. */
 export function explainFailure(error: KubeError): string {
   const remedy = REMEDIES[error.code];
   return remedy === undefined ? error.message : `${error.message}; ${remedy}`;

@@ -1,8 +1,8 @@
 /**
- * `antipode plan`: what a change of a scenario would do, before it is
- * applied. Reads, and asks the API server by a dry-run; changes nothing. Both
- * graphs are read from the source as it is now, so that what differs is the
- * doing of the change alone; where that cannot be, the plan says so.
+ * `antipode plan`: previews a change to a scenario before it is
+ * applied. It only reads and uses a server-side dry run. Both
+ * graphs are built from the current source, so differences come only from the
+ * change. If that is impossible, the plan has a note.
  */
 
 import {
@@ -58,11 +58,11 @@ export async function plan(
     return problem(`this would not be accepted: ${rejections.map(({ message }) => message).join('; ')}`);
   const before = present === undefined ? undefined : acceptedSpecOf(present);
   const { executions, notes: journalNotes } = await readJournals(key, deps, signal);
-  const inForce = asTheyHold(present, before, file.spec);
-  const graphs = await compareGraphs(key, inForce, deps, signal);
+  const specs = orientSpecs(present, before, file.spec);
+  const graphs = await compareGraphs(key, specs, deps, signal);
   const forecasts = {
-    before: forecastFor(inForce.before ?? inForce.after, executions),
-    after: forecastFor(inForce.after, executions),
+    before: forecastFor(specs.before ?? specs.after, executions),
+    after: forecastFor(specs.after, executions),
   };
   const found: Plan = {
     scenario: key,
@@ -81,7 +81,7 @@ export async function plan(
   };
   const notes = [
     ...validation.notes,
-    ...inForceNotes(present),
+    ...acceptedGenerationNotes(present),
     ...directionNotes(file.spec, present?.status),
     ...(await regionNotes(file.spec, deps, signal)),
     ...journalNotes,
@@ -93,8 +93,8 @@ export async function plan(
     : { kind: 'done', text, notes };
 }
 
-/** Specs are compared as they are written, and what they protect is read where it runs. */
-function asTheyHold(
+/** Specs are compared as written, but graphs are built from the active region. */
+function orientSpecs(
   present: Scenario | undefined,
   before: DRScenarioSpec | undefined,
   after: DRScenarioSpec,
@@ -108,7 +108,7 @@ interface Journals {
   readonly notes: readonly string[];
 }
 
-/** What earlier executions of the scenario took, as their journals say. @throws KubeError */
+/** Reads the step durations of the scenario's earlier executions. @throws KubeError */
 function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps, signal: AbortSignal) {
   const read = async (): Promise<Journals> => {
     const { items } = await objective.list(resourceOf(drExecutionKind), { namespace }, signal);
@@ -120,11 +120,11 @@ function readJournals({ namespace, name }: ScenarioKey, { objective }: PlanDeps,
   };
   return ifPermitted(read, (message) => ({
     executions: [],
-    notes: [`what earlier executions took is not known, because you may not read them: ${message}`],
+    notes: [`earlier executions are not used for the prediction, because you may not read them: ${message}`],
   }));
 }
 
-/** What `read` gives, or what `without` makes of it when the user may not. @throws KubeError when it is something else */
+/** Returns `read()`, or `without(message)` if it is forbidden. @throws KubeError for other failures */
 async function ifPermitted<T>(read: () => Promise<T>, without: (message: string) => T): Promise<T> {
   try {
     return await read();
@@ -158,15 +158,17 @@ async function validate(
     return { kind: 'asked', notes: [] };
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
-    const mayNotAsk = error.code === 'Forbidden' && error.denial === 'rbac';
-    if (mayNotAsk)
+    const isForbidden = error.code === 'Forbidden' && error.denial === 'rbac';
+    if (isForbidden)
       return {
         kind: 'asked',
-        notes: [`the API server was not asked to validate the file, because you may not: ${error.message}`],
+        notes: [
+          `the file was not validated by the API server, because you lack the permission: ${error.message}`,
+        ],
       };
     if (error.code === 'Invalid' || error.code === 'Forbidden' || error.code === 'Malformed')
-      return { kind: 'refused', message: `the API server refuses this scenario: ${error.message}` };
-    // The kind is served, or the scenario could not have been looked for.
+      return { kind: 'refused', message: `the API server rejected this scenario: ${error.message}` };
+    // The kind exists, since reading the scenario did not fail. So the namespace must be missing.
     if (error.code === 'NotFound')
       return {
         kind: 'refused',
@@ -179,14 +181,14 @@ async function validate(
 const acceptedSpecOf = (present: Scenario): DRScenarioSpec | undefined =>
   present.status.acceptedSpec ?? (present.kind === 'valid' ? present.spec : undefined);
 
-function inForceNotes(present: Scenario | undefined): readonly string[] {
+function acceptedGenerationNotes(present: Scenario | undefined): readonly string[] {
   const { acceptedGeneration } = present?.status ?? {};
   return present === undefined ||
     acceptedGeneration === undefined ||
     acceptedGeneration === present.generation
     ? []
     : [
-        `compared with generation ${acceptedGeneration}, which is in force: generation ${present.generation} is ` +
+        `compared with generation ${acceptedGeneration}, which is in effect: generation ${present.generation} is ` +
           'not accepted (see its condition Accepted)',
       ];
 }
@@ -202,6 +204,6 @@ function regionNotes(
       ? [`there is no RegionHealth ${name}, which spec.recovery.region names: create it, or correct the name`]
       : [];
   return ifPermitted<readonly string[]>(read, (message) => [
-    `whether there is a RegionHealth ${name} is not known: ${message}`,
+    `cannot check whether RegionHealth ${name} exists: ${message}`,
   ]);
 }

@@ -1,7 +1,7 @@
 /**
- * The graphs of what is in force and of what is planned, both of the source as
- * it is now. What is in force falls back to the last published graph; what is
- * planned to nothing, and the plan shows then only what changes in the spec.
+ * Builds the graphs of the accepted spec and of the planned spec from the current
+ * source. The accepted graph falls back to the last published one. Without a
+ * planned graph, the plan shows only the spec changes.
  */
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { type Compared, nothing } from '../domain/graph/diff/plan-diff.ts';
@@ -40,8 +40,8 @@ export async function compareGraphs(
     return {
       kind: 'unknown',
       notes: [
-        `what this does to objects, dependencies and order is not known, because the source cannot be read ` +
-          `from here: ${next.message}. Shown is only what changes in the spec`,
+        'the effect on objects, dependencies and order is unknown, because the source cannot be read ' +
+          `from here: ${next.message}. Only the spec changes are shown`,
       ],
     };
   const compared = {
@@ -58,7 +58,7 @@ export async function compareGraphs(
   return { ...compared, before: published.before, notes: [...next.warnings, ...published.notes] };
 }
 
-/** What is in force, from the last published graph: it may differ from the source of today. */
+/** Falls back to the last published graph, which may differ from the current source. */
 async function fromPublished(
   key: ScenarioKey,
   present: Scenario,
@@ -72,7 +72,7 @@ async function fromPublished(
   return {
     before: published.record,
     notes: [
-      `compared with recovery point ${published.record.point}, not with the source of now (${why.message}): ` +
+      `compared with recovery point ${published.record.point} instead of the current source (${why.message}): ` +
         'some differences may be changes in the source since then',
     ],
   };

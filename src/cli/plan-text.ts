@@ -1,4 +1,4 @@
-/** A plan in words and columns, and as JSON. Pure. */
+/** Renders a plan as text or JSON. Pure. */
 
 import { rpoFindings } from '../domain/feasibility/feasibility.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
@@ -21,7 +21,7 @@ export interface Plan {
   readonly transforms: TransformReport | undefined;
   /** Undefined when the source could not be read. */
   readonly graph: PlanDiff | undefined;
-  /** Why what is planned could not be recovered in one execution. */
+  /** Why the planned scenario could not be recovered in one execution. */
   readonly findings: readonly Finding[];
   readonly missingNamespaces: readonly string[];
   /** Objectives of the new spec, as written. */
@@ -30,8 +30,8 @@ export interface Plan {
   readonly lastCaptureMillis: number | undefined;
 }
 
-/** Lines of one list; JSON has all. */
-const LIMIT = 50;
+/** Maximum lines per list in text output. JSON output is complete. */
+const MAX_LINES = 50;
 const WIDTH = 100;
 
 export function planJson(plan: Plan, notes: readonly string[]): string {
@@ -59,7 +59,7 @@ export function planText(plan: Plan, style: Style): string {
 }
 
 const findingText = ({ object, message, remedy }: Finding): string =>
-  `No failover could be started: ${object}: ${message} (${remedy}).`;
+  `A failover could not start: ${object}: ${message} (${remedy}).`;
 
 function specSection(changes: readonly SpecChange[], style: Style): readonly string[] {
   if (changes.length === 0) return ['Spec: no change'];
@@ -129,14 +129,14 @@ function objectSection(diff: PlanDiff, short: Short, style: Style): readonly str
     style.bold(title),
     ...marked(listed(rows), style),
     ...missed
-      .slice(0, LIMIT)
-      .flatMap((one) => [style.warning(`  ! ${short(one.to)} will be missed by`), evidenceLine(one, short)]),
+      .slice(0, MAX_LINES)
+      .flatMap((one) => [style.warning(`  ! ${short(one.to)} is still needed by`), evidenceLine(one, short)]),
   ];
 }
 
-/** The reason in a few words: the fields are with the dependencies. */
+/** A short reason. The dependency section lists the fields. */
 function whyAdded({ key, unit, because }: PlanDiff['added'][number], short: Short): string {
-  // Every object in a namespace needs it: the least of reasons.
+  // Every object depends on its namespace, so prefer any other reason.
   const [first] = because.filter(({ rule }) => rule !== NAMESPACE_RULE);
   if (first !== undefined) {
     const others = because.length > 1 ? ` and ${count(because.length - 1, 'other')}` : '';
@@ -153,18 +153,18 @@ function edgeSection(diff: PlanDiff, short: Short, style: Style): readonly strin
     ...droppedEdges.map((edge) => ({ sign: '-', paint: style.bad, edge })),
   ];
   if (all.length === 0) return [];
-  const lines = all.slice(0, LIMIT).flatMap(({ sign, paint, edge: { from, to, because } }) => {
+  const lines = all.slice(0, MAX_LINES).flatMap(({ sign, paint, edge: { from, to, because } }) => {
     const reasons = because.filter(({ rule }) => rule !== NAMESPACE_RULE);
     const isInside = because.length > 0 && reasons.length === 0;
     return [
-      paint(`  ${sign} ${short(from)} needs ${short(to)}${isInside ? ', being in it' : ''}`),
+      paint(`  ${sign} ${short(from)} needs ${short(to)}${isInside ? ' (its namespace)' : ''}`),
       ...reasons.slice(0, 1).map((reason) => style.dim(evidenceLine(reason, short))),
     ];
   });
   return [
     style.bold(`Dependencies: +${addedEdges.length}, -${droppedEdges.length}`),
     ...lines,
-    ...(all.length > LIMIT ? [`  and ${all.length - LIMIT} more: see -o json`] : []),
+    ...(all.length > MAX_LINES ? [`  and ${all.length - MAX_LINES} more: see -o json`] : []),
   ];
 }
 
@@ -206,10 +206,10 @@ const indented = (text: string): readonly string[] =>
 function rpoText(plan: Plan): string {
   const estimate = estimatedCapture(plan);
   if (estimate === undefined)
-    return `RPO ${plan.rpo}: how long a capture takes is not known, because there has been none`;
+    return `RPO ${plan.rpo}: the capture duration is unknown, because nothing has been captured yet`;
   const rpo = parseDuration(plan.rpo) ?? millis(0);
   const verdict = rpoFindings(rpo, [millis(estimate)]).length > 0 ? 'too long' : 'short enough';
-  return `RPO ${plan.rpo}: a capture would take about ${formatDuration(millis(estimate))}, going by the last one: ${verdict}`;
+  return `RPO ${plan.rpo}: a capture would take about ${formatDuration(millis(estimate))}, based on the last one: ${verdict}`;
 }
 
 /** The last capture's time, in proportion to the objects; undefined when there was none or the objects are not known. */
@@ -221,17 +221,17 @@ function estimatedCapture({ lastCaptureMillis, graph }: Plan): number | undefine
 
 function rtoText({ rto, graph }: Plan): string {
   const after = graph?.forecast.after;
-  if (graph === undefined || after === undefined) return `RTO ${rto}: the time to recover is not known`;
+  if (graph === undefined || after === undefined) return `RTO ${rto}: the recovery time is unknown`;
   const text = ({ p50, p95 }: Prediction) => `${formatDuration(p50)} (p50), ${formatDuration(p95)} (p95)`;
   const before = graph.objects.before === 0 ? undefined : graph.forecast.before;
   const now = before === undefined ? '' : `now ${text(before)}, then `;
   const verdict = after.p95 > (parseDuration(rto) ?? 0) ? ', which is too long' : '';
-  return `RTO ${rto}: predicted ${now}${text(after)}${verdict}; this rests on ${BASES[after.basis]}`;
+  return `RTO ${rto}: predicted ${now}${text(after)}${verdict}; based on ${BASES[after.basis]}`;
 }
 
 const BASES: Readonly<Record<Prediction['basis'], string>> = {
-  prior: 'what is usual for such objects: nothing was measured yet',
-  mixed: 'few measurements, and what is usual for such objects',
+  prior: 'built-in estimates: nothing was measured yet',
+  mixed: 'a few measurements and built-in estimates',
   measured: 'measured executions',
 };
 
@@ -241,8 +241,8 @@ function changed(before: number, after: number, text: (value: number) => string)
 }
 
 function listed(rows: readonly (readonly string[])[]): readonly string[] {
-  const rest = rows.length - LIMIT;
-  const lines = table(rows.slice(0, LIMIT), '  ');
+  const lines = table(rows.slice(0, MAX_LINES), '  ');
+  const rest = rows.length - MAX_LINES;
   return rest > 0 ? [...lines, `  and ${rest} more: see -o json`] : lines;
 }
 

@@ -1,10 +1,11 @@
 /**
- * What the transforms of a scenario would do to the objects of its source, as
- * data for JSON and in words: for each transform the objects and fields that it
- * changes, then what it cannot do. Pure.
+ * Previews the effect of a scenario's transforms on the source's objects, as
+ * JSON data and as text: the objects and fields that each transform
+ * changes, followed by problems. Pure.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+import { firstLines } from '../domain/first-few.ts';
 import { count } from '../domain/graph/render/names.ts';
 import type { Style } from '../domain/graph/render/style.ts';
 import { wrapped } from '../domain/graph/render/tree.ts';
@@ -35,7 +36,7 @@ export interface TransformReport {
   readonly warnings: readonly string[];
 }
 
-/** @returns undefined when the spec has none, or none that can be read: that is said elsewhere */
+/** @returns undefined if the spec has no transforms, or invalid ones, which are reported elsewhere */
 export function transformReport(
   objects: readonly KubeObject[],
   { replication }: DRScenarioSpec,
@@ -70,19 +71,19 @@ export function transformReport(
   };
 }
 
-/** Lines of one list; JSON has all. */
-const LIMIT = 50;
+/** Maximum lines per list in text output. JSON output is complete. */
+const MAX_LINES = 50;
 const WIDTH = 100;
 /** Every object in a renamed namespace has this change: it is counted, not listed. */
-const PLACE = 'metadata.namespace';
+const NAMESPACE_FIELD = 'metadata.namespace';
 
-/** @param short how an object is called */
+/** @param short abbreviates an object key */
 export function transformLines(
   { transforms, failures, mentions, warnings }: TransformReport,
   short: (key: string) => string,
   style: Style,
 ): readonly string[] {
-  const troubles = [
+  const problems = [
     ...failures.map((failure) => `would not be restored: ${failure}`),
     ...warnings,
     ...mentions.map(
@@ -93,7 +94,7 @@ export function transformLines(
   return [
     style.bold(`Transforms: ${count(transforms.length, 'transform')}`),
     ...transforms.flatMap((effect) => effectLines(effect, short, style)),
-    ...limited(troubles).flatMap((text) =>
+    ...limited(problems).flatMap((text) =>
       wrapped(`! ${text}`, WIDTH - 2, '  ').map((line) => style.warning(`  ${line}`)),
     ),
   ];
@@ -107,13 +108,13 @@ function effectLines(
   const objects = new Set([...changes, ...replaced].map(({ object }) => object));
   const moves = new Map<string, number>();
   for (const { field, from, to } of changes)
-    if (field === PLACE) moves.set(`${from} → ${to}`, (moves.get(`${from} → ${to}`) ?? 0) + 1);
+    if (field === NAMESPACE_FIELD) moves.set(`${from} → ${to}`, (moves.get(`${from} → ${to}`) ?? 0) + 1);
   const lines = [
     ...[...moves].map(
       ([move, number]) => `${count(number, 'object')} ${number === 1 ? 'moves' : 'move'}: ${move}`,
     ),
     ...changes
-      .filter(({ field }) => field !== PLACE)
+      .filter(({ field }) => field !== NAMESPACE_FIELD)
       .map(({ object, field, from, to }) => `${short(object)} ${field}: ${from} → ${to}`),
     ...replaced.map(
       ({ object, by }) => `${short(object)} is not restored: ${by} of the recovery region is used`,
@@ -127,4 +128,4 @@ function effectLines(
 }
 
 const limited = (lines: readonly string[]): readonly string[] =>
-  lines.length <= LIMIT ? lines : [...lines.slice(0, LIMIT), `and ${lines.length - LIMIT} more: see -o json`];
+  firstLines(lines, MAX_LINES, ': see -o json');

@@ -1,4 +1,4 @@
-/** `antipode points`: what there is to recover from, newest first. */
+/** `antipode points`: lists a scenario's recovery points, newest first. */
 
 import { parseResource } from '../api/v1alpha1/parse.ts';
 import {
@@ -30,19 +30,19 @@ interface PointLine
   readonly kept?: string;
 }
 
-export const addPointsCommand: AddCommand = (program, around, ended) => {
+export const addPointsCommand: AddCommand = (program, cli, ended) => {
   withAnswerOptions(
     program
       .command('points')
-      .description('list the recovery points of a scenario, newest first')
+      .description('List the recovery points of a scenario, newest first')
       .argument('<scenario>', 'name of the DRScenario'),
   ).action(async (name: string, options: AnswerOptions) => {
     ended(
-      await withObjective(options, around, async (objective, namespace) => {
+      await withObjective(options, cli, async (objective, namespace) => {
         const key = { namespace, name };
-        const points = await pointsOf(objective, key, around.signal);
-        if (points.length === 0) return whyNone(objective, key, around.signal);
-        const text = options.output === 'json' ? json({ points }) : pointsText(points, around.clock.now());
+        const points = await pointsOf(objective, key, cli.signal);
+        if (points.length === 0) return whyNone(objective, key, cli.signal);
+        const text = options.output === 'json' ? json({ points }) : pointsText(points, cli.clock.now());
         return { kind: 'done', text, notes: [] };
       }),
     );
@@ -83,7 +83,9 @@ async function whyNone(objective: Cluster, key: ScenarioKey, signal: AbortSignal
   const place = `${key.namespace}/${key.name}`;
   return (await readScenario(objective, key, signal)) === undefined
     ? problem(`there is no DRScenario ${place}: choose its namespace with -n`)
-    : problem(`${place} has no recovery point yet: antipode status ${key.name} says why`);
+    : problem(
+        `${place} has no recovery point yet: run kubectl dr status ${key.name} -n ${key.namespace} to see why`,
+      );
 }
 
 function pointsText(points: readonly PointLine[], now: Instant): string {
@@ -97,7 +99,7 @@ function pointsText(points: readonly PointLine[], now: Instant): string {
     since(point.provenAt, now),
     point.data ?? '-',
     point.size ?? '-',
-    point.missing === true ? 'not whole in the store any more' : line(point.kept ?? ''),
+    point.missing === true ? 'incomplete or missing in the store' : line(point.kept ?? ''),
   ]);
   const titles = ['POINT', ...from('FROM'), 'AGE', 'VERIFIED', 'PROVEN', 'DATA', 'SIZE', 'KEPT'];
   return `${table([titles, ...rows]).join('\n')}\n`;

@@ -1,5 +1,5 @@
 /**
- * The command line: commands, their options, and what each exit code means.
+ * The CLI's commands, options and exit codes.
  * Everything from outside (files, terminal, clock, clusters) is passed in.
  */
 import { Command, CommanderError, Option } from 'commander';
@@ -71,26 +71,26 @@ interface PlanOptions extends CommonOptions {
 /**
  * Runs one command.
  * @param args without the program's own name
- * @returns the exit code: 0 done, 1 a problem (said on stderr), 2 wrong usage
+ * @returns the exit code: 0 on success, 1 for a problem (printed on stderr), 2 for wrong usage
  */
-export async function runProgram(args: readonly string[], around: Surroundings): Promise<number> {
+export async function runProgram(args: readonly string[], cli: Surroundings): Promise<number> {
   let outcome: Outcome | undefined;
-  const program = new Command(around.name)
-    .description('Shows how well Antipode protects what you have, tests it, and brings it back.')
+  const program = new Command(cli.name)
+    .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
     .exitOverride()
-    .configureOutput({ writeOut: around.stdout, writeErr: around.stderr });
+    .configureOutput({ writeOut: cli.stdout, writeErr: cli.stderr });
   for (const add of COMMANDS)
-    add(program, around, (ended) => {
+    add(program, cli, (ended) => {
       outcome = ended;
     });
   addGraphCommand(program, async (scenario, options) => {
-    outcome = await runGraph(scenario, options, around);
+    outcome = await runGraph(scenario, options, cli);
   });
   addPlanCommand(program, async (options) => {
-    outcome = await runPlan(options, around);
+    outcome = await runPlan(options, cli);
   });
   if (args[0] === COMPLETE) {
-    around.stdout(await complete(program, args.slice(1), around));
+    cli.stdout(await complete(program, args.slice(1), cli));
     return OK;
   }
   try {
@@ -100,7 +100,7 @@ export async function runProgram(args: readonly string[], around: Surroundings):
     if (!(error instanceof KubeError)) throw error;
     outcome = problem(explainFailure(error));
   }
-  return outcome === undefined ? OK : report(outcome, around);
+  return outcome === undefined ? OK : report(outcome, cli);
 }
 
 function report(outcome: Outcome, { stdout, stderr }: Surroundings): number {
@@ -115,24 +115,24 @@ function addGraphCommand(
   program: Command,
   run: (scenario: string, options: GraphOptions) => Promise<void>,
 ): void {
-  const format = new Option('-o, --output <format>', 'form of the output');
+  const format = new Option('-o, --output <format>', 'output format');
   withCommonOptions(
     program
       .command('graph')
-      .description('print what a scenario protects, what needs what and why, and in which order it goes back')
+      .description("Print a scenario's protected objects, their dependencies and the restore order")
       .argument('<scenario>', 'name of the DRScenario'),
   )
     .addOption(format.choices(GRAPH_FORMATS).default('tree'))
-    .option('--point <name>', 'of this recovery point (default: the newest)')
+    .option('--point <name>', 'recovery point to show (default: the newest)')
     .action(run);
 }
 
 function addPlanCommand(program: Command, run: (options: PlanOptions) => Promise<void>): void {
-  const format = new Option('-o, --output <format>', 'form of the output');
+  const format = new Option('-o, --output <format>', 'output format');
   withCommonOptions(
     program
       .command('plan')
-      .description('say what applying a changed scenario would add, drop and reorder; changes nothing')
+      .description('Preview which objects a changed scenario would add, drop or reorder; changes nothing')
       .requiredOption('-f, --filename <file>', 'YAML with the DRScenario; - for stdin'),
   )
     .addOption(format.choices(PLAN_FORMATS).default('text'))
@@ -140,24 +140,24 @@ function addPlanCommand(program: Command, run: (options: PlanOptions) => Promise
     .action(run);
 }
 
-function runGraph(name: string, options: GraphOptions, around: Surroundings): Promise<Outcome> {
+function runGraph(name: string, options: GraphOptions, cli: Surroundings): Promise<Outcome> {
   const { output: format, point } = options;
-  return withObjective(options, around, (objective, namespace) => {
+  return withObjective(options, cli, (objective, namespace) => {
     const scenario = { namespace, name };
-    return showGraph({ scenario, format, point }, objective, styleOf(around), around.signal);
+    return showGraph({ scenario, format, point }, objective, styleOf(cli), cli.signal);
   });
 }
 
-async function runPlan(options: PlanOptions, around: Surroundings): Promise<Outcome> {
+async function runPlan(options: PlanOptions, cli: Surroundings): Promise<Outcome> {
   const { filename, namespace, output, operatorNamespace } = options;
-  const text = await around.read(filename);
+  const text = await cli.read(filename);
   if (text === undefined) return problem(`${filename} does not exist or cannot be read: pass -f FILE`);
-  return withObjective(options, around, async (objective, fallback) => {
+  return withObjective(options, cli, async (objective, fallback) => {
     const file = readScenarioFile(text, { name: filename, namespace, fallback });
     if (file.kind === 'invalid') return problem(file.message);
-    const connect = (connection: Connection, name: string) => harmless(around.connect(connection, name));
-    const { clock, signal } = around;
-    const deps = { objective, operatorNamespace, connect, clock, style: styleOf(around) };
+    const connect = (connection: Connection, name: string) => harmless(cli.connect(connection, name));
+    const { clock, signal } = cli;
+    const deps = { objective, operatorNamespace, connect, clock, style: styleOf(cli) };
     return plan(file, output, deps, signal);
   });
 }

@@ -1,4 +1,4 @@
-/** Reads from the objective cluster what an overview is made of. */
+/** Reads the scenarios, executions and regions for an overview from the objective cluster. */
 
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
@@ -31,7 +31,7 @@ export interface Read<Value> {
 export interface Selection {
   /** Undefined for all. */
   readonly namespace: string | undefined;
-  /** Of one scenario, of which more is read then: its last execution and its last proof. Default: all. */
+  /** Selects one scenario, whose last execution and last DR test are then read too. Default: all. */
   readonly name?: string | undefined;
 }
 
@@ -48,7 +48,7 @@ export async function readFacts(
   const parsed = items
     .filter(({ metadata }) => (name === undefined ? !isDraft(metadata) : metadata.name === name))
     .map((object) =>
-      named(object, parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus })),
+      withName(object, parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus })),
     );
   const scenarios = parsed.filter((one) => one.kind === 'valid');
   const executions = await Promise.all(
@@ -73,35 +73,37 @@ export async function readFacts(
   };
 }
 
-/** The journal of an execution may have a MiB, so no more of them are read than are shown. */
+/** An execution can be 1 MiB large, so only those that are displayed are read. */
 function executionsToRead({ status }: ScenarioObject, isDetailed: boolean): readonly string[] {
   const { lastExecution, proven } = status;
   const names = [
-    ...(lastExecution !== undefined && (isDetailed || isTold(lastExecution)) ? [lastExecution.name] : []),
+    ...(lastExecution !== undefined && (isDetailed || affectsOverview(lastExecution))
+      ? [lastExecution.name]
+      : []),
     ...(isDetailed && proven !== undefined ? [proven.execution] : []),
   ];
   return [...new Set(names)];
 }
 
-/** Whether it says how the scenario is: it has not ended, or was a move that did not succeed. */
-const isTold = ({ kind, phase }: NonNullable<ScenarioObject['status']['lastExecution']>): boolean =>
+/** An execution affects the overview if it is still running, or is a move that did not succeed. */
+const affectsOverview = ({ kind, phase }: NonNullable<ScenarioObject['status']['lastExecution']>): boolean =>
   !isEndPhase(phase) || (MOVES.some((move) => move === kind) && phase !== 'Succeeded');
 
 export type ReadExecution = ExecutionObject & { readonly object: KubeObject };
 
 /** Undefined when it is of a version that cannot be read. */
 export function executionOf(object: KubeObject): ReadExecution | undefined {
-  const found = named(object, parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }));
+  const found = withName(object, parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus }));
   return found.kind === 'valid' ? found : undefined;
 }
 
-const named = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>) => ({
+const withName = <Spec, Status>(object: KubeObject, parsed: Parsed<Spec, Status>) => ({
   ...parsed,
   namespace: object.metadata.namespace ?? '',
   name: object.metadata.name,
 });
 
-/** Regions belong to no namespace, so who may read scenarios may not always read them. */
+/** RegionHealths are cluster-scoped, so a user who may read scenarios may still be forbidden to read them. */
 async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Read<readonly RegionObject[]>> {
   try {
     const { items } = await objective.list(REGIONS, {}, signal);
@@ -112,6 +114,6 @@ async function readRegions(objective: Cluster, signal: AbortSignal): Promise<Rea
     return { value, notes: [] };
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-    return { value: [], notes: [`whether a region is lost is not shown: ${error.message}`] };
+    return { value: [], notes: [`region health is not shown: ${error.message}`] };
   }
 }

@@ -34,20 +34,18 @@ export async function readScenario(
   return object && parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
 }
 
-/** For what shows objects, while these are not of the region that the spec calls the source. */
+/** Notes that replication is reversed, for commands that list objects. */
 export function directionNotes(
   spec: DRScenarioSpec | undefined,
   status: DRScenarioStatus | undefined,
 ): readonly string[] {
   const reversal = spec && reversalOf(spec, status?.placement);
-  return reversal === undefined
-    ? []
-    : [`it has moved, and is copied from ${reversal.away} to ${reversal.home}`];
+  return reversal === undefined ? [] : [`replication is reversed: from ${reversal.away} to ${reversal.home}`];
 }
 
 export type PublishedGraph =
   | { readonly kind: 'graph'; readonly record: GraphRecord }
-  /** `message` says why there is none, and what to do. */
+  /** `message` gives the cause and the fix. */
   | { readonly kind: 'none'; readonly message: string };
 
 /** @throws KubeError */
@@ -67,15 +65,15 @@ export async function readPublishedGraph(
     : {
         kind: 'none',
         message:
-          `the graph in ${place} cannot be read (${unpacked.message}): it is of another version of Antipode, ` +
-          `or was changed. Delete the ConfigMap: the operator writes it again after its next capture`,
+          `the graph in ${place} cannot be read (${unpacked.message}): it was written by another Antipode version, ` +
+          `or was modified. Delete the ConfigMap: the operator writes it again after its next capture`,
       };
 }
 
 function whyNone(name: string, place: string, status: DRScenarioStatus): string {
   if (status.recoveryPoint !== undefined)
     return (
-      `${place} is missing, though ${name} has a recovery point: the operator's log says why it could not ` +
+      `${place} is missing, though ${name} has a recovery point: the operator's log shows why it could not ` +
       'be written; it is written after the next capture'
     );
   const conditions = status.conditions ?? [];
@@ -83,5 +81,5 @@ function whyNone(name: string, place: string, status: DRScenarioStatus): string 
     .map((type) => findCondition(conditions, type))
     .find((condition) => condition !== undefined && condition.status !== 'True');
   const because = reason === undefined ? '' : `: ${reason.reason}: ${reason.message}`;
-  return `${name} has no recovery point yet, and with the first one its graph is published${because}`;
+  return `${name} has no graph yet; it is published with the first recovery point${because}`;
 }

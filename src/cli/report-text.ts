@@ -1,21 +1,21 @@
-/** The report of an execution for people at a terminal. Pure. */
+/** Renders an execution's report for the terminal. Pure. */
 import { counted } from '../domain/counted.ts';
 import type { ExecutionRecord } from '../report/report.ts';
 import { headline, judged, moment, whoAsked } from '../report/words.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 
-/** What came of it, in few lines. */
+/** The result in a few lines. */
 export function summaryOf(report: ExecutionRecord): string {
   const { execution, outcome, objectives, warnings } = report;
   const against = (value: string, objective: (typeof objectives)['rpo']): string =>
     objective === undefined ? value : `${value} (${judged(objective)})`;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['execution', `${execution.namespace}/${execution.name}, ended ${moment(report.finishedAt)}`],
-    ['asked by', whoAsked(report)],
-    ['why', execution.reason],
+    ['requester', whoAsked(report)],
+    ['reason', execution.reason],
     ['result', outcome.message],
-    // Of what was put back the result says how old it is: nothing was lost with it.
+    // A Restore loses no data. Its result message gives the age of the objects.
     [
       execution.kind === 'Test' ? 'would lose' : 'lost',
       execution.kind === 'Restore' ? undefined : outcome.lost && against(outcome.lost, objectives.rpo),
@@ -23,13 +23,13 @@ export function summaryOf(report: ExecutionRecord): string {
     ['took', outcome.took && against(outcome.took, objectives.rto)],
     ['warnings', warnings.length === 0 ? undefined : counted(warnings.length, 'warning')],
   ];
-  const told = lines.flatMap(([name, value]) =>
+  const rendered = lines.flatMap(([name, value]) =>
     value === undefined ? [] : [`  ${name.padEnd(10)} ${line(value)}\n`],
   );
-  return `${line(headline(report))}\n${told.join('')}`;
+  return `${line(headline(report))}\n${rendered.join('')}`;
 }
 
-/** All that a person should read of it: the summary, checks, data, what took long, and what to look at. */
+/** The full report: summary, failed steps, checks, volume data, critical path and warnings. */
 export function reportText(report: ExecutionRecord): string {
   const { checks, claims, criticalPath = [], steps, warnings } = report;
   const blocks: readonly (readonly [string, readonly (readonly string[])[]])[] = [
@@ -46,12 +46,12 @@ export function reportText(report: ExecutionRecord): string {
         line(message === undefined ? name : `${name}: ${message}`),
       ]),
     ],
-    ['Data of volumes', claims.map(({ claim, state, message }) => [state, line(claim), line(message ?? '')])],
-    ['What took the time', criticalPath.map(({ id, took }) => [took, line(id)])],
+    ['Volume data', claims.map(({ claim, state, message }) => [state, line(claim), line(message ?? '')])],
+    ['Critical path', criticalPath.map(({ id, took }) => [took, line(id)])],
     ['Warnings', warnings.map((text) => [line(text)])],
   ];
-  const told = blocks.flatMap(([title, rows]) =>
+  const rendered = blocks.flatMap(([title, rows]) =>
     rows.length === 0 ? [] : [`\n${title}\n${table(rows, '  ').join('\n')}\n`],
   );
-  return `${summaryOf(report)}${told.join('')}`;
+  return `${summaryOf(report)}${rendered.join('')}`;
 }

@@ -23,7 +23,7 @@ interface Request {
   readonly key: RecoveryKey;
 }
 
-export const addResticCommand: AddCommand = (program, around, ended) => {
+export const addResticCommand: AddCommand = (program, cli, ended) => {
   withCommonOptions(program.command('restic'))
     .description('print the variables and the command with which restic restores a PVC without Antipode')
     .argument('<scenario>', 'name of the DRScenario')
@@ -31,14 +31,14 @@ export const addResticCommand: AddCommand = (program, around, ended) => {
     .requiredOption('--key <file>', 'the recovery key')
     .option('-f, --filename <file>', 'YAML with the DRScenario; then no cluster is needed')
     .action(async (scenario: string, claim: string, options: ResticOptions) => {
-      const key = await readKeyFile(options.key, around);
+      const key = await readKeyFile(options.key, cli);
       if (typeof key === 'string') return ended(problem(key));
       const request = { scenario, claim, key };
       const { filename } = options;
       ended(
         await (filename === undefined
-          ? fromCluster(request, options, around)
-          : fromFile(request, filename, options, around)),
+          ? fromCluster(request, options, cli)
+          : fromFile(request, filename, options, cli)),
       );
     });
 };
@@ -46,10 +46,10 @@ export const addResticCommand: AddCommand = (program, around, ended) => {
 const fromCluster = (
   { scenario: name, claim, key }: Request,
   options: ResticOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> =>
-  withObjective(options, around, async (objective, namespace) => {
-    const scenario = await readScenario(objective, { namespace, name }, around.signal);
+  withObjective(options, cli, async (objective, namespace) => {
+    const scenario = await readScenario(objective, { namespace, name }, cli.signal);
     if (scenario === undefined)
       return problem(
         `there is no DRScenario ${namespace}/${name}: choose its namespace with -n, or pass its YAML with -f`,
@@ -69,12 +69,12 @@ async function fromFile(
   { scenario, claim, key }: Request,
   filename: string,
   { namespace }: ResticOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> {
   const [, claimNamespace, name] = /^([^/]+)\/([^/]+)$/.exec(claim) ?? [];
   if (name === undefined)
     return problem(`${claim} is not a PVC: write it as namespace/name, e.g. shop/data-db-0`);
-  const text = await around.read(filename);
+  const text = await cli.read(filename);
   if (text === undefined) return problem(`${filename} does not exist or cannot be read: pass -f FILE`);
   const file = readScenarioFile(text, { name: filename, namespace, fallback: 'default' });
   if (file.kind === 'invalid') return problem(file.message);

@@ -1,14 +1,14 @@
 /**
- * A cluster of which nothing can be changed: reads and dry-runs pass, anything
- * else is refused before it is sent. The command line sees clusters only this
- * way, so that no mistake in it can harm one. Commands that start an execution
- * may create that one kind of object, those that steer one may change it,
- * `open` may change a scenario, and `key` may write the Secret of the recovery key.
+ * Wraps a cluster client so that only reads and dry runs pass. Any other request
+ * is rejected before it is sent, so a bug in the CLI cannot damage a
+ * cluster. Each command declares its exceptions: creating a DRExecution,
+ * patching one to control it, annotating a scenario (`open`), or
+ * writing the Secret of the recovery key (`key`).
  */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 
-/** Thrown when a command tries to write: always a mistake in the command. */
+/** Thrown when a command attempts an undeclared write, which is always a bug. */
 export class WriteRefusedError extends Error {
   override readonly name = 'WriteRefusedError';
   readonly code = 'WriteRefused';

@@ -1,4 +1,4 @@
-/** One scenario with what is not well, what runs, and its last test. Pure. */
+/** The data for `antipode status SCENARIO`: unhealthy conditions, the running execution and the last DR test. Pure. */
 import type { Condition } from '../api/v1alpha1/common.ts';
 import { type DivergenceStatus, type GateStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { hasEnded } from '../domain/execution/ended.ts';

@@ -1,6 +1,6 @@
 /**
- * Reads the one DRScenario of a YAML file that a user means to apply. Whatever
- * is wrong with it is said with the field that is wrong. Pure.
+ * Reads the single DRScenario in a YAML file. Every error
+ * names the invalid field. Pure.
  */
 import { loadAll, YAMLException } from 'js-yaml';
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../api/fields.ts';

@@ -1,7 +1,7 @@
 /**
- * The graph a spec would have, found as a capture finds it but without writing
- * anything: reads the source with the kubeconfig that its RegionHealth names, if
- * the user may read that Secret. What cannot be known is an outcome, with the
+ * Builds the graph for a spec the way a capture does, but without writing
+ * anything. It reads the source with the kubeconfig of its RegionHealth, if
+ * the user may read that Secret. Otherwise the result is `unknown` with the
  * reason.
  */
 
@@ -35,7 +35,7 @@ export interface SourceDeps {
   readonly objective: Cluster;
   /** Where the kubeconfig Secrets are. */
   readonly operatorNamespace: string;
-  /** Makes the client of a region; it must not be able to write. */
+  /** Creates a read-only client for a region. */
   readonly connect: (connection: Connection, name: string) => Cluster;
   readonly clock: Clock;
 }
@@ -45,14 +45,14 @@ export type SourceGraph =
       readonly kind: 'graph';
       readonly graph: Compared;
       readonly missingNamespaces: readonly string[];
-      /** What people should know of the graph: doubtful dependencies that were not followed. */
+      /** Warnings about the graph, such as ignored uncertain dependencies. */
       readonly warnings: readonly string[];
       /** Undefined when the spec has no transforms. */
       readonly transforms: TransformReport | undefined;
     }
   /** The spec would not be accepted, or would protect nothing. */
   | { readonly kind: 'impossible'; readonly message: string }
-  /** It could not be found out from here. */
+  /** The source cannot be read from this machine. */
   | { readonly kind: 'unknown'; readonly message: string };
 
 export async function sourceGraph(
@@ -71,7 +71,7 @@ export async function sourceGraph(
     }
   } catch (error) {
     if (error instanceof KubeError) return { kind: 'unknown', message: explainFailure(error) };
-    // Of a scenario that was never accepted: what is planned was looked at before.
+    // Only possible for an existing scenario that was never accepted. The planned spec was validated earlier.
     if (error instanceof InvalidRulesError) return { kind: 'impossible', message: error.message };
     throw error;
   }

@@ -1,4 +1,4 @@
-/** Times as people read them in a table. */
+/** Formats durations and ages for tables. */
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../domain/time.ts';
 
 const MINUTE = 60_000;
@@ -12,7 +12,7 @@ export function span(duration: Millis): string {
   return formatDuration(millis(duration < HOUR ? duration : Math.floor(duration / MINUTE) * MINUTE));
 }
 
-/** How long ago that was; `-` when it was not. @param time RFC 3339 */
+/** Time since an RFC 3339 timestamp, or `-` if there is none. */
 export function since(time: string | undefined, now: Instant): string {
   const moment = time === undefined ? undefined : fromRfc3339(time);
   return moment === undefined ? '-' : span(millis(Math.max(0, elapsed(moment, now))));

@@ -1,4 +1,4 @@
-/** Creates a DRExecution, the one thing that the command line ever creates, and follows it. */
+/** Creates a DRExecution and follows it. */
 import type { z } from 'zod';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
@@ -31,7 +31,7 @@ export const executionsOnly: Rights = {
     (apiVersion === API_VERSION && kind === drExecutionKind.kind) || kind === SELF_REVIEW.kind,
 };
 
-/** What is said while something runs: not on stdout when that is for a program. */
+/** Where progress is printed: stderr if stdout carries JSON. */
 export const teller = (output: TextFormat, { stdout, stderr }: Surroundings): ((text: string) => void) =>
   output === 'json' ? stderr : stdout;
 
@@ -51,30 +51,31 @@ export const wishOf = (
 export async function start(
   objective: Cluster,
   namespace: string,
-  wish: Wish,
+  request: Wish,
   { output, wait }: StartOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> {
-  const spec = drExecutionSpec.safeParse(wish);
+  const spec = drExecutionSpec.safeParse(request);
   if (!spec.success)
     return problem(spec.error.issues.map(({ path, message }) => `${path.join('.')}: ${message}`).join('; '));
-  const key = { namespace, name: nameOf(wish.scenario, around.clock.now()) };
-  const requestedBy = await whoAmI(objective, around.signal);
+  const key = { namespace, name: nameOf(request.scenario, cli.clock.now()) };
+  const requestedBy = await whoAmI(objective, cli.signal);
   const execution: KubeObject = {
     apiVersion: API_VERSION,
     kind: drExecutionKind.kind,
     metadata: key,
-    spec: { ...wish, ...(requestedBy === undefined ? {} : { requestedBy }) },
+    spec: { ...request, ...(requestedBy === undefined ? {} : { requestedBy }) },
   };
-  await objective.create(execution, around.signal);
-  const tell = teller(output, around);
-  const report = `${around.name} report ${key.name} -n ${namespace}`;
+  await objective.create(execution, cli.signal);
+  const print = teller(output, cli);
+  const report = `${cli.name} report ${key.name} -n ${namespace}`;
   if (!wait) {
-    const text = output === 'json' ? json({ execution: key }) : `Started ${key.name}. Its end: ${report}\n`;
+    const text =
+      output === 'json' ? json({ execution: key }) : `Started ${key.name}. See the result with: ${report}\n`;
     return { kind: 'done', text, notes: [] };
   }
-  tell(`${wish.kind} ${key.name} of ${wish.scenario} is requested\n`);
-  return outcomeOf(await follow(objective, key, around, tell), key, output, report);
+  print(`Started ${request.kind} ${key.name} of ${request.scenario}\n`);
+  return outcomeOf(await follow(objective, key, cli, print), key, output, report);
 }
 
 function outcomeOf(
@@ -85,7 +86,7 @@ function outcomeOf(
 ): Outcome {
   switch (followed.kind) {
     case 'left':
-      return problem(`${name} goes on, it is only not followed any more. Its end: ${report}`);
+      return problem(`stopped following ${name}; the execution continues. See the result with: ${report}`);
     case 'gone':
       return problem(`DRExecution ${namespace}/${name} was deleted while it ran`);
     case 'ended': {
@@ -96,7 +97,7 @@ function outcomeOf(
         ? { kind: 'done', text, notes: [] }
         : {
             ...problem(
-              `${name} ${wentBack(status) ? 'was given up' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
+              `${name} ${wentBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
             ),
             text,
           };
@@ -104,6 +105,6 @@ function outcomeOf(
   }
 }
 
-/** Scenarios have names that leave room for so much: `shop-0301120200`. */
+/** For example `shop-0301120200`. The limit on scenario names leaves room for this suffix. */
 const nameOf = (scenario: string, now: Instant): string =>
   `${scenario}-${toRfc3339(now).slice(5, 19).replaceAll(/\D/g, '')}`;

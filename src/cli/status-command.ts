@@ -1,4 +1,4 @@
-/** `antipode status`: how well everything is protected now, and what needs somebody. */
+/** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
 import { overviewOf } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { type Outcome, problem } from './outcome.ts';
@@ -15,20 +15,20 @@ interface StatusOptions extends AnswerOptions {
   readonly watch?: true;
 }
 
-export const addStatusCommand: AddCommand = (program, around, ended) => {
+export const addStatusCommand: AddCommand = (program, cli, ended) => {
   withAnswerOptions(
     program
       .command('status')
-      .description('say how well everything is protected now, those that need somebody first')
-      .argument('[scenario]', 'only this one, with all that is not well'),
+      .description('Show the state of regions and scenarios, most urgent first')
+      .argument('[scenario]', 'show only this scenario, with details'),
   )
     .option('-A, --all-namespaces', 'scenarios of all namespaces')
-    .option('-w, --watch', 'keep it up to date until interrupted')
+    .option('-w, --watch', 'refresh until interrupted')
     .action(async (name: string | undefined, options: StatusOptions) => {
       ended(
-        await withObjective(options, around, (objective, namespace) => {
-          const look = () => show(objective, { namespace, name }, options, around);
-          return options.watch === true ? watch(look, around) : look();
+        await withObjective(options, cli, (objective, namespace) => {
+          const render = () => show(objective, { namespace, name }, options, cli);
+          return options.watch === true ? watch(render, cli) : render();
         }),
       );
     });
@@ -39,29 +39,33 @@ async function show(
   objective: Cluster,
   { namespace, name }: { readonly namespace: string; readonly name: string | undefined },
   { output, allNamespaces }: StatusOptions,
-  around: Surroundings,
+  cli: Surroundings,
 ): Promise<Outcome> {
   const isAll = allNamespaces === true && name === undefined;
   const { value, notes } = await readFacts(
     objective,
     { namespace: isAll ? undefined : namespace, name },
-    around.signal,
+    cli.signal,
   );
-  const now = around.clock.now();
+  const now = cli.clock.now();
   const facts = { ...value, now };
-  const shown = { style: styleOf(around), now, program: around.name };
+  const renderOptions = { style: styleOf(cli), now, program: cli.name };
   if (name === undefined) {
     const overview = overviewOf(facts);
-    return { kind: 'done', text: output === 'json' ? json(overview) : overviewText(overview, shown), notes };
+    return {
+      kind: 'done',
+      text: output === 'json' ? json(overview) : overviewText(overview, renderOptions),
+      notes,
+    };
   }
   const scenario = facts.scenarios.find((one) => one.name === name);
   if (scenario === undefined)
     return {
       ...problem(
-        `there is no DRScenario ${namespace}/${name}: see ${around.name} status -A, and choose its namespace with -n`,
+        `there is no DRScenario ${namespace}/${name}: see ${cli.name} status -A, and choose its namespace with -n`,
       ),
       notes,
     };
   const detail = detailOf(scenario, facts);
-  return { kind: 'done', text: output === 'json' ? json(detail) : detailText(detail, shown), notes };
+  return { kind: 'done', text: output === 'json' ? json(detail) : detailText(detail, renderOptions), notes };
 }

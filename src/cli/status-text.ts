@@ -1,4 +1,4 @@
-/** `antipode status` for people: regions, then scenarios, those that need somebody first. Pure. */
+/** Renders `antipode status` as text: regions, then scenarios, most urgent first. Pure. */
 
 import { counted } from '../domain/counted.ts';
 import type { Style } from '../domain/graph/render/style.ts';
@@ -15,13 +15,13 @@ import { volumesText } from './volumes-text.ts';
 export interface Shown {
   readonly style: Style;
   readonly now: Instant;
-  /** What the user calls the program by. */
+  /** The name that the program was called by. */
   readonly program: string;
 }
 
-export function overviewText({ regions, scenarios }: Overview, shown: Shown): string {
+export function overviewText({ regions, scenarios }: Overview, options: Shown): string {
   const names = new Set(scenarios.map(({ namespace }) => namespace));
-  const blocks = [regionLines(regions, shown), scenarioLines(scenarios, names.size > 1, shown)];
+  const blocks = [regionLines(regions, options), scenarioLines(scenarios, names.size > 1, options)];
   return `${blocks
     .filter((lines) => lines.length > 0)
     .map((lines) => lines.join('\n'))
@@ -29,10 +29,10 @@ export function overviewText({ regions, scenarios }: Overview, shown: Shown): st
 }
 
 function regionLines(regions: readonly RegionLine[], { style, now }: Shown): readonly string[] {
-  const rows = regions.map(({ name, verdict, since: begun, zones, message }) => [
+  const rows = regions.map(({ name, verdict, since: start, zones, message }) => [
     name,
     verdict,
-    since(begun, now),
+    since(start, now),
     zones ?? '-',
     verdict === 'Healthy' ? '' : line(message ?? ''),
   ]);
@@ -49,24 +49,24 @@ const paintVerdict = (region: RegionLine | undefined, style: Style): ((text: str
 function scenarioLines(
   scenarios: readonly ScenarioLine[],
   isNamespaceShown: boolean,
-  shown: Shown,
+  options: Shown,
 ): readonly string[] {
-  if (scenarios.length === 0) return ['There are no scenarios here: -A shows those of all namespaces.'];
+  if (scenarios.length === 0) return ['No scenarios in this namespace. Use -A to list all namespaces.'];
   const place = (namespace: string) => (isNamespaceShown ? [namespace] : []);
   const rows = scenarios.map((one) => [
     ...place(one.namespace),
     one.name,
     one.region,
     one.state,
-    ...figures(one, shown),
+    ...figures(one, options),
   ]);
   const titles = ['SCENARIO', 'REGION', 'STATE', 'LOSS / RPO', 'RECOVERY / RTO', 'PROVEN'];
   const [head = '', ...lines] = table([[...place('NAMESPACE'), ...titles], ...rows]);
-  const told = lines.flatMap((text, index) => {
+  const withAdvice = lines.flatMap((text, index) => {
     const one = scenarios[index];
-    return one === undefined ? [] : [paint(one.urgency, shown.style)(text), ...advice(one, shown)];
+    return one === undefined ? [] : [paint(one.urgency, options.style)(text), ...advice(one, options)];
   });
-  return [shown.style.dim(head), ...told];
+  return [options.style.dim(head), ...withAdvice];
 }
 
 const figures = (one: ScenarioLine, { now }: Shown): readonly string[] => [
@@ -75,7 +75,7 @@ const figures = (one: ScenarioLine, { now }: Shown): readonly string[] => [
   one.provenAt === undefined ? 'never' : since(one.provenAt, now),
 ];
 
-/** Colour is for what needs somebody. */
+/** Only scenarios that need attention are coloured. */
 const paint = (urgency: Urgency, style: Style): ((text: string) => string) => {
   if (urgency === 'Act' || urgency === 'Broken') return style.bad;
   return urgency === 'Look' || urgency === 'Moved' ? style.warning : (text) => text;
@@ -85,22 +85,22 @@ function advice(one: ScenarioLine, { program }: Shown): readonly string[] {
   const command = one.remedy === undefined ? '' : ` (${program} ${one.remedy.toLowerCase()} ${one.name})`;
   return [
     ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
-    ...(one.next === undefined ? [] : [`  to do: ${line(one.next)}${command}`]),
+    ...(one.next === undefined ? [] : [`  next:  ${line(one.next)}${command}`]),
   ];
 }
 
-/** One scenario with all that is not well. */
-export function detailText(detail: ScenarioDetail, shown: Shown): string {
+/** One scenario with its unhealthy conditions. */
+export function detailText(detail: ScenarioDetail, options: Shown): string {
   const { scenario, conditions, running, lastTest } = detail;
   const blocks = [
-    scenarioLines([scenario], false, shown),
-    placeLines(detail),
+    scenarioLines([scenario], false, options),
+    fencingLines(detail),
     divergenceLines(detail),
-    volumesText(detail.volumes ?? [], shown),
+    volumesText(detail.volumes ?? [], options),
     conditions.length === 0
-      ? ['All conditions are well.']
+      ? ['All conditions are healthy.']
       : [
-          'Not well',
+          'Conditions that need attention',
           ...table(
             conditions.map(({ type, reason, message }) => [type, reason, line(message)]),
             '  ',
@@ -109,12 +109,12 @@ export function detailText(detail: ScenarioDetail, shown: Shown): string {
     running === undefined
       ? []
       : [
-          `Running: ${running.kind} ${running.name}, ${running.progress ?? 'not begun'}, ${line(running.message ?? '')}`,
+          `Running: ${running.kind} ${running.name}, ${running.progress ?? 'not started'}, ${line(running.message ?? '')}`,
         ],
     lastTest === undefined
       ? []
       : [
-          `Last test: ${lastTest.name} ${lastTest.phase.toLowerCase()} ${since(lastTest.finishedAt, shown.now)} ago: ${line(lastTest.message ?? '')}`,
+          `Last DR test: ${lastTest.name} ${lastTest.phase.toLowerCase()} ${since(lastTest.finishedAt, options.now)} ago: ${line(lastTest.message ?? '')}`,
         ],
   ];
   return `${blocks
@@ -123,29 +123,31 @@ export function detailText(detail: ScenarioDetail, shown: Shown): string {
     .join('\n\n')}\n`;
 }
 
-function placeLines({
+function fencingLines({
   scenario,
   direction: { from, to, reversed },
   fenced,
 }: ScenarioDetail): readonly string[] {
   if (fenced === undefined) return [];
   return [
-    ...(scenario.region === from ? [`Copied: from ${from} to ${to}${reversed ? ', its home' : ''}`] : []),
+    ...(scenario.region === from
+      ? [`Replication: from ${from} to ${to}${reversed ? ' (reversed)' : ''}`]
+      : []),
     `${fenced.status === 'True' ? 'Fenced' : 'Not fenced'}: ${line(fenced.message)}`,
   ];
 }
 
 function divergenceLines({ divergence }: ScenarioDetail): readonly string[] {
   if (divergence === undefined) return [];
-  const { region, since: begun, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
+  const { region, since: start, overlapMillis, objects, changes, claims, file, keptUntil } = divergence;
   const lines = [
     `both regions may have served for at most ${span(millis(overlapMillis))}`,
     ...changes,
     ...claims.map((claim) => `may have newer data: ${claim}`),
-    `the whole list is in the store until ${moment(keptUntil)}: ${file}`,
+    `the full list is kept in the store until ${moment(keptUntil)}: ${file}`,
   ];
   return [
-    `Changed only in ${region} since ${moment(begun)}: ${counted(objects, 'object')}`,
+    `Unreplicated changes in ${region} since ${moment(start)}: ${counted(objects, 'object')}`,
     ...lines.map((text) => `  ${line(text)}`),
   ];
 }

@@ -1,4 +1,4 @@
-/** What the program reaches of the world, all of it passed in. */
+/** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
 import type { ReadPage } from '../console/pages.ts';
 import { coloured, plain, type Style } from '../domain/graph/render/style.ts';
 import type { Clock } from '../domain/time.ts';
@@ -6,26 +6,26 @@ import type { Cluster } from '../kube/cluster.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import type { Transport } from '../kube/transport.ts';
 
-/** What the web console needs of the world besides. */
+/** Additional dependencies of the web console. */
 export interface ConsoleMeans {
   readonly openTransport: (connection: Connection) => Transport;
   readonly readPage: ReadPage;
-  /** From a source that nobody can foresee. */
+  /** Must be cryptographically secure. */
   readonly randomBytes: (size: number) => Buffer;
-  /** Fails in silence. */
+  /** Ignores failures. */
   readonly openBrowser: (url: string) => void;
 }
 
 export interface Surroundings {
-  /** What the user calls it by: `antipode`, or `kubectl dr`. */
+  /** The name that the program was called by: `antipode` or `kubectl dr`. */
   readonly name: string;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   /** Stdout is a terminal. */
   readonly isTerminal: boolean;
-  /** Lines that the terminal has now; undefined where stdout is none. */
+  /** The terminal's current height. Undefined if stdout is not a terminal. */
   readonly rows: () => number | undefined;
-  /** Asks the user for a line; undefined where nobody can answer, because stdin is no terminal. */
+  /** Prompts for a line. Undefined if stdin is not a terminal. */
   readonly ask: ((question: string) => Promise<string>) | undefined;
   readonly environment: Readonly<Record<string, string | undefined>>;
   /**

@@ -1,9 +1,9 @@
-/** Texts of clusters and users, made fit for a terminal: they can neither begin a line nor command it. */
+/** Escapes text from clusters and users for the terminal, so that it cannot inject lines or control sequences. */
 import { visible } from '../report/words.ts';
 
 export const line = (text: string): string => visible(text).replaceAll('\n', ' ');
 
-/** JSON that a terminal shows as it is; what would do something is escaped, so programs read the same. */
+/** JSON with control and bidirectional characters escaped. It parses to the same value. */
 export const json = (value: unknown): string =>
   `${JSON.stringify(value, null, 2).replaceAll(
     /[\u007F-\u009F\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/g,

@@ -1,37 +1,37 @@
 /**
- * Keeps an answer up to date until the user interrupts. On a terminal it is
- * written over the last one, line by line, so that nothing flickers; elsewhere
- * each answer that differs is a block of its own.
+ * Refreshes a command's output until interrupted. On a terminal it overwrites
+ * the previous output line by line to avoid flicker. Otherwise
+ * it prints the output again whenever it changes.
  */
 import { seconds } from '../domain/time.ts';
 import { KubeError } from '../kube/errors.ts';
 import { explainFailure, type Outcome } from './outcome.ts';
 import type { Surroundings } from './surroundings.ts';
 
-const PAUSE = seconds(2);
+const REFRESH_INTERVAL = seconds(2);
 
 const HOME = '\u001b[H';
 const CLEAR_LINE = '\u001b[K';
 const CLEAR_BELOW = '\u001b[J';
-/** Long lines are cut by the terminal instead of pushing others away. */
+/** Disables line wrapping, so that long lines do not push others off the screen. */
 const OPEN = '\u001b[?7l\u001b[2J';
 const CLOSE = '\u001b[?7h';
 
-/** @returns the first answer when that is a problem, else when the user has interrupted */
-export async function watch(look: () => Promise<Outcome>, around: Surroundings): Promise<Outcome> {
-  const { stdout, isTerminal, clock, signal } = around;
-  let outcome = await look();
+/** @returns immediately if the first result is a problem, otherwise when the user interrupts */
+export async function watch(render: () => Promise<Outcome>, cli: Surroundings): Promise<Outcome> {
+  const { stdout, isTerminal, clock, signal } = cli;
+  let outcome = await render();
   if (outcome.kind === 'problem') return outcome;
   if (isTerminal) stdout(OPEN);
   let last = '';
   try {
     while (!signal.aborted) {
       const text = textOf(outcome);
-      if (isTerminal) stdout(frame(text, around.rows()));
+      if (isTerminal) stdout(frame(text, cli.rows()));
       else if (text !== last) stdout(last === '' ? text : `\n${text}`);
       last = text;
-      await clock.sleep(PAUSE, signal);
-      outcome = await lookAgain(look, outcome);
+      await clock.sleep(REFRESH_INTERVAL, signal);
+      outcome = await refresh(render, outcome);
     }
   } catch (error) {
     if (!signal.aborted) throw error;
@@ -47,10 +47,10 @@ const textOf = (outcome: Outcome): string => {
   return [outcome.text ?? '', ...[...notes, ...failure].map((text) => `${text}\n`)].join('');
 };
 
-/** While the cluster does not answer, what was seen last stays, and it is said that it is old. */
-async function lookAgain(look: () => Promise<Outcome>, before: Outcome): Promise<Outcome> {
+/** While the cluster is unreachable, the last output stays on screen and is marked as stale. */
+async function refresh(render: () => Promise<Outcome>, before: Outcome): Promise<Outcome> {
   try {
-    return await look();
+    return await render();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     return { kind: 'problem', message: explainFailure(error), text: before.text ?? '' };

@@ -1,4 +1,4 @@
-/** What the API server calls the user of a connection. */
+/** Asks the API server for the authenticated user name. */
 import { textAt } from '../api/fields.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
@@ -6,7 +6,7 @@ import { KubeError } from '../kube/errors.ts';
 /** Creating one stores nothing. */
 export const SELF_REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' } as const;
 
-/** Undefined when it does not say: nothing has to wait for that. */
+/** Undefined if the request fails. An execution must not be blocked by that. */
 export async function whoAmI(objective: Cluster, signal: AbortSignal): Promise<string | undefined> {
   try {
     const review = await objective.create({ ...SELF_REVIEW, metadata: { name: '' } }, signal);

@@ -1,4 +1,4 @@
-/** What commands share that talk to the objective cluster: their options, and the connection. */
+/** Options and connection handling shared by commands that use the objective cluster. */
 import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
 import { chooseConnection } from './objective.ts';
@@ -12,58 +12,55 @@ export interface CommonOptions {
   readonly context?: string;
 }
 
-/** Of commands that answer to people, or with `-o json` to programs. */
+/** Options of commands that support `-o json`. */
 export interface AnswerOptions extends CommonOptions {
   readonly output: TextFormat;
 }
 
-/** Adds a command to the program; `run` is told what came of it. */
-export type AddCommand = (program: Command, around: Surroundings, ended: (outcome: Outcome) => void) => void;
+/** Registers a command. It passes its outcome to `ended`. */
+export type AddCommand = (program: Command, cli: Surroundings, ended: (outcome: Outcome) => void) => void;
 
 const TEXT_FORMATS = ['text', 'json'] as const;
 export type TextFormat = (typeof TEXT_FORMATS)[number];
 
 export const outputOption = (): Option =>
-  new Option('-o, --output <format>', 'form of the output').choices(TEXT_FORMATS).default('text');
+  new Option('-o, --output <format>', 'output format').choices(TEXT_FORMATS).default('text');
 
 export const operatorNamespaceOption = (): Option =>
   new Option(
     '--operator-namespace <name>',
-    'where the operator and the kubeconfig Secrets of the regions are',
+    "namespace of the operator and of the regions' kubeconfig Secrets",
   ).default('antipode-system');
 
-/** Which cluster. */
+/** Adds the options that select the cluster. */
 export function withClusterOptions(command: Command): Command {
   return command
     .option(
       '--kubeconfig <file>',
       'kubeconfig of the objective cluster (default: KUBECONFIG, ~/.kube/config)',
     )
-    .option('--context <name>', 'context of the kubeconfig (default: its current one)');
+    .option('--context <name>', 'kubeconfig context (default: the current context)');
 }
 
 export const withCommonOptions = (command: Command): Command =>
   withClusterOptions(
-    command.option(
-      '-n, --namespace <name>',
-      'namespace of the scenario (default: of the kubeconfig context)',
-    ),
+    command.option('-n, --namespace <name>', "namespace of the scenario (default: the context's namespace)"),
   );
 
 export const withAnswerOptions = (command: Command): Command =>
   withCommonOptions(command).addOption(outputOption());
 
 /**
- * Connects to the objective cluster for as long as `use` takes, without the means to change more of it than `rights` say.
- * @param rights default: to read
+ * Connects to the objective cluster for the duration of `use`. The client can write only what `rights` allows.
+ * @param rights default: read-only
  */
 export async function withObjective(
   options: CommonOptions,
-  around: Surroundings,
+  cli: Surroundings,
   use: (objective: Cluster, namespace: string) => Promise<Outcome>,
   rights?: Rights,
 ): Promise<Outcome> {
-  const { environment, read, clock, connect } = around;
+  const { environment, read, clock, connect } = cli;
   const { kubeconfig, context } = options;
   const chosen = await chooseConnection({ kubeconfig, context, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);

@@ -12,13 +12,13 @@ export interface Envelope {
   readonly payloadType: string;
   readonly payload: Uint8Array;
   readonly signatures: readonly {
-    /** A hint for people and never a proof: nothing signs it. */
+    /** Informational only. The key ID is not signed. */
     readonly keyid?: string | undefined;
     readonly sig: Uint8Array;
   }[];
 }
 
-/** What is signed: type and body, each after its length in bytes, so that neither can be taken for the other. */
+/** DSSE's pre-authentication encoding. Length prefixes keep the type and the body unambiguous. */
 export function preAuthEncoding(type: string, body: Uint8Array): Uint8Array {
   const head = `DSSEv1 ${Buffer.byteLength(type)} ${type} ${body.length} `;
   return Buffer.concat([Buffer.from(head), body]);
@@ -33,7 +33,7 @@ export function seal(payloadType: string, payload: Uint8Array, { id, key }: Sign
 
 const bytes = z.string().transform((text, context) => {
   const decoded = Buffer.from(text, 'base64');
-  // Node skips what is no base64: then the text was something else.
+  // Node silently skips invalid base64 characters, so check that the text round-trips.
   if (
     decoded.toString('base64url') ===
     text
@@ -52,7 +52,7 @@ const envelope = z.object({
   signatures: z.array(z.object({ keyid: z.string().optional(), sig: bytes })).min(1),
 });
 
-/** @returns undefined when the text is no envelope */
+/** @returns undefined if the text is not a DSSE envelope */
 export function openEnvelope(text: string): Envelope | undefined {
   return envelope.safeParse(parseJson(text)).data;
 }

@@ -1,7 +1,7 @@
 /**
- * The Ed25519 keys that sign reports, as text in PEM: what is kept in a Secret,
- * and what people save in files. The id of a key is the SHA-256 of its public
- * half in DER, so `openssl pkey -pubin -outform DER | sha256sum` gives it too.
+ * The Ed25519 keys that sign reports, in PEM format as stored in the Secret
+ * and in files. A key's ID is the SHA-256 of its public
+ * key in DER, the same as `openssl pkey -pubin -outform DER | sha256sum`.
  */
 import {
   createHash,
@@ -18,7 +18,7 @@ export interface KeyTexts {
   readonly publicKey: string;
 }
 
-/** A new pair, drawn by the operating system. */
+/** Generates a key pair. */
 export function makeKeyPair(): KeyTexts {
   return generateKeyPairSync('ed25519', {
     privateKeyEncoding: { type: 'pkcs8', format: 'pem' },
@@ -31,7 +31,7 @@ export interface SigningKey {
   readonly key: KeyObject;
 }
 
-/** @returns undefined when the text is no private key of Ed25519 */
+/** @returns undefined if the text is not an Ed25519 private key */
 export function readPrivateKey(text: string): SigningKey | undefined {
   try {
     const key = createPrivateKey(text);
@@ -47,16 +47,14 @@ export type PublicKey =
 
 const invalid = (message: string): PublicKey => ({ kind: 'invalid', message });
 
-/** Reads a public key however it was saved: with blanks and empty lines around it, or still in the base64 of its Secret. */
+/** Reads a public key in PEM format. Accepts surrounding whitespace, and the base64 encoding of its Secret. */
 export function readPublicKey(text: string): PublicKey {
   const pem = text.includes('-----BEGIN') ? text : Buffer.from(text, 'base64').toString('latin1');
   if (/-----BEGIN [A-Z ]*PRIVATE KEY-----/.test(pem))
-    return invalid(
-      'is a private key, which signs reports and proves nothing about them: give the public one (public.pem of the Secret), and delete this file',
-    );
+    return invalid('is a private key. Pass the public key (public.pem in the Secret), and delete this file');
   const [, body] = /-----BEGIN PUBLIC KEY-----([^-]*)-----END PUBLIC KEY-----/.exec(pem) ?? [];
   if (body === undefined)
-    return invalid('is no public key: it needs the lines from BEGIN PUBLIC KEY to END PUBLIC KEY');
+    return invalid('is not a public key: it must include the lines from BEGIN PUBLIC KEY to END PUBLIC KEY');
   try {
     const key = createPublicKey({ key: Buffer.from(body, 'base64'), format: 'der', type: 'spki' });
     return key.asymmetricKeyType === 'ed25519'

@@ -1,4 +1,4 @@
-/** Whether an execution met the objectives of its scenario, and what to say where a time alone does not tell. Pure. */
+/** Compares an execution's results with the scenario's RPO and RTO. Pure. */
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { counted } from '../domain/counted.ts';
 import { isPutBack } from '../domain/execution/plan-kind.ts';
@@ -8,7 +8,7 @@ import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 type Report = NonNullable<DRExecutionStatus['report']>;
 
-/** None for what is put back where the application runs: nothing had to be recovered in time. */
+/** Empty for a Restore, to which the objectives do not apply. */
 export function objectivesOf({
   phase,
   plan,
@@ -33,20 +33,24 @@ function rpoOf(target: string, report: Report): ReportObjective {
   };
   const empty = emptyVolumeCount(report);
   if (empty > 0)
-    return { ...known, result: 'Missed', why: `the data of ${counted(empty, 'claim')} did not come back` };
+    return { ...known, result: 'Missed', why: `the data of ${counted(empty, 'PVC')} was not restored` };
   if (achieved === undefined)
-    return { ...known, result: 'Unknown', why: 'the clocks that dated the data and the recovery disagree' };
+    return {
+      ...known,
+      result: 'Unknown',
+      why: "the recovery point's timestamp is ahead of the operator's clock",
+    };
   if (achieved > limitOf(target)) return { ...known, result: 'Missed' };
   if (!isLossGrowing(report)) return { ...known, result: 'Met' };
-  const why = 'the old region was not known to be lost, and what it has taken since is not copied';
+  const why = 'the previous region was not confirmed to be down, and its later writes were not replicated';
   return { ...known, result: 'Unknown', why };
 }
 
 function rtoOf(target: string, { took, achievedRtoMillis }: Report, isComplete: boolean): ReportObjective {
   const known = { target, achieved: took, achievedMillis: Math.max(0, achievedRtoMillis) };
-  if (!isComplete) return { ...known, result: 'Missed', why: 'not everything came back' };
+  if (!isComplete) return { ...known, result: 'Missed', why: 'not everything was restored' };
   return { ...known, result: achievedRtoMillis > limitOf(target) ? 'Missed' : 'Met' };
 }
 
-/** The schema of the scenario lets no other text in. */
+/** The scenario's schema guarantees a valid duration. */
 const limitOf = (target: string): number => parseDuration(target) ?? 0;

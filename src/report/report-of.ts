@@ -1,7 +1,7 @@
 /**
- * The report of an execution that has ended, from its object alone. Plan and
- * steps are taken field by field: whatever else a status may hold one day stays
- * out until somebody has seen that it is no secret. Pure.
+ * Builds the report of a finished execution from its object alone. Plan and
+ * steps are copied field by field, so that a new status field cannot leak
+ * a secret into reports. Pure.
  */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../api/fields.ts';
 import type { KubeObject, ObjectMeta } from '../api/object.ts';
@@ -19,13 +19,13 @@ export interface EndedExecution {
   readonly status: DRExecutionStatus;
 }
 
-/** The same execution gives the same report, so writing it again changes nothing. @param version of the operator */
+/** Deterministic, so writing a report again is idempotent. @param version of the operator */
 export function recordOf({ object, spec, status }: EndedExecution, version: string): ExecutionRecord {
   const { metadata } = object;
   const { startedAt, finishedAt, plan, report, steps = [] } = status;
   return {
     formatVersion: REPORT_FORMAT,
-    execution: askedOf(metadata, spec),
+    execution: requestOf(metadata, spec),
     requestedBy: { ...requestedBy(metadata), ...present({ user: spec.requestedBy }) },
     ...present({ requestedAt: metadata.creationTimestamp, startedAt, finishedAt }),
     outcome: {
@@ -37,7 +37,7 @@ export function recordOf({ object, spec, status }: EndedExecution, version: stri
     },
     objectives: objectivesOf(status),
     steps: steps.map(stepOf),
-    // They are of the region that it did not go to.
+    // After a rollback, the checks would describe the abandoned target region.
     checks: wasGivenUp(status) ? [] : checksOf(status),
     claims: (report?.claims ?? []).map(({ claim, state, message, lost }) => ({
       claim,
@@ -68,20 +68,20 @@ function measuredOf({
   };
 }
 
-function askedOf(
+function requestOf(
   { namespace = '', name, uid = '' }: ObjectMeta,
   { scenario, kind, recoveryPoint, objects, leaveOut, reason, from }: DRExecutionSpec,
 ): ExecutionRecord['execution'] {
-  const asked = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
+  const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
   return {
-    ...asked,
+    ...request,
     ...present({ from }),
     ...(objects === undefined ? {} : { objects }),
     ...(leaveOut === undefined ? {} : { leaveOut }),
   };
 }
 
-/** Who owned its spec first has created it. */
+/** The first field manager of the spec is the client that created the object. */
 function requestedBy({ labels, managedFields }: ObjectMeta): ExecutionRecord['requestedBy'] {
   const [creator] = arrayAt({ managedFields }, 'managedFields')
     .filter((entry) => fieldsAt(entry, 'fieldsV1', 'f:spec') !== undefined)
@@ -105,7 +105,7 @@ function stepOf(step: StepStatus): ReportStep {
   };
 }
 
-/** Kind of the steps that look at what was restored and change nothing. */
+/** The kind of steps that run a DR test check. */
 const CHECK: string = 'Check';
 export const isCheck = ({ kind }: Pick<ReportStep, 'kind'>): boolean => kind === CHECK;
 
@@ -138,7 +138,7 @@ function checksOf({ plan, steps = [], conditions = [] }: DRExecutionStatus): Rep
 }
 
 /** Fields of the plan that hold nothing but names, times and settings. */
-const SHOWN = [
+const PLAN_FIELDS = [
   'sourceRegion',
   'recoveryRegion',
   'recoveryPoint',
@@ -158,24 +158,26 @@ const SHOWN = [
   'moved',
   'scenarioUid',
 ];
-/** Commands and patches may have secrets in them: these are told by name. */
-const NAMED = ['readiness', 'transforms', 'hooks'];
+/** Commands and patches may contain secrets, so only their names are included. */
+const NAME_ONLY_FIELDS = ['readiness', 'transforms', 'hooks'];
 
 function planOf(plan: Fields): Fields {
   const names = (field: string): readonly unknown[] =>
     arrayAt(plan, field).flatMap((entry) => textAt(entry, 'name') ?? []);
   const fields = [
-    ...SHOWN.map((field) => [field, plan[field]] as const),
-    ...NAMED.map((field) => [field, plan[field] === undefined ? undefined : names(field)] as const),
+    ...PLAN_FIELDS.map((field) => [field, plan[field]] as const),
+    ...NAME_ONLY_FIELDS.map(
+      (field) => [field, plan[field] === undefined ? undefined : names(field)] as const,
+    ),
   ];
   const drill = fieldsAt(plan, 'drill');
-  // What a check sends or runs may hold a password as well.
+  // A check's request or command may contain a password too.
   const checks = arrayAt(drill, 'checks').flatMap((check) => textAt(check, 'name') ?? []);
   const all = [...fields, ['drill', drill && { ...drill, checks }] as const];
   return Object.fromEntries(all.filter(([, value]) => value !== undefined));
 }
 
-/** Without the fields that are not there: JSON has no other way to say so. */
+/** Omits undefined fields. */
 function present<Name extends string>(
   fields: Readonly<Record<Name, string | undefined>>,
 ): Partial<Record<Name, string>>;

@@ -13,135 +13,137 @@ const moment = text.meta({ format: 'date-time' });
 const millis = z.int().min(0);
 
 const objective = z.object({
-  target: text.describe('What was asked for, e.g. `5m`.'),
-  achieved: text.describe('What came of it, e.g. `41s`.'),
+  target: text.describe('The objective, e.g. `5m`.'),
+  achieved: text.describe('The achieved value, e.g. `41s`.'),
   achievedMillis: millis.optional().describe('The same in milliseconds; absent when it is not known.'),
   result: z.enum(['Met', 'Missed', 'Unknown']).describe('Whether the objective was met.'),
-  why: text.optional().describe('Why it was missed or is not known, where the times alone do not say so.'),
+  why: text
+    .optional()
+    .describe('Explanation of a Missed or Unknown result that the times alone do not explain.'),
 });
 export type ReportObjective = z.infer<typeof objective>;
 
 const step = z.object({
-  id: text.describe('What it was about, e.g. `restore/Deployment.apps/shop/web`.'),
-  kind: text.describe('What it did: `Prepare`, `Restore`, `DNS`, `Check`, …'),
+  id: text.describe('Step ID, e.g. `restore/Deployment.apps/shop/web`.'),
+  kind: text.describe('Step type: `Prepare`, `Restore`, `DNS`, `Check`, …'),
   phase: text.describe('How it ended: `Succeeded`, `Failed` or `Skipped`.'),
-  startedAt: moment.optional().describe('When it was first tried.'),
-  appliedAt: moment
-    .optional()
-    .describe('When all was written; the rest of the time it waited for readiness.'),
+  startedAt: moment.optional().describe('When the step started.'),
+  appliedAt: moment.optional().describe('When all objects were applied and the wait for readiness began.'),
   finishedAt: moment.optional().describe('When it ended.'),
-  attempts: z.int().optional().describe('How often it was tried.'),
-  objects: z.int().optional().describe('Objects that it put in place.'),
-  message: text.optional().describe('How it ended, in a sentence.'),
-  notes: z.array(text).optional().describe('What could not be kept as it was.'),
+  attempts: z.int().optional().describe('Number of attempts.'),
+  objects: z.int().optional().describe('Number of objects applied.'),
+  message: text.optional().describe('Result message.'),
+  notes: z.array(text).optional().describe('Values that could not be restored unchanged.'),
 });
 export type ReportStep = z.infer<typeof step>;
 
 const check = z.object({
-  name: text.describe('What was looked at.'),
-  result: z.enum(['Passed', 'Failed', 'Unknown']).describe('What was found.'),
-  message: text.optional().describe('The same in a sentence.'),
+  name: text.describe('Name of the check.'),
+  result: z.enum(['Passed', 'Failed', 'Unknown']).describe('Result of the check.'),
+  message: text.optional().describe('Details of the result.'),
 });
 export type ReportCheck = z.infer<typeof check>;
 
 const criticalStep = z.object({
-  id: text.describe('Of the step.'),
-  took: text.describe('From its start to its end, e.g. `8s`.'),
+  id: text.describe('Step ID.'),
+  took: text.describe('Duration of the step, e.g. `8s`.'),
 });
 
 const networkFigure = z.object({
-  from: text.describe('Who asked, or where the data came from.'),
-  to: text.describe('Who answered, or where the data went.'),
-  latency: text.optional().describe('Time from a small request to its answer, e.g. `24ms`.'),
-  bandwidth: text.optional().describe('How fast the recovery point came, e.g. `85 MiB/s`.'),
-  measuredAt: moment.describe('When.'),
+  from: text.describe('The client, or the origin of the data.'),
+  to: text.describe('The server, or the destination of the data.'),
+  latency: text.optional().describe('Round-trip time of a small request, e.g. `24ms`.'),
+  bandwidth: text.optional().describe('Download rate of the recovery point, e.g. `85 MiB/s`.'),
+  measuredAt: moment.describe('When the measurement was taken.'),
 });
 
 const execution = z.object({
   namespace: text.describe('Namespace of the DRExecution and its scenario.'),
   name: text.describe('Name of the DRExecution.'),
-  uid: text.describe('Tells it from others of its name.'),
-  scenario: text.describe('The DRScenario that it was for.'),
+  uid: text.describe('UID of the DRExecution.'),
+  scenario: text.describe('Name of the DRScenario.'),
   kind: text.describe('The operation: `Failover`, `Switchover`, `Failback`, `Restore`, …'),
-  recoveryPoint: text.describe('The recovery point as asked for: a name, or `latest`.'),
-  from: text.optional().describe('The region that a move was asked to leave.'),
-  objects: z.array(text).optional().describe('What was to be put back.'),
-  leaveOut: z.array(text).optional().describe('What was to be left out.'),
-  reason: text.describe('Why, in the words of who asked.'),
+  recoveryPoint: text.describe('The requested recovery point: a name, or `latest`.'),
+  from: text.optional().describe('The region that the application was requested to leave.'),
+  objects: z.array(text).optional().describe('Objects requested for a Restore.'),
+  leaveOut: z.array(text).optional().describe('Objects excluded on request.'),
+  reason: text.describe('The reason that the requester gave.'),
 });
 
 const requestedBy = z.object({
-  automatic: z.boolean().describe('Antipode began it by itself, because the source region had failed.'),
+  automatic: z
+    .boolean()
+    .describe('Whether Antipode started the execution automatically after a region failure.'),
   fieldManager: text
     .optional()
     .describe('The program that created the DRExecution, as it called itself. Absent when not recorded.'),
   user: text
     .optional()
-    .describe('Who asked, as the API server knows them, where the policy of the chart is installed.'),
+    .describe("The requesting user. Verified only if the chart's admission policy is installed."),
 });
 
 const outcome = z.object({
   phase: text.describe('`Succeeded`, `Failed` or `Refused`.'),
-  message: text.optional().describe('The same in a sentence.'),
+  message: text.optional().describe('Result message.'),
   wentBack: z
     .boolean()
     .optional()
     .describe(
-      'Of a Switchover or Failback that was given up: whether the region that it was to leave is open.',
+      'For a Switchover or Failback that was aborted: whether the original region was unfenced again.',
     ),
-  serving: text.optional().describe('What serves users, since when; absent when nothing is known to.'),
-  lost: text.optional().describe('How much was lost, for people; of a Restore, how old the objects are.'),
-  took: text.optional().describe('How long it took, for people.'),
-  objectsRestored: z.int().optional().describe('Objects that were put in place.'),
+  serving: text
+    .optional()
+    .describe('Whether the application serves users, and since when. Absent when unknown.'),
+  lost: text.optional().describe('Data loss as text. For a Restore, the age of the objects.'),
+  took: text.optional().describe('Duration as text.'),
+  objectsRestored: z.int().optional().describe('Number of objects restored.'),
 });
 
 export const executionReport = z
   .object({
-    formatVersion: z.literal(REPORT_FORMAT).describe('Of this schema.'),
-    execution: execution.describe('What was asked for.'),
-    requestedBy: requestedBy.describe('What is known of who asked.'),
+    formatVersion: z.literal(REPORT_FORMAT).describe('Version of this schema.'),
+    execution: execution.describe('The request.'),
+    requestedBy: requestedBy.describe('The requester.'),
     requestedAt: moment.optional().describe('When the DRExecution was created.'),
     startedAt: moment.optional().describe('When it was accepted; absent when it was refused.'),
     finishedAt: moment.optional().describe('When it ended.'),
-    outcome: outcome.describe('What came of it.'),
+    outcome: outcome.describe('The result.'),
     objectives: z
       .object({
-        rpo: objective.optional().describe('How much might be lost, and how much was.'),
-        rto: objective.optional().describe('How long it might take, and how long it took.'),
+        rpo: objective.optional().describe('RPO and data loss.'),
+        rto: objective.optional().describe('RTO and duration.'),
       })
-      .describe('Those of the scenario when it began; none where they do not apply.'),
+      .describe("The scenario's objectives at the start. Empty where they do not apply."),
     steps: z.array(step).describe('The journal, in the order of the plan.'),
-    checks: z.array(check).describe('What was looked at, and what was found.'),
+    checks: z.array(check).describe('Checks and their results.'),
     claims: z
       .array(
         z.object({
           claim: text.describe('The PersistentVolumeClaim.'),
           state: text.describe('`HasData`, `Empty`, `Waiting` or `Wrong`.'),
-          message: text.optional().describe('The same in a sentence.'),
-          lost: text
-            .optional()
-            .describe('How old its data was at the moment up to which loss is counted, e.g. `41s`.'),
+          message: text.optional().describe('Details of the state.'),
+          lost: text.optional().describe('Achieved RPO of this PVC, e.g. `41s`.'),
         }),
       )
-      .describe('What became of the data of volumes.'),
+      .describe('Data state of each PVC.'),
     criticalPath: z
       .array(criticalStep)
       .optional()
-      .describe('The steps that decided how long it took, first to last: each waited for the one before it.'),
+      .describe('The chain of steps that determined the duration, in order.'),
     network: z
       .array(networkFigure)
       .optional()
-      .describe(
-        'What was measured from where the operator runs; never the way from one region to the other.',
-      ),
-    warnings: z.array(text).describe('What people should look at.'),
+      .describe('Measurements taken from the operator. The link between the regions is not measured.'),
+    warnings: z.array(text).describe('Findings that need attention.'),
     plan: z
       .record(text, z.unknown())
       .optional()
       .describe(
-        'The plan as executed, by the fields of `status.plan` of a DRExecution. Of hooks and transforms only the names, since commands and patches may hold secrets.',
+        "The executed plan, with the fields of the DRExecution's `status.plan`. Hooks and transforms are listed by name only, because they may contain secrets.",
       ),
-    versions: z.object({ antipode: text.describe('The operator that wrote this.') }).describe('Of programs.'),
+    versions: z
+      .object({ antipode: text.describe('The operator that wrote this.') })
+      .describe('Software versions.'),
   })
-  .meta({ title: 'Report of an execution of Antipode, format 1' });
+  .meta({ title: 'Antipode execution report, format 1' });
 export type ExecutionRecord = z.infer<typeof executionReport>;

@@ -1,4 +1,4 @@
-/** A report in its envelope: signing one, and saying of a file what it is worth. Pure. */
+/** Signs a report, and parses and verifies a signed report file. Pure. */
 import { at, parseJson } from '../api/fields.ts';
 import { isSignedBy, openEnvelope, seal } from './envelope.ts';
 import type { PublicKey, SigningKey } from './keys.ts';
@@ -14,35 +14,33 @@ export type ReadReport =
   | {
       readonly kind: 'report';
       readonly report: ExecutionRecord;
-      /** Whether the signature fits; undefined when no key was given. */
+      /** Whether the signature is valid. Undefined when no key was given. */
       readonly isGenuine: boolean | undefined;
-      /** Keys that it says it was signed with. Only a signature that fits proves one. */
+      /** The key IDs that the file claims. They are not authenticated. */
       readonly keyIds: readonly string[];
     }
   | { readonly kind: 'invalid'; readonly message: string };
 
 const invalid = (message: string): ReadReport => ({ kind: 'invalid', message });
 
-/** @param text of a file; @param key that it should be signed with, when there is one to ask */
+/** @param text the file's content; @param key the expected signing key, if known */
 export function readReport(text: string, key?: Extract<PublicKey, { kind: 'key' }>): ReadReport {
   if (text.trim() === '') return invalid('is empty');
   if (/^\s*<!doctype html/i.test(text))
-    return invalid('is the page for people, which is not signed: verify the .json beside it');
+    return invalid('is the HTML page, which is not signed: verify the .json file instead');
   const envelope = openEnvelope(text);
   if (envelope === undefined)
-    return invalid(
-      'is no signed report, or was damaged: it must be the whole .json file as it is in the store',
-    );
+    return invalid('is not a signed report, or is damaged: pass the complete, unmodified .json file');
   const { payloadType, payload, signatures } = envelope;
   if (payloadType !== PAYLOAD_TYPE)
-    return invalid(`holds something else than a report that this version knows: ${payloadType}`);
+    return invalid(`has a payload type that this version does not support: ${payloadType}`);
   const value = parseJson(Buffer.from(payload).toString('utf8'));
   const parsed = executionReport.safeParse(value);
   if (!parsed.success) {
     const format = at(value, 'formatVersion');
     return typeof format === 'number' && format > REPORT_FORMAT
-      ? invalid(`has format ${format}, which a later version of Antipode reads`)
-      : invalid('holds no readable report: it was damaged, or something else wrote it');
+      ? invalid(`has format ${format}, which requires a later version of Antipode`)
+      : invalid('contains no readable report: it is damaged, or was not written by Antipode');
   }
   return {
     kind: 'report',

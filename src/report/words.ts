@@ -1,34 +1,34 @@
-/** A report in plain words, for the page and for the terminal alike. Pure. */
+/** Text shared by the report's HTML page and the CLI. Pure. */
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
 
 const OUTCOMES: Readonly<Record<string, string>> = {
   Succeeded: 'succeeded',
   Failed: 'failed',
-  Refused: 'was refused, and nothing was done',
+  Refused: 'was refused; nothing was changed',
 };
 
 /** `Failover of shop succeeded`. */
 export function headline({ execution, outcome }: ExecutionRecord): string {
   const ended =
     outcome.wentBack === true
-      ? 'was given up: the application stays where it was'
+      ? 'was rolled back: the application stays in its original region'
       : (OUTCOMES[outcome.phase] ?? outcome.phase);
   const isServed = outcome.phase === 'Failed' && outcome.serving !== undefined;
   return `${execution.kind} of ${execution.scenario} ${ended}${isServed ? ' in part: users are served' : ''}`;
 }
 
-/** Who asked, and how well that is known. */
+/** Describes who requested the execution. */
 export function whoAsked({ requestedBy: { automatic, fieldManager, user } }: ExecutionRecord): string {
   if (automatic && fieldManager === FIELD_MANAGER)
-    return 'Antipode, by itself, because the source region had failed';
+    return 'Antipode (automatic failover after the source region failed)';
   if (user !== undefined) return user;
   return fieldManager === undefined
     ? 'not recorded'
-    : `somebody with the program ${fieldManager}; which person is not recorded here, but in the audit log of the API server, if it has one`;
+    : `an unrecorded user of ${fieldManager}; see the API server's audit log`;
 }
 
-const RESULTS = { Met: 'met', Missed: 'missed', Unknown: 'not known whether it was met' } as const;
+const RESULTS = { Met: 'met', Missed: 'missed', Unknown: 'unknown' } as const;
 
 /** `objective 5m: met`. */
 export function judged({ target, result, why }: ReportObjective): string {
@@ -42,8 +42,8 @@ export function moment(time: string | undefined): string {
 }
 
 /**
- * Without characters that do something instead of being seen: they could hide
- * or reorder what stands beside them, or command a terminal.
+ * Replaces control and bidirectional characters, which could hide or
+ * reorder text or send commands to a terminal.
  */
 export const visible = (text: string): string =>
   text.replaceAll(/[\p{Cc}\u061C\u200E\u200F\u2028-\u202E\u2066-\u2069]/gu, (found) =>

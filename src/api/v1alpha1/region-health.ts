@@ -66,9 +66,7 @@ const failure = z.object({
     max: 4,
   })
     .default('50%')
-    .describe(
-      'A zone with a smaller share of ready nodes is failed, or Degraded while probes of its own pass.',
-    ),
+    .describe('A zone with a smaller share of ready nodes is Failed, or Degraded while its own probes pass.'),
   probesSuffice: z
     .boolean()
     .optional()

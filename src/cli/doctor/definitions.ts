@@ -1,4 +1,4 @@
-/** Whether the cluster knows Antipode's kinds as this version does. */
+/** Checks that the installed CRDs match this version. */
 
 import { toCrd } from '../../api/crd.ts';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
@@ -13,23 +13,25 @@ import { CRDS } from '../../kube/resource-types.ts';
 import { type Finding, good } from './finding.ts';
 
 const ABOUT = 'definitions';
-const INSTALL = 'upgrade the chart of the operator: it brings the definitions with it';
+const INSTALL = "upgrade the operator's Helm chart, which installs the CRDs";
 
 /** @throws KubeError */
 export async function checkDefinitions(objective: Cluster, signal: AbortSignal): Promise<readonly Finding[]> {
   const findings = await Promise.all(
     kinds.map(async (kind) => {
       const name = `${kind.plural}.${GROUP}`;
-      return judge(kind, name, await objective.get(CRDS, { name }, signal));
+      return checkCrd(kind, name, await objective.get(CRDS, { name }, signal));
     }),
   );
   const wrong = findings.filter((finding) => finding !== undefined);
-  return wrong.length > 0
-    ? wrong
-    : [good(ABOUT, `${counted(kinds.length, 'kind')} as this version has them`)];
+  return wrong.length > 0 ? wrong : [good(ABOUT, `${counted(kinds.length, 'CRD')} match this version`)];
 }
 
-function judge(kind: KindDefinition, name: string, installed: KubeObject | undefined): Finding | undefined {
+function checkCrd(
+  kind: KindDefinition,
+  name: string,
+  installed: KubeObject | undefined,
+): Finding | undefined {
   if (installed === undefined)
     return { state: 'Wrong', about: ABOUT, message: `${name} is not installed`, remedy: INSTALL };
   const established = arrayAt(installed, 'status', 'conditions').find(
@@ -37,28 +39,28 @@ function judge(kind: KindDefinition, name: string, installed: KubeObject | undef
   );
   if (textAt(established, 'status') !== 'True') {
     const remedy = `see kubectl describe crd ${name}`;
-    return { state: 'Wrong', about: ABOUT, message: `${name} is not in force`, remedy };
+    return { state: 'Wrong', about: ABOUT, message: `${name} is not established`, remedy };
   }
   const wanted = toCrd(kind);
-  const known = wanted.kind === 'crd' ? fieldsOf(wanted.crd) : new Set<string>();
-  const there = fieldsOf(installed);
-  const missing = [...known].filter((field) => !there.has(field));
+  const expectedFields = wanted.kind === 'crd' ? fieldsOf(wanted.crd) : new Set<string>();
+  const installedFields = fieldsOf(installed);
+  const missing = [...expectedFields].filter((field) => !installedFields.has(field));
   if (missing.length > 0) {
-    const message = `${name} is of an earlier version: it lacks ${firstFew(missing, 3)}`;
+    const message = `${name} is from an earlier version: it lacks ${firstFew(missing, 3)}`;
     return { state: 'Wrong', about: ABOUT, message, remedy: INSTALL };
   }
-  const more = [...there].filter((field) => !known.has(field));
-  return more.length === 0
+  const extraFields = [...installedFields].filter((field) => !expectedFields.has(field));
+  return extraFields.length === 0
     ? undefined
     : {
         state: 'Look',
         about: ABOUT,
-        message: `${name} is of a later version than this program: it has ${firstFew(more, 3)}`,
-        remedy: 'install the command line of the same version as the operator',
+        message: `${name} is newer than this CLI: it has ${firstFew(extraFields, 3)}`,
+        remedy: 'install the CLI version that matches the operator',
       };
 }
 
-/** Paths of all fields of a definition, `spec.objectives.rpo`. */
+/** Paths of all fields in a CRD, such as `spec.objectives.rpo`. */
 function fieldsOf(definition: object): ReadonlySet<string> {
   const version = arrayAt(definition, 'spec', 'versions').find((one) => textAt(one, 'name') === VERSION);
   const paths = new Set<string>();
@@ -73,7 +75,7 @@ function fieldsOf(definition: object): ReadonlySet<string> {
     const values = at(schema, 'additionalProperties');
     if (isFields(values)) visit(values, path);
   };
-  // What all objects have is not ours.
+  // Skip the fields that every Kubernetes object has.
   const { spec, status } = fieldsAt(version, 'schema', 'openAPIV3Schema', 'properties') ?? {};
   for (const [name, part] of Object.entries({ spec, status })) if (isFields(part)) visit(part, name);
   return paths;

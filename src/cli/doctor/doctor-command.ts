@@ -1,4 +1,4 @@
-/** `antipode doctor`: looks at a whole installation, and says what to do about what is not well. Changes nothing. */
+/** `antipode doctor`: checks a whole installation and suggests fixes. Read-only. */
 import { counted } from '../../domain/counted.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -24,34 +24,32 @@ interface DoctorOptions extends AnswerOptions {
   readonly operatorNamespace: string;
 }
 
-export const addDoctorCommand: AddCommand = (program, around, ended) => {
+export const addDoctorCommand: AddCommand = (program, cli, ended) => {
   withClusterOptions(
-    program
-      .command('doctor')
-      .description('look at the whole installation, and say what to do; changes nothing'),
+    program.command('doctor').description('Check the installation and suggest fixes; changes nothing'),
   )
     .addOption(outputOption())
     .addOption(operatorNamespaceOption())
     .action(async (options: DoctorOptions) => {
       const examine = async (objective: Cluster): Promise<Outcome> => {
-        const findings = (await examineAll(objective, options.operatorNamespace, around)).map(fitForTickets);
-        const text = options.output === 'json' ? json({ findings }) : textOf(findings, styleOf(around));
+        const findings = (await examineAll(objective, options.operatorNamespace, cli)).map(redactFinding);
+        const text = options.output === 'json' ? json({ findings }) : textOf(findings, styleOf(cli));
         const wrong = findings.filter(({ state }) => state === 'Wrong').length;
         return wrong === 0
           ? { kind: 'done', text, notes: [] }
-          : { ...problem(`${counted(wrong, 'finding')} to be put right`), text };
+          : { ...problem(`found ${counted(wrong, 'error')}`), text };
       };
-      ended(await withObjective(options, around, examine));
+      ended(await withObjective(options, cli, examine));
     });
 };
 
-/** @throws KubeError when the cluster cannot be asked at all */
+/** @throws KubeError if the cluster is unreachable */
 async function examineAll(
   objective: Cluster,
   namespace: string,
   { clock, signal }: Surroundings,
 ): Promise<readonly Finding[]> {
-  // Whoever cannot reach the cluster is to hear that once.
+  // Report an unreachable cluster once instead of once per check.
   await objective.raw('/version', signal);
   const findings = await Promise.all([
     unlessRefused('versions', () => checkVersion(objective, namespace, signal)),
@@ -70,16 +68,16 @@ async function examineAll(
   return findings.flat();
 }
 
-const fitForTickets = (finding: Finding): Finding => ({
+const redactFinding = (finding: Finding): Finding => ({
   ...finding,
   message: withoutCredentials(finding.message),
   ...(finding.remedy === undefined ? {} : { remedy: withoutCredentials(finding.remedy) }),
 });
 
-const WORDS: Readonly<Record<Finding['state'], string>> = {
+const STATE_LABELS: Readonly<Record<Finding['state'], string>> = {
   Good: 'ok     ',
-  Look: 'look   ',
-  Wrong: 'WRONG  ',
+  Look: 'warn   ',
+  Wrong: 'ERROR  ',
   Unknown: '?      ',
 };
 
@@ -92,8 +90,8 @@ function textOf(findings: readonly Finding[], style: Style): string {
   };
   return findings
     .flatMap(({ state, about, message, remedy }) => [
-      `${paint[state](WORDS[state])}${line(about)}: ${line(message)}\n`,
-      ...(remedy === undefined ? [] : [`       to do: ${line(remedy)}\n`]),
+      `${paint[state](STATE_LABELS[state])}${line(about)}: ${line(message)}\n`,
+      ...(remedy === undefined ? [] : [`       fix:   ${line(remedy)}\n`]),
     ])
     .join('');
 }

@@ -1,10 +1,10 @@
-/** What `antipode doctor` finds: each with what to do. */
+/** The result type of `antipode doctor` checks. */
 import { KubeError } from '../../kube/errors.ts';
 
 export interface Finding {
-  /** `Good`; `Look`: nothing is broken; `Wrong`; `Unknown`: it could not be looked at. */
+  /** `Look` is a warning, `Wrong` an error, and `Unknown` means that the check could not run. */
   readonly state: 'Good' | 'Look' | 'Wrong' | 'Unknown';
-  /** What it is about. */
+  /** The checked component. */
   readonly about: string;
   readonly message: string;
   readonly remedy?: string;
@@ -12,22 +12,22 @@ export interface Finding {
 
 export const good = (about: string, message: string): Finding => ({ state: 'Good', about, message });
 
-/** @throws what is no KubeError */
+/** Turns a KubeError into an `Unknown` finding. Other errors are rethrown. */
 export async function unlessRefused(
   about: string,
-  look: () => Promise<readonly Finding[]>,
+  check: () => Promise<readonly Finding[]>,
 ): Promise<readonly Finding[]> {
   try {
-    return await look();
+    return await check();
   } catch (error) {
     if (!(error instanceof KubeError)) throw error;
     const remedy =
-      error.code === 'Forbidden' ? 'ask an administrator of the cluster for this right' : 'try again';
+      error.code === 'Forbidden' ? 'ask a cluster administrator for this RBAC permission' : 'try again';
     return [{ state: 'Unknown', about, message: error.message, remedy }];
   }
 }
 
-/** Findings go into tickets: without the credentials that people write into URLs. */
+/** Redacts credentials in URLs and JWTs, because findings get pasted into tickets. */
 export const withoutCredentials = (text: string): string =>
   text
     .replaceAll(/:\/\/[^\s/@]+@/g, '://')

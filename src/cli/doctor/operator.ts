@@ -1,4 +1,4 @@
-/** Whether an operator runs and leads, of which version, and whether clocks agree. */
+/** Checks that the operator has a leader, that versions match, and that clocks agree. */
 
 import { textAt } from '../../api/fields.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, seconds } from '../../domain/time.ts';
@@ -11,9 +11,9 @@ import { span } from '../span.ts';
 import { type Finding, good } from './finding.ts';
 
 /** Longer than a leader takes to renew its lease. */
-const A_RENEWAL = seconds(5);
-/** Ages of seconds are read by people, so more than this would mislead them. */
-const CLOCKS_AGREE = seconds(10);
+const LEASE_RENEWAL_WAIT = seconds(5);
+/** Ages are displayed in seconds, so a larger skew would be misleading. */
+const MAX_CLOCK_SKEW = seconds(10);
 
 /** @throws KubeError */
 export async function checkLeader(
@@ -27,33 +27,40 @@ export async function checkLeader(
   const about = 'operator';
   if (lease === undefined || lease.record.holder === '') {
     const remedy = `see kubectl -n ${namespace} get pods,leases; if it runs in another namespace, pass --operator-namespace`;
-    return [{ state: 'Wrong', about, message: `none leads in namespace ${namespace}`, remedy }];
+    return [
+      {
+        state: 'Wrong',
+        about,
+        message: `no operator holds the leader lease in namespace ${namespace}`,
+        remedy,
+      },
+    ];
   }
   const { holder, leaseDuration } = lease.record;
   const age = ageOf(lease, clock.now());
-  if (Math.abs(age) <= leaseDuration) return [good(about, `${holder} leads`)];
-  // Its clock may be another one than ours: a leader is one that renews.
-  await clock.sleep(A_RENEWAL, signal);
+  if (Math.abs(age) <= leaseDuration) return [good(about, `${holder} is the leader`)];
+  // The lease may only look stale because of clock skew, so check whether it is being renewed.
+  await clock.sleep(LEASE_RENEWAL_WAIT, signal);
   const later = await lock.read(signal);
   if (later === undefined || later.version === lease.version) {
-    const message = `${holder} led last, and has not renewed its lease for ${span(millis(Math.abs(age)))}`;
-    const remedy = `nothing is protected meanwhile: see kubectl -n ${namespace} get pods, and the log of the operator`;
+    const message = `${holder} was the last leader and has not renewed its lease for ${span(millis(Math.abs(age)))}`;
+    const remedy = `no recovery points are being captured. Check kubectl -n ${namespace} get pods and the operator's log`;
     return [{ state: 'Wrong', about, message, remedy }];
   }
   return [
-    good(about, `${later.record.holder} leads`),
-    ...clocksOf('of the operator', ageOf(later, clock.now())),
+    good(about, `${later.record.holder} is the leader`),
+    ...checkSkew('of the operator', ageOf(later, clock.now())),
   ];
 }
 
 const ageOf = ({ record }: ObservedLease, now: Instant): Millis => elapsed(record.renewed, now);
 
-function clocksOf(whose: string, ahead: Millis): readonly Finding[] {
+function checkSkew(whose: string, ahead: Millis): readonly Finding[] {
   const about = 'clocks';
-  if (Math.abs(ahead) <= CLOCKS_AGREE) return [good(about, `ours and that ${whose} agree`)];
-  const message = `ours is ${span(millis(Math.abs(ahead)))} ${ahead > 0 ? 'ahead of' : 'behind'} that ${whose}`;
+  if (Math.abs(ahead) <= MAX_CLOCK_SKEW) return [good(about, `the local clock matches that ${whose}`)];
+  const message = `the local clock is ${span(millis(Math.abs(ahead)))} ${ahead > 0 ? 'ahead of' : 'behind'} that ${whose}`;
   const remedy =
-    'synchronise both with NTP: until then, ages and losses that are shown here are wrong by that';
+    'synchronise both with NTP; until then, the ages and data loss shown here are off by that much';
   return [{ state: 'Wrong', about, message, remedy }];
 }
 
@@ -63,11 +70,11 @@ export async function checkClock(
   clock: Pick<Clock, 'now'>,
   signal: AbortSignal,
 ): Promise<readonly Finding[]> {
-  const theirs = await objective.time(signal);
-  return theirs === undefined ? [] : clocksOf('of the API server', elapsed(theirs, clock.now()));
+  const serverTime = await objective.time(signal);
+  return serverTime === undefined ? [] : checkSkew('of the API server', elapsed(serverTime, clock.now()));
 }
 
-/** Of the operator that the chart has installed. @throws KubeError */
+/** Compares with the version label of the chart's Deployment. @throws KubeError */
 export async function checkVersion(
   objective: Cluster,
   namespace: string,
@@ -82,8 +89,8 @@ export async function checkVersion(
   );
   const kubernetes = textAt(JSON.parse(await objective.raw('/version', signal)), 'gitVersion') ?? 'unknown';
   const about = 'versions';
-  const all = `command line ${ANTIPODE_VERSION}, operator ${versions.join(', ') || 'not known'}, Kubernetes ${kubernetes}`;
+  const all = `CLI ${ANTIPODE_VERSION}, operator ${versions.join(', ') || 'unknown'}, Kubernetes ${kubernetes}`;
   return versions.every((version) => version === ANTIPODE_VERSION)
     ? [good(about, all)]
-    : [{ state: 'Look', about, message: all, remedy: "install the command line of the operator's version" }];
+    : [{ state: 'Look', about, message: all, remedy: 'install the CLI version that matches the operator' }];
 }

@@ -1,4 +1,4 @@
-/** Whether each region can be reached and judged, by the conditions of its RegionHealth. Pure. */
+/** Checks each region's connectivity and health from the conditions of its RegionHealth. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
@@ -6,29 +6,30 @@ import { STANDING_WORDS } from '../../domain/health/explain-quorum.ts';
 import type { RegionObject } from '../../domain/overview/facts.ts';
 import { type Finding, good } from './finding.ts';
 
-const KUBECONFIG = 'correct the kubeconfig in its Secret: it is picked up at once';
+const KUBECONFIG = 'correct the kubeconfig in its Secret; the operator reloads it immediately';
 const REMEDIES: Readonly<Partial<Record<RegionHealthReason, string>>> = {
-  InvalidSpec: 'correct the field that is named',
-  RegionFailed: 'see antipode status for what waits for you',
+  InvalidSpec: 'correct the field named in the message',
+  RegionFailed: 'run kubectl dr status to see which scenarios need a failover',
   KubeconfigInvalid: KUBECONFIG,
   Unauthorized: KUBECONFIG,
-  NoAnswer: 'bring the API server back, or correct its address in the kubeconfig',
-  Forbidden: 'give the account of the kubeconfig the roles of the chart in that region',
+  NoAnswer: 'restore the API server, or correct its address in the kubeconfig',
+  Forbidden: "grant the kubeconfig's ServiceAccount the chart's RBAC roles in that region",
   NotReady: 'wait, or see why the API server is not ready',
-  CredentialsExpireSoon: 'make a new kubeconfig and replace it in its Secret',
-  CredentialsExpired: 'make a new kubeconfig and replace it in its Secret',
+  CredentialsExpireSoon: 'create a new kubeconfig and replace it in its Secret',
+  CredentialsExpired: 'create a new kubeconfig and replace it in its Secret',
   OpenToAll: 'set spec.access',
-  NoZonesSeen: 'let the account of the kubeconfig list nodes, and label them with region and zone',
+  NoZonesSeen:
+    "allow the kubeconfig's ServiceAccount to list nodes, and label the nodes with their region and zone",
   AnotherCluster:
-    'put the right kubeconfig back; if the cluster was made anew, label its nodes with the region',
+    'restore the correct kubeconfig; if the cluster was recreated, label its nodes with the region',
   ObserverIsolated: 'check the network of the objective cluster',
-  TooFewObservers: 'mend the observers that are named; until then only a person starts a failover',
-  WaitingForObservers: 'ask again in a moment',
-  NoProbePassedYet: 'correct the probe, or deploy what it asks',
+  TooFewObservers: 'fix the observers named in the message; until then, failover must be started manually',
+  WaitingForObservers: 'run doctor again in a moment',
+  NoProbePassedYet: 'correct the probe, or deploy the endpoint that it checks',
 };
 
-/** What does not keep a region from being watched. */
-const TO_LOOK_AT: ReadonlySet<string> = new Set(['OpenToAll', 'RegionDegraded', 'NoProbePassedYet']);
+/** Reasons that are only warnings, because the region is still monitored. */
+const WARNING_REASONS: ReadonlySet<string> = new Set(['OpenToAll', 'RegionDegraded', 'NoProbePassedYet']);
 
 export function checkRegions(regions: readonly RegionObject[]): readonly Finding[] {
   if (regions.length === 0)
@@ -37,7 +38,7 @@ export function checkRegions(regions: readonly RegionObject[]): readonly Finding
         state: 'Wrong',
         about: 'regions',
         message: 'there is no RegionHealth',
-        remedy: 'declare the source and the recovery region',
+        remedy: 'create a RegionHealth for the source region and one for the recovery region',
       },
     ];
   return regions.flatMap((region) => [
@@ -50,18 +51,18 @@ function checkRegion({ name, status: { conditions = [], verdict } }: RegionObjec
   const about = `region ${name}`;
   const found = conditions.filter(({ status }) => status !== 'True').map((one) => findingOf(about, one));
   if (found.length > 0) return found;
-  const remedy = 'see whether an operator leads';
+  const remedy = 'check that the operator is running';
   return conditions.length === 0
-    ? [{ state: 'Wrong', about, message: 'nobody has looked at it yet', remedy }]
-    : [good(about, `${verdict}, reached with credentials that last`)];
+    ? [{ state: 'Wrong', about, message: 'the operator has not checked it yet', remedy }]
+    : [good(about, `${verdict}; the API server is reachable and the credentials are valid`)];
 }
 
-/** That there are too few is said by a condition. */
+/** A lost quorum is already reported by the Quorate condition. */
 function checkQuorum(region: string, quorum: QuorumStatus | undefined): readonly Finding[] {
   if (quorum === undefined || quorum.available < quorum.required) return [];
   const { available, required, views } = quorum;
   const about = `observers of ${region}`;
-  const count = `${available} of ${views.length} count, ${required} must agree`;
+  const count = `${available} of ${views.length} can vote, ${required} required`;
   const missing = views.filter(({ standing }) => standing !== 'Counts');
   if (missing.length === 0) return [good(about, count)];
   return missing.map(({ name, standing, message }) => ({
@@ -73,7 +74,7 @@ function checkQuorum(region: string, quorum: QuorumStatus | undefined): readonly
 }
 
 const findingOf = (about: string, { type, status, reason, message }: Condition): Finding => ({
-  state: status === 'Unknown' || TO_LOOK_AT.has(reason) ? 'Look' : 'Wrong',
+  state: status === 'Unknown' || WARNING_REASONS.has(reason) ? 'Look' : 'Wrong',
   about,
   message: `${type}: ${message}`,
   remedy: remedyOf(reason, about),

@@ -1,4 +1,4 @@
-/** Scenarios that would not recover as agreed, each with the remedy. Pure. */
+/** Finds scenarios that would not meet their objectives, each with a fix. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
@@ -8,7 +8,7 @@ import { isWell } from '../../domain/overview/well.ts';
 import { type Finding, good } from './finding.ts';
 
 const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> = {
-  Accepted: () => 'correct what is named: the last accepted spec stays in force',
+  Accepted: () => 'correct the field named in the message; the last accepted spec stays in effect',
   Fenced: towardsFence,
   Protected: (scenario) => {
     const { status } = scenario;
@@ -16,11 +16,11 @@ const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> =
       return towardsProtection(scenario);
     const replicated = findCondition(status.conditions ?? [], 'Replicated');
     return replicated === undefined || replicated.status === 'True'
-      ? 'see its condition Feasible: captures may be too slow for the RPO'
-      : `remove what keeps it from being copied: ${replicated.message}`;
+      ? 'check the Feasible condition: captures may be too slow for the RPO'
+      : `fix the replication error: ${replicated.message}`;
   },
   Feasible: ({ status }) => status.feasibility?.findings[0]?.remedy ?? 'see its status.feasibility',
-  DNSReady: () => 'put the record right, or let the operator ask the DNS servers',
+  DNSReady: () => 'correct the DNS record, or allow the operator to query the DNS servers',
 };
 
 export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly Finding[] {
@@ -32,13 +32,13 @@ export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly F
         : [findingOf(scenario, condition, remedy(scenario))];
     }),
   );
-  const unwell = new Set(findings.map(({ about }) => about)).size;
-  const well = scenarios.length - unwell;
+  const unhealthy = new Set(findings.map(({ about }) => about)).size;
+  const healthy = scenarios.length - unhealthy;
   return [
     ...findings,
-    ...(well === 0 && unwell > 0
+    ...(healthy === 0 && unhealthy > 0
       ? []
-      : [good('scenarios', `${counted(well, 'scenario')} without anything to say`)]),
+      : [good('scenarios', `${counted(healthy, 'scenario')} without findings`)]),
   ];
 }
 

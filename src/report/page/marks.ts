@@ -1,4 +1,4 @@
-/** A result as a word with a sign and a colour, so that it is understood without colours too. */
+/** Renders a result as a word, a symbol and a colour, so that it does not depend on colour alone. */
 import type { ReportObjective } from '../report.ts';
 import { html, type Markup } from './markup.ts';
 
@@ -6,8 +6,8 @@ const GOOD = new Set(['Succeeded', 'Passed', 'Met', 'HasData']);
 const BAD = new Set(['Failed', 'Missed', 'Empty', 'Wrong']);
 
 const WORDS: Readonly<Record<string, string>> = {
-  Unknown: 'not known',
-  Skipped: 'not done',
+  Unknown: 'unknown',
+  Skipped: 'skipped',
   HasData: 'has its data',
 };
 
@@ -19,6 +19,6 @@ export function mark(result: string): Markup {
     : html`<span class="open">○ ${word}</span>`;
 }
 
-/** What came of an objective, beside what it was. */
+/** The result next to its objective. */
 export const against = ({ target, result, why }: ReportObjective): Markup =>
-  html`${mark(result)}: <span class="soft">at most ${target} was the objective${why === undefined ? '' : `; ${why}`}</span>`;
+  html`${mark(result)}: <span class="soft">the objective was ${target}${why === undefined ? '' : `; ${why}`}</span>`;

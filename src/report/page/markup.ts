@@ -1,4 +1,4 @@
-/** HTML in which every value is text: only what this file makes is markup. */
+/** An HTML template tag that escapes every value. */
 import { visible } from '../words.ts';
 
 const isMarkup: unique symbol = Symbol('markup');
@@ -17,7 +17,7 @@ export function html(parts: TemplateStringsArray, ...values: readonly Value[]): 
 
 export const toText = (markup: Markup): string => markup[isMarkup];
 
-/** Of text that the program itself has, such as its style. */
+/** Marks the program's own text, such as the stylesheet, as safe HTML. */
 export const trusted = (text: string): Markup => ({ [isMarkup]: text });
 
 function textOf(value: Value): string {

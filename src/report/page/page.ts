@@ -1,7 +1,7 @@
 /**
- * The report as one HTML file for somebody who was not there: what was asked,
- * whether it worked and what it cost come first, the details last. It loads
- * nothing, runs nothing, and shows the texts of users as text.
+ * Renders the report as one HTML file for a reader who was not involved. The request,
+ * the result, the data loss and the duration come first. The page loads
+ * no resources, runs no scripts and escapes all user text.
  */
 import { createHash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
@@ -17,7 +17,7 @@ import { STYLE } from './style.ts';
 
 const POLICY = `default-src 'none'; style-src 'sha256-${createHash('sha256').update(STYLE).digest('base64')}'; base-uri 'none'; form-action 'none'`;
 
-/** Where the signed report is, which this page only shows. */
+/** Location of the signed report. The page itself is not signed. */
 export interface Signed {
   /** Key in the store. */
   readonly json: string;
@@ -34,10 +34,10 @@ export function reportPage(report: ExecutionRecord, signed: Signed): string {
 <meta name="viewport" content="width=device-width, initial-scale=1">
 <title>${title}</title><style>${trusted(STYLE)}</style></head><body>
 <h1>${title}</h1>
-${asked(report)}
+${requestSummary(report)}
 ${results(report)}
 ${section('Steps', shown.length === 0 ? undefined : stepsTable(shown))}
-${section('What decided the time', criticalPathList(report))}
+${section('Critical path', criticalPathList(report))}
 ${section('Checks', checks(report))}
 ${section('Network', networkTable(report))}
 ${section('Warnings', warnings.length === 0 ? undefined : html`<ul id="warnings">${warnings.map((text) => html`<li>${text}</li>`)}</ul>`)}
@@ -54,7 +54,7 @@ type Fact = readonly [name: string, value: string | Markup | undefined];
 const facts = (all: readonly Fact[]): Markup =>
   html`<dl>${all.flatMap(([name, value]) => (value === undefined ? [] : [html`<dt>${name}</dt><dd>${value}</dd>`]))}</dl>`;
 
-function asked(report: ExecutionRecord): Markup {
+function requestSummary(report: ExecutionRecord): Markup {
   const { execution, outcome, plan = {}, warnings } = report;
   const { sourceRegion, recoveryRegion, pointCapturedAt } = plan;
   const isFromCopy = typeof pointCapturedAt === 'string' && outcome.wentBack === undefined;
@@ -64,19 +64,19 @@ function asked(report: ExecutionRecord): Markup {
       : `from ${String(sourceRegion)} to ${String(recoveryRegion)}`;
   return facts([
     [
-      'Asked for',
+      'Request',
       `${execution.kind} of the application ${execution.scenario}${sourceRegion === undefined ? '' : `, ${where}`}`,
     ],
-    ['Of', execution.objects?.join('\n')],
-    ['Without', execution.leaveOut?.join('\n')],
-    ['Why', html`“<bdi>${execution.reason}</bdi>”`],
-    ['By', whoAsked(report)],
+    ['Objects', execution.objects?.join('\n')],
+    ['Excluded', execution.leaveOut?.join('\n')],
+    ['Reason', html`“<bdi>${execution.reason}</bdi>”`],
+    ['Requester', whoAsked(report)],
     ['When', `${moment(report.requestedAt)}; ended ${moment(report.finishedAt)}`],
     ['Result', outcome.message],
     ['Users', outcome.serving],
     ['Data', isFromCopy ? `a copy as of ${moment(pointCapturedAt)}` : undefined],
     [
-      'Look at',
+      'Attention',
       warnings.length === 0
         ? undefined
         : html`<a href="#warnings">${counted(warnings.length, 'warning')}</a>`,
@@ -84,20 +84,20 @@ function asked(report: ExecutionRecord): Markup {
   ]);
 }
 
-/** What the first figure means, where nothing was lost. */
-const LOST: Readonly<Record<string, string>> = {
-  Restore: 'Put back as it was so long before',
-  Test: 'Newest data that a failover would have lost',
+/** Label of the data loss figure for kinds that lose no data. */
+const LOSS_LABELS: Readonly<Record<string, string>> = {
+  Restore: 'Age of the restored objects',
+  Test: 'Data loss if this had been a failover',
 };
 
-/** The two figures that everybody asks for, against what was wished. */
+/** Data loss and duration, compared with the objectives. */
 function results({
   outcome: { lost, took },
   objectives: { rpo, rto },
   execution,
 }: ExecutionRecord): Markup | undefined {
   if (lost === undefined || took === undefined) return undefined;
-  const lostName = LOST[execution.kind] ?? 'Newest data lost';
+  const lostName = LOSS_LABELS[execution.kind] ?? 'Data loss';
   return html`<ul class="cards">${[card(lostName, lost, rpo), card('Took', took, rto)]}</ul>`;
 }
 
@@ -108,8 +108,8 @@ function checks({ checks: all, claims, objectives: { rpo } }: ExecutionRecord): 
   const rows = [
     ...all.map(({ name, result, message }) => [name, result, message] as const),
     ...claims.map(({ claim, state, message, lost }) => {
-      const wished = rpo === undefined ? '' : `, at most ${rpo.target} was the objective`;
-      const age = lost === undefined ? '' : `; newest data missing: ${lost}${wished}`;
+      const objective = rpo === undefined ? '' : `, the objective was ${rpo.target}`;
+      const age = lost === undefined ? '' : `; data loss: ${lost}${objective}`;
       return [`Data of ${claim}`, state, `${message ?? ''}${age}`] as const;
     }),
   ];
@@ -125,15 +125,12 @@ function details(
     isFields(value) || Array.isArray(value) ? JSON.stringify(value) : String(value);
   return html`${facts([
     ['DRExecution', `${execution.namespace}/${execution.name}, ${execution.uid}`],
-    ['Recovery point', `${execution.recoveryPoint}, as asked for`],
-    [
-      'Objects put in place',
-      outcome.objectsRestored === undefined ? undefined : String(outcome.objectsRestored),
-    ],
+    ['Recovery point', `${execution.recoveryPoint}, as requested`],
+    ['Objects restored', outcome.objectsRestored === undefined ? undefined : String(outcome.objectsRestored)],
     ['Antipode', versions.antipode],
     [
       'Signed report',
-      html`${json}, with key <code>${keyId}</code>. This page shows it and is not signed itself; <code>antipode report verify</code> says whether the report is genuine.`,
+      html`${json}, with key <code>${keyId}</code>. This page is not signed. Check the signed report with <code>antipode report verify</code>.`,
     ],
   ])}
 <h3>Plan</h3>

@@ -1,4 +1,4 @@
-/** How the page looks: in light and in dark, on paper and on a telephone. No fonts, images or scripts. */
+/** The report's stylesheet, for light and dark mode, print and small screens. */
 export const STYLE = `
 :root { color-scheme: light dark; --ink: #1b1f24; --soft: #57606a; --line: #d0d7de; --back: #fff; --box: #f6f8fa;
   --good: #1a7f37; --bad: #b42318; --open: #8a5a00; --bar: #3b6fb6; --wait: #a9c1e2; }
