@@ -1,26 +1,31 @@
 /**
- * The TLS connections to one cluster: one pool for calls, another for watches,
- * kept open and reused. client-node authenticates (certificates, tokens, files,
- * plugins, OIDC) but its own dispatcher would open a new connection for every
- * request. When what it authenticates with changes, the pools are made anew.
+ * Keeps the TLS connections to one cluster open for reuse, in one pool for calls and another for watches.
+ * client-node supplies the credentials (certificates, tokens, files, plugins), but its own dispatcher would open a
+ * new connection for every request. The pools are recreated when the TLS credentials change.
  */
 import type { RequestOptions } from 'node:https';
-import { createSecureContext } from 'node:tls';
+import { createSecureContext, type SecureContext } from 'node:tls';
 import { Agent, errors } from 'undici';
 import { isFields } from '../api/fields.ts';
 import type { Connection } from './kubeconfig.ts';
 
-/** Connections for calls, so also the number of calls in flight; more calls wait their turn. */
+/** Limits the connections for calls, and therefore the calls in flight. Further calls are queued. */
 export const MAX_CONNECTIONS = 32;
-const CONNECT_TIMEOUT_MILLIS = 5000;
-/** TCP keep-alive, as client-go: finds a dead peer behind a silent watch and keeps NAT entries alive. */
-const TCP_KEEP_ALIVE_MILLIS = 30_000;
-/** Below the 90 s after which API servers close idle connections, so that a request never meets a closing one. */
+export const CONNECT_TIMEOUT_MILLIS = 5000;
+/** As in client-go, TCP keep-alive detects a dead peer behind an idle watch and keeps NAT entries alive. */
+export const TCP_KEEP_ALIVE_MILLIS = 30_000;
+/** API servers close idle connections after 90 s. Closing earlier means that no request uses a closing connection. */
 const IDLE_MILLIS = 60_000;
 
 export type Use = 'calls' | 'watches';
 
-/** What one request needs besides itself. */
+export interface TlsOptions {
+  readonly secureContext: SecureContext;
+  readonly servername?: string;
+  readonly rejectUnauthorized: true;
+}
+
+/** The dispatcher and authentication headers for one request. */
 export interface Authenticated {
   readonly dispatcher: Agent;
   readonly headers: Readonly<Record<string, string>>;
@@ -29,18 +34,22 @@ export interface Authenticated {
 export interface ConnectionPool {
   /** @throws CredentialsError */
   authenticated(use: Use): Promise<Authenticated>;
+  /** Returns the current credentials for a connection outside the pools, such as a WebSocket. @throws CredentialsError */
+  unpooled(): Promise<{ readonly tls: TlsOptions; readonly headers: Readonly<Record<string, string>> }>;
+  /** Aborts when the pool is closed. */
+  readonly closed: AbortSignal;
   /**
-   * Stops giving out this dispatcher: an answer did not come, so its other idle
-   * connections are likely dead too. What runs on it may finish.
+   * Stops using this dispatcher after a request got no response, because its idle connections are probably dead too.
+   * Requests in progress may finish.
    */
   retire(dispatcher: Agent): void;
-  /** Authenticates as `connection` says from now on; what was begun before goes on as it began. */
+  /** Uses the credentials of `connection` for new requests. Requests in progress keep the old ones. */
   renew(connection: Connection): void;
-  /** Breaks all connections. */
+  /** Destroys all pooled connections. */
   close(): Promise<void>;
 }
 
-/** A token file or a credential plugin failed. Its own words stay out: they may hold credentials. */
+/** A token file or credential plugin failed. Its error message is omitted because it may contain credentials. */
 export class CredentialsError extends Error {
   override readonly name = 'CredentialsError';
   readonly code = 'CredentialsUnavailable';
@@ -51,7 +60,7 @@ export class CredentialsError extends Error {
   }
 }
 
-/** What the connections of a pool were opened with. */
+/** The TLS settings that a pool's connections were opened with. */
 interface TlsMaterial {
   readonly ca: Buffer | undefined;
   readonly cert: Buffer | undefined;
@@ -62,13 +71,13 @@ interface TlsMaterial {
 export function createConnectionPool(connection: Connection, maxConnections: number): ConnectionPool {
   const agents = new Map<Use, { readonly agent: Agent; readonly material: TlsMaterial }>();
   const retired = new Set<Agent>();
-  let closed = false;
+  const closed = new AbortController();
   let credentials = credentialsFrom(connection);
   const retire = (agent: Agent): void => {
     for (const [use, current] of agents) if (current.agent === agent) agents.delete(use);
     if (agent.closed || retired.has(agent)) return;
     retired.add(agent);
-    // Rejects only when it is closed already, which is what is wanted.
+    // Rejects only if the agent is already closed.
     const forget = (): boolean => retired.delete(agent);
     agent.close().then(forget, forget);
   };
@@ -76,7 +85,7 @@ export function createConnectionPool(connection: Connection, maxConnections: num
   return {
     authenticated: async (use) => {
       const options = await credentials();
-      if (closed) throw new errors.ClientClosedError();
+      closed.signal.throwIfAborted();
       const material = materialOf(options);
       const current = agents.get(use);
       if (current !== undefined && sameMaterial(current.material, material))
@@ -86,12 +95,18 @@ export function createConnectionPool(connection: Connection, maxConnections: num
       agents.set(use, { agent, material });
       return { dispatcher: agent, headers: headersOf(options) };
     },
+    unpooled: async () => {
+      const options = await credentials();
+      closed.signal.throwIfAborted();
+      return { tls: tlsOptions(materialOf(options)), headers: headersOf(options) };
+    },
+    closed: closed.signal,
     retire,
     renew: (renewed) => {
       credentials = credentialsFrom(renewed);
     },
     close: async () => {
-      closed = true;
+      closed.abort(new errors.ClientClosedError());
       const open = [...[...agents.values()].map(({ agent }) => agent), ...retired];
       agents.clear();
       await Promise.all(open.map((agent) => agent.destroy()));
@@ -102,7 +117,7 @@ export function createConnectionPool(connection: Connection, maxConnections: num
 function credentialsFrom(connection: Connection): () => Promise<RequestOptions> {
   let fixed: RequestOptions | undefined;
   return async () => {
-    // Decoding keys and certificates for each call would cost as much as the rest of it.
+    // Static credentials are cached: decoding keys and certificates would double the cost of a call.
     const options = fixed ?? (await credentialsOf(connection));
     if (connection.fixed) fixed = options;
     return options;
@@ -119,14 +134,20 @@ async function credentialsOf({ kubeConfig }: Connection): Promise<RequestOptions
   return options;
 }
 
-function createAgent(use: Use, { ca, cert, key, servername }: TlsMaterial, maxConnections: number): Agent {
+function tlsOptions({ ca, cert, key, servername }: TlsMaterial): TlsOptions {
+  return {
+    secureContext: createSecureContext({ ca, cert, key }),
+    ...(servername === undefined ? {} : { servername }),
+    // Set explicitly so that NODE_TLS_REJECT_UNAUTHORIZED cannot disable it.
+    rejectUnauthorized: true,
+  };
+}
+
+function createAgent(use: Use, material: TlsMaterial, maxConnections: number): Agent {
   return new Agent({
     connect: {
-      // One for all connections: each try to reach a lost region would parse the certificates again.
-      secureContext: createSecureContext({ ca, cert, key }),
-      ...(servername === undefined ? {} : { servername }),
-      // Said outright, so that NODE_TLS_REJECT_UNAUTHORIZED cannot switch it off.
-      rejectUnauthorized: true,
+      // All connections share one context, so retries to an unreachable region do not parse the certificates again.
+      ...tlsOptions(material),
       keepAlive: true,
       keepAliveInitialDelay: TCP_KEEP_ALIVE_MILLIS,
       timeout: CONNECT_TIMEOUT_MILLIS,
@@ -135,7 +156,7 @@ function createAgent(use: Use, { ca, cert, key, servername }: TlsMaterial, maxCo
     connections: use === 'calls' ? maxConnections : null,
     keepAliveTimeout: IDLE_MILLIS,
     keepAliveMaxTimeout: IDLE_MILLIS,
-    // Deadlines are the transport's business; undici's own would end quiet watches after 300 s.
+    // The transport enforces deadlines. undici's own timeouts would end idle watches after 300 s.
     bodyTimeout: 0,
     headersTimeout: 0,
   });
@@ -150,7 +171,7 @@ function materialOf(options: RequestOptions): TlsMaterial {
   };
 }
 
-/** client-node gives buffers for kubeconfig data and text for what a plugin returned. */
+/** client-node returns buffers for kubeconfig data and strings for the output of a plugin. */
 function asBuffer(value: unknown): Buffer | undefined {
   if (Buffer.isBuffer(value)) return value;
   return typeof value === 'string' ? Buffer.from(value) : undefined;
@@ -168,7 +189,7 @@ function headersOf({ headers, auth }: RequestOptions): Record<string, string> {
   const found: Record<string, string> = {};
   if (typeof auth === 'string') found['Authorization'] = `Basic ${Buffer.from(auth).toString('base64')}`;
   if (!isFields(headers)) return found;
-  // A token read from a file ends with a newline, which is no character for a header.
+  // A token read from a file ends with a newline, which is invalid in a header.
   for (const [name, value] of Object.entries(headers))
     if (typeof value === 'string') found[name] = value.trim();
   return found;

@@ -1,30 +1,21 @@
 /**
- * Runs a program in a container of a Pod and waits for its end. client-node's
- * own `exec` is not used: it gives no status when the connection breaks, and no
- * word of why a server refuses.
+ * Runs a command in a container of a Pod and waits for it to exit. client-node's `exec` is not used because it reports
+ * no status when the connection breaks, and no reason when the server refuses the request.
  */
-import type { Duplex } from 'node:stream';
+import type { WebSocket } from 'ws';
 import type { Clock } from '../domain/time.ts';
-import type { Random } from './backoff.ts';
 import type { ExecRequest, ExecResult } from './cluster.ts';
-import { DeadlineExceededError, onAbort, withDeadline } from './deadline.ts';
+import { DeadlineExceededError, orAborted, withDeadline } from './deadline.ts';
 import { KubeError } from './errors.ts';
 import { EXEC_PROTOCOL, ExecReader } from './exec-protocol.ts';
 import { about, type CallContext, errorFromFailure, malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
-import {
-  acceptFor,
-  closeFrame,
-  MessageReader,
-  newKey,
-  pongFrame,
-  WebSocketProtocolError,
-} from './websocket.ts';
+
+const NORMAL_CLOSURE = 1000;
 
 interface ExecDeps {
-  readonly transport: Transport;
+  readonly transport: Pick<Transport, 'cluster' | 'webSocket'>;
   readonly clock: Clock;
-  readonly random: Random;
 }
 
 /** See Cluster.exec. */
@@ -40,48 +31,26 @@ export async function exec(
   let isOpen = false;
   try {
     await withDeadline(deps.clock, request.timeout, signal, async (bounded) => {
-      const socket = await open(deps, context, pathOf(pod, request), bounded);
+      // The API server forwards the request to the container runtime, which returns 406 for any other Accept header.
+      const path = pathOf(pod, request);
+      const handshake = { ...context, method: 'GET', path, accept: '*/*', repeat: 'once' } as const;
+      const socket = await deps.transport.webSocket(handshake, EXEC_PROTOCOL, bounded);
       isOpen = true;
-      await listen(socket, reader, deps.random, bounded);
+      await readUntilExit(socket, reader, context, bounded);
     });
   } catch (error) {
     signal.throwIfAborted();
     if (error instanceof DeadlineExceededError) {
-      // The program is not told: nothing in the protocol ends it.
+      // The command keeps running: the protocol cannot stop it.
       if (isOpen) return { kind: 'timed-out', output: reader.output };
       throw errorFromFailure(error, context);
     }
-    throw error instanceof WebSocketProtocolError ? malformed(context, error.message) : error;
+    throw error;
   }
   if (reader.end !== undefined) return { ...reader.end, output: reader.output };
-  throw new KubeError('Unreachable', `${about(context)}: the connection ended before the program did`, {
+  throw new KubeError('Unreachable', `${about(context)}: the connection closed before the command finished`, {
     cluster,
   });
-}
-
-async function open(
-  { transport, random }: ExecDeps,
-  context: CallContext & { readonly name: string },
-  path: string,
-  signal: AbortSignal,
-): Promise<Duplex> {
-  const key = newKey(random);
-  const asked = {
-    protocol: 'websocket',
-    headers: {
-      'sec-websocket-version': '13',
-      'sec-websocket-key': key,
-      'sec-websocket-protocol': EXEC_PROTOCOL,
-    },
-  };
-  // The container runtime, to which this is passed on, answers 406 to whoever wants anything more special.
-  const request = { ...context, method: 'GET', path, accept: '*/*', repeat: 'once' } as const;
-  const { socket, headers } = await transport.upgrade(request, asked, signal);
-  const isAgreed =
-    headers['sec-websocket-accept'] === acceptFor(key) && headers['sec-websocket-protocol'] === EXEC_PROTOCOL;
-  if (isAgreed) return socket;
-  socket.destroy();
-  throw malformed(context, `the server does not speak ${EXEC_PROTOCOL}`);
 }
 
 function pathOf(
@@ -91,43 +60,36 @@ function pathOf(
   const search = new URLSearchParams({ container, stdout: 'true', stderr: 'true' });
   for (const part of command) search.append('command', part);
   const pod = `/api/v1/namespaces/${encodeURIComponent(namespace)}/pods/${encodeURIComponent(name)}`;
-  // `+` for a space is a form's way, which Go's servers understand in queries too.
+  // URLSearchParams encodes a space as `+`, which Go servers accept in a query.
   return `${pod}/exec?${search.toString()}`;
 }
 
-/** Reads until the program has ended or the connection has. @throws the signal's reason */
-function listen(socket: Duplex, reader: ExecReader, random: Random, signal: AbortSignal): Promise<void> {
-  const messages = new MessageReader();
-  return new Promise((resolve, reject) => {
-    const undo = onAbort(signal, () => {
-      socket.destroy();
-      reject(signal.reason instanceof Error ? signal.reason : new Error('aborted'));
-    });
-    const end = (): void => {
-      undo();
-      socket.destroy();
+/**
+ * Reads until the command exits or the connection closes. `reader.end` tells which happened.
+ * @throws KubeError if the server violates the WebSocket protocol; the signal's reason
+ */
+async function readUntilExit(
+  socket: WebSocket,
+  reader: ExecReader,
+  context: CallContext,
+  signal: AbortSignal,
+): Promise<void> {
+  const finished = new Promise<void>((resolve, reject) => {
+    socket.on('message', (data) => {
+      if (reader.end !== undefined || !Buffer.isBuffer(data)) return;
+      reader.push(data);
+      if (reader.end === undefined) return;
+      socket.close(NORMAL_CLOSURE);
       resolve();
-    };
-    // What breaks the connection ends it too: `reader.end` tells whether that was too early.
-    socket.on('error', end);
-    socket.on('close', end);
-    socket.on('end', end);
-    socket.on('data', (chunk: Buffer) => {
-      try {
-        for (const message of messages.push(chunk)) {
-          if (message.kind === 'data') reader.push(message.payload);
-          if (message.kind === 'ping') socket.write(pongFrame(message.payload, random));
-          if (message.kind === 'close' || reader.end !== undefined) {
-            socket.end(closeFrame(random));
-            end();
-            return;
-          }
-        }
-      } catch (error) {
-        undo();
-        socket.destroy();
-        reject(error instanceof Error ? error : new Error('not an error', { cause: error }));
-      }
     });
+    // `ws` emits 'error' for invalid frames. A broken connection only emits 'close'.
+    socket.on('error', (error) => reject(malformed(context, error.message)));
+    socket.on('close', () => resolve());
   });
+  socket.resume();
+  try {
+    await orAborted(finished, signal);
+  } finally {
+    socket.terminate();
+  }
 }

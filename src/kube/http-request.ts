@@ -1,4 +1,4 @@
-/** A request to an API server as it is sent, and how messages speak of it. */
+/** Converts an ApiRequest to an HTTP request, and to the context for error messages. */
 import type { Dispatcher } from 'undici';
 import { FIELD_MANAGER } from '../api/ownership.ts';
 import type { ApiRequest } from './api-request.ts';
@@ -7,8 +7,8 @@ import type { Connection } from './kubeconfig.ts';
 import type { CallContext } from './status-error.ts';
 
 /**
- * undici heeds the signal only once a request has a connection; one that waits
- * for a connection is left behind here, and never sent when it gets one.
+ * undici honours the signal only once a request has a connection. This also rejects while the request is waiting for
+ * one; the request is then never sent.
  */
 export function startHttp(
   dispatcher: Dispatcher,
@@ -23,7 +23,7 @@ export function toHttp(
   request: ApiRequest,
   authentication: Readonly<Record<string, string>>,
   signal: AbortSignal,
-): Dispatcher.RequestOptions {
+): Dispatcher.RequestOptions & { readonly origin: string; readonly headers: Record<string, string> } {
   const { origin, pathname } = new URL(connection.server);
   return {
     origin,

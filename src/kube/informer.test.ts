@@ -66,7 +66,7 @@ async function pausesOf(server: {
     pass: () => Promise.reject(new Error('not asked')),
     relay: () => Promise.reject(new Error('not asked')),
     refusals: () => 0,
-    upgrade: unexpected,
+    webSocket: unexpected,
     renew: unexpected,
     close: unexpected,
   };

@@ -26,7 +26,7 @@ function answering(answers: readonly (object | KubeError)[]): Transport & { read
     pass: () => Promise.reject(new Error('not asked')),
     relay: () => Promise.reject(new Error('not asked')),
     refusals: () => 0,
-    upgrade: () => Promise.reject(new Error('nothing here is upgraded')),
+    webSocket: () => Promise.reject(new Error('nothing here is upgraded')),
     close: () => Promise.resolve(),
     renew: () => undefined,
   };

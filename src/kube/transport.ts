@@ -1,10 +1,10 @@
 /**
- * REST calls to one API server: authentication, pooled connections, a deadline
- * for every call, retries that fit into it, errors mapped to {@link KubeError}.
- * It knows HTTP and nothing of objects; `cluster-client.ts` knows objects.
+ * Sends REST calls to one API server. It handles authentication, connection pooling, a deadline for every call and
+ * retries within that deadline, and maps errors to {@link KubeError}. `cluster-client.ts` builds the object API on it.
  */
 
 import { errors } from 'undici';
+import type { WebSocket } from 'ws';
 import { textAt } from '../api/fields.ts';
 import {
   type Clock,
@@ -17,27 +17,27 @@ import {
 import type { ApiAnswer, ApiRequest } from './api-request.ts';
 import { type BackoffPolicy, backoffDelay, type Random } from './backoff.ts';
 import { type ConnectionPool, createConnectionPool, MAX_CONNECTIONS, type Use } from './connection-pool.ts';
-import { DeadlineExceededError, openWithin, orAborted, withDeadline } from './deadline.ts';
+import { DeadlineExceededError, openWithin, withDeadline } from './deadline.ts';
 import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
 import { neverSent, retryAfter, worthRetrying } from './retries.ts';
 import { errorFromFailure, errorFromResponse, saysObjectMissing } from './status-error.ts';
-import { type Upgraded, upgrade } from './upgrade.ts';
+import { connectWebSocket } from './websocket.ts';
 
-/** Time a call may take, its retries and its wait for a free connection included. */
+/** The time limit of a call, including its retries and the wait for a free connection. */
 export const CALL_DEADLINE = seconds(10);
-/** The same for one page of a list. */
+/** The time limit of one page of a list. */
 export const LIST_DEADLINE = seconds(60);
 const RETRY: BackoffPolicy = { base: millis(200), max: seconds(3) };
-/** A refused connection is worth a second and third try, for a server that restarts; not the whole deadline. */
+/** A few attempts cover a server restart. Retrying a refused connection until the deadline would only delay the error. */
 const CONNECTION_ATTEMPTS = 3;
 
 export interface Transport {
   readonly cluster: string;
   readonly host: string;
-  /** @throws KubeError; the signal's reason when the caller gave up */
+  /** @throws KubeError; the signal's reason if the caller aborted */
   call(request: ApiRequest, signal: AbortSignal): Promise<ApiAnswer>;
   /**
    * Opens a stream that lasts until it ends, fails or `signal` aborts; `signal`
@@ -46,51 +46,44 @@ export interface Transport {
    */
   stream(request: ApiRequest, signal: AbortSignal): Promise<AsyncIterable<Uint8Array>>;
   /**
-   * Sends once, and answers whatever came back with its status; of the body at most `longest` bytes.
-   * @throws KubeError when nothing answers
+   * Sends the request once and returns the response, whatever its status, with at most `maxBytes` of the body.
+   * @throws KubeError if there is no response
    */
-  pass(request: ApiRequest, longest: number, signal: AbortSignal): Promise<PassedAnswer>;
+  pass(request: ApiRequest, maxBytes: number, signal: AbortSignal): Promise<PassedAnswer>;
   /**
-   * Sends once, and answers as soon as the server begins to, whatever its status; the body follows as it
-   * comes. `signal` is for this answer alone, and the deadline covers only its beginning, as for `stream`.
-   * @throws KubeError when nothing answers
+   * Sends the request once and returns as soon as the headers arrive, whatever the status. The body is streamed.
+   * As for `stream`, `signal` should be for this response alone, and the deadline covers only the headers.
+   * @throws KubeError if there is no response
    */
   relay(request: ApiRequest, signal: AbortSignal): Promise<RelayedAnswer>;
-  /** Answers so far that asked for less, also those of calls that then succeeded. */
+  /** Counts the 429 and 503 responses so far, including those to calls that later succeeded. */
   refusals(): number;
   /**
-   * Opens a connection of its own and has it speak `upgrade.protocol`. The
-   * deadline covers only the opening; whoever gets the socket closes it.
-   * @throws KubeError, with the server's words when it refuses
+   * Opens a WebSocket on a dedicated connection. The deadline covers only the handshake. The socket is returned
+   * paused: the caller resumes and closes it.
+   * @throws KubeError, with the server's message if it refuses the handshake
    */
-  upgrade(request: ApiRequest, upgrade: UpgradeRequest, signal: AbortSignal): Promise<UpgradedSocket>;
-  /** Takes the credentials of a connection to the same server for all that is sent from now on. */
+  webSocket(request: ApiRequest, protocol: string, signal: AbortSignal): Promise<WebSocket>;
+  /** Uses the credentials of `connection`, which must be for the same server, for all later requests. */
   renew(connection: Connection): void;
-  /** Breaks all connections; every call afterwards throws. */
+  /** Destroys all pooled connections. Later calls throw. */
   close(): Promise<void>;
 }
 
 export interface PassedAnswer {
   readonly status: number;
   readonly text: string;
-  /** When the server answered, by its own clock, as it writes it. */
+  /** The response's Date header. */
   readonly date: string | undefined;
 }
 
 export interface RelayedAnswer {
   readonly status: number;
   readonly contentType: string | undefined;
-  /** The server's clock, as its header has it. */
+  /** The response's Date header. */
   readonly date: string | undefined;
   readonly body: AsyncIterable<Uint8Array>;
 }
-
-export interface UpgradeRequest {
-  readonly protocol: string;
-  readonly headers: Readonly<Record<string, string>>;
-}
-
-export type UpgradedSocket = Extract<Upgraded, { kind: 'upgraded' }>;
 
 export interface TransportOptions {
   readonly cluster: string;
@@ -119,8 +112,8 @@ export function createTransport(connection: Connection, options: TransportOption
       observed(caller, request, signal, () => pass(caller, request, longest, signal)),
     relay: (request, signal) => observed(caller, request, signal, () => relay(caller, request, signal)),
     refusals: () => caller.refusals,
-    upgrade: (request, how, signal) =>
-      observed(caller, request, signal, () => openSocket(caller, request, how, signal)),
+    webSocket: (request, protocol, signal) =>
+      observed(caller, request, signal, () => openWebSocket(caller, request, protocol, signal)),
     renew: (renewed) => {
       caller.renewals += 1;
       pool.renew(renewed);
@@ -133,14 +126,14 @@ interface Caller {
   readonly connection: Connection;
   readonly options: TransportOptions;
   readonly pool: ConnectionPool;
-  /** When the server last answered anything. */
+  /** When the server last responded to any request. */
   lastAnswer: Tick;
   refusals: number;
   /** How often the credentials were replaced. */
   renewals: number;
 }
 
-/** Reports the call, and makes sure that what it throws is a KubeError or the caller's own reason. */
+/** Reports the call to the observer, and ensures that it throws only a KubeError or the signal's reason. */
 async function observed<T>(
   { options }: Caller,
   request: ApiRequest,
@@ -174,7 +167,7 @@ async function callWithRetries(caller: Caller, request: ApiRequest, signal: Abor
       if (outcome.kind !== 'retry') return outcome;
       const wait = millis(Math.max(backoffDelay(RETRY, attempt, random), outcome.after ?? 0));
       const left = limit - elapsedBetween(start, clock.tick());
-      // Waiting for a deadline that will pass anyway would only hide what happened.
+      // If the wait would pass the deadline, throw now: a timeout would hide the real error.
       const pointless = wait >= left || (outcome.unanswered && attempt + 1 >= attempts);
       if (pointless) throw outcome.error;
       await clock.sleep(wait, bounded);
@@ -217,11 +210,11 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   const { status, text, after } = answer;
   if (status === 429 || status === 503) caller.refusals += 1;
   if (status >= 200 && status < 300) return { kind: 'ok', text };
-  // For other methods it may be the namespace that is missing: an error, with the server's words.
+  // For other methods, a 404 may mean that the namespace is missing, which is an error.
   const lookedUp = request.method === 'GET' || request.method === 'DELETE';
   if (lookedUp && saysObjectMissing(status, text)) return { kind: 'object-missing' };
   const error = errorFromResponse(status, text, context);
-  // With credentials that were replaced while it was on its way: nothing was done for it.
+  // The credentials were rotated while the request was in flight. The server did not act on it, so a retry is safe.
   if (status === 401 && renewals !== caller.renewals) return { kind: 'retry', error, unanswered: false };
   if (worthRetrying(status, request)) return { kind: 'retry', error, unanswered: false, after };
   throw error;
@@ -236,8 +229,8 @@ async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal
     const text = await response.body.text();
     return { status: response.statusCode, text, after: retryAfter(response.headers['retry-after']) };
   } catch (error) {
-    // Nothing at all came back while this call waited: the idle connections of
-    // the pool lead nowhere either, and each would cost a later call its deadline.
+    // No request got a response while this one waited, so the pool's idle connections are probably dead too.
+    // Each of them would make a later call wait for its full deadline.
     const silent = caller.lastAnswer < start;
     if (silent && signal.reason instanceof DeadlineExceededError) caller.pool.retire(dispatcher);
     throw error;
@@ -285,7 +278,7 @@ function openStream(
 
 function relay(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<RelayedAnswer> {
   return openWithin(caller.options.clock, limitOf(caller, request), signal, async (open) => {
-    // It lasts as long as its reader likes: it must not take up a connection that calls wait for.
+    // The response can stay open indefinitely, so it must not occupy a connection that calls wait for.
     const { statusCode, headers, body } = await sendOnce(caller, 'watches', request, open);
     return {
       status: statusCode,
@@ -296,21 +289,17 @@ function relay(caller: Caller, request: ApiRequest, signal: AbortSignal): Promis
   });
 }
 
-function openSocket(
+function openWebSocket(
   caller: Caller,
   request: ApiRequest,
-  { protocol, headers: more }: UpgradeRequest,
+  protocol: string,
   signal: AbortSignal,
-): Promise<UpgradedSocket> {
-  return withDeadline(caller.options.clock, limitOf(caller, request), signal, async (bounded) => {
-    // Like a watch, it lasts: it must not take up a connection that calls wait for.
-    const { dispatcher, headers } = await caller.pool.authenticated('watches');
-    const options = toHttp(caller.connection, request, { ...headers, ...more }, bounded);
-    const upgraded = await orAborted(
-      upgrade(dispatcher, { ...options, upgrade: protocol }, bounded),
-      bounded,
-    );
-    if (upgraded.kind === 'upgraded') return upgraded;
-    throw errorFromResponse(upgraded.status, upgraded.text, contextOf(caller.options.cluster, request));
+): Promise<WebSocket> {
+  const { connection, options, pool } = caller;
+  return withDeadline(options.clock, limitOf(caller, request), signal, async (bounded) => {
+    const { tls, headers: authentication } = await pool.unpooled();
+    const { origin, path, headers } = toHttp(connection, request, authentication, bounded);
+    const handshake = { url: `${origin}${path}`, protocol, headers, tls };
+    return connectWebSocket(handshake, contextOf(options.cluster, request), [bounded, pool.closed]);
   });
 }

@@ -1,140 +1,105 @@
 /**
- * WebSocket messages as bytes (RFC 6455), for a client that mostly listens:
- * reads frames however they are cut up, and writes the few that a client must
- * answer with. Knows nothing of connections. There is a client in undici, but it
- * does not tell what a server said when it refused the connection.
+ * Opens a WebSocket to an API server with the `ws` library. undici's client is not used because it discards the
+ * response to a refused handshake, which contains the reason.
  */
-import { createHash } from 'node:crypto';
-import type { Random } from './backoff.ts';
+import type { ClientRequest, IncomingMessage } from 'node:http';
+import { errors } from 'undici';
+import { WebSocket } from 'ws';
+import { CONNECT_TIMEOUT_MILLIS, TCP_KEEP_ALIVE_MILLIS, type TlsOptions } from './connection-pool.ts';
+import { onAbort } from './deadline.ts';
+import { type CallContext, errorFromResponse, malformed } from './status-error.ts';
 
-/** RFC 6455, 1.3: proves that the server understood the request as one for a WebSocket. */
-const GUID = '258EAFA5-E914-47DA-95CA-C5AB0DC85B11';
+/** Servers send about 32 KiB per message, so this limit is only reached by a faulty peer. */
+const MAX_MESSAGE_BYTES = 16 * 1024 * 1024;
+/** The body of a refusal is a short Status. Reading stops at this size. */
+const MAX_REFUSAL_BYTES = 65_536;
+/** How long to wait for the server to close the connection after a close frame. */
+const CLOSE_TIMEOUT_MILLIS = 1000;
 
-/** A fresh value of `Sec-WebSocket-Key`. */
-export const newKey = (random: Random): string => randomBytes(16, random).toString('base64');
-
-/** What `Sec-WebSocket-Accept` must be for it. */
-export const acceptFor = (key: string): string => createHash('sha1').update(`${key}${GUID}`).digest('base64');
-
-// Keeps intermediaries from being fooled, not eavesdroppers out: TLS does that.
-const randomBytes = (length: number, random: Random): Buffer =>
-  Buffer.from(Array.from({ length }, () => Math.floor(random() * 256)));
-
-const CONTINUATION = 0;
-const TEXT = 1;
-const BINARY = 2;
-const CLOSE = 8;
-const PING = 9;
-const PONG = 10;
-
-export type Message =
-  | { readonly kind: 'data'; readonly payload: Buffer }
-  | { readonly kind: 'ping'; readonly payload: Buffer }
-  | { readonly kind: 'pong' }
-  /** `code` is 1005 when none was sent. */
-  | { readonly kind: 'close'; readonly code: number; readonly reason: string };
-
-/** The peer does not keep to the protocol. */
-export class WebSocketProtocolError extends Error {
-  override readonly name = 'WebSocketProtocolError';
-  readonly code = 'WebSocketProtocol';
-  readonly retry = 'never';
+export interface Handshake {
+  readonly url: string;
+  /** The subprotocol that the server must accept. */
+  readonly protocol: string;
+  readonly headers: Readonly<Record<string, string>>;
+  readonly tls: TlsOptions;
 }
 
-/** Far above what servers send: 32 KiB at a time. */
-const LARGEST_MESSAGE = 16 * 1024 * 1024;
-
-/** Turns bytes into messages. Feed it every chunk, in order. */
-export class MessageReader {
-  #rest: Buffer = Buffer.alloc(0);
-  #parts: Buffer[] = [];
-  #partsLength = 0;
-
-  /** The messages that are complete with this chunk. @throws WebSocketProtocolError */
-  push(chunk: Uint8Array): readonly Message[] {
-    this.#rest = this.#rest.length === 0 ? Buffer.from(chunk) : Buffer.concat([this.#rest, chunk]);
-    const messages: Message[] = [];
-    for (let next = readFrame(this.#rest); next !== undefined; next = readFrame(this.#rest)) {
-      this.#rest = this.#rest.subarray(next.end);
-      const message = this.#message(next);
-      if (message !== undefined) messages.push(message);
-    }
-    return messages;
-  }
-
-  #message({ opcode, isFinal, payload }: Frame): Message | undefined {
-    switch (opcode) {
-      case PING:
-        return { kind: 'ping', payload };
-      case PONG:
-        return { kind: 'pong' };
-      case CLOSE:
-        return closing(payload);
-      case TEXT:
-      case BINARY:
-      case CONTINUATION:
-        break;
-      default:
-        throw new WebSocketProtocolError(`a frame of the unknown kind ${opcode}`);
-    }
-    if ((opcode === CONTINUATION) !== this.#parts.length > 0)
-      throw new WebSocketProtocolError('a message that begins in the middle of another');
-    this.#parts.push(payload);
-    this.#partsLength += payload.length;
-    if (this.#partsLength > LARGEST_MESSAGE) throw new WebSocketProtocolError('a message that is too large');
-    if (!isFinal) return undefined;
-    const whole = Buffer.concat(this.#parts);
-    this.#parts = [];
-    this.#partsLength = 0;
-    return { kind: 'data', payload: whole };
-  }
-}
-
-interface Frame {
-  readonly opcode: number;
-  readonly isFinal: boolean;
-  readonly payload: Buffer;
-  /** Where the next frame begins. */
-  readonly end: number;
-}
-
-/** @returns undefined when it is not complete yet */
-function readFrame(bytes: Buffer): Frame | undefined {
-  if (bytes.length < 2) return undefined;
-  const first = bytes.readUInt8(0);
-  const second = bytes.readUInt8(1);
-  if ((first & 0x70) !== 0)
-    throw new WebSocketProtocolError('a frame with an extension that was not agreed on');
-  if ((second & 0x80) !== 0) throw new WebSocketProtocolError('a masked frame from a server');
-  const short = second & 0x7f;
-  const start = short < 126 ? 2 : short === 126 ? 4 : 10;
-  if (bytes.length < start) return undefined;
-  const length =
-    short < 126 ? short : short === 126 ? bytes.readUInt16BE(2) : Number(bytes.readBigUInt64BE(2));
-  if (length > LARGEST_MESSAGE) throw new WebSocketProtocolError('a message that is too large');
-  const end = start + length;
-  if (bytes.length < end) return undefined;
-  return {
-    opcode: first & 0x0f,
-    isFinal: (first & 0x80) !== 0,
-    payload: Buffer.from(bytes.subarray(start, end)),
-    end,
+/**
+ * @param signals each of them cancels the handshake; they have no effect on the open socket
+ * @returns a paused socket, so that no message is lost before the caller has added listeners and called `resume`
+ * @throws KubeError if the server refuses the handshake or its response is invalid;
+ *   the error of the connection; the reason of a signal
+ */
+export async function connectWebSocket(
+  { url, protocol, headers, tls }: Handshake,
+  context: CallContext,
+  signals: readonly AbortSignal[],
+): Promise<WebSocket> {
+  for (const signal of signals) signal.throwIfAborted();
+  const options = {
+    ...tls,
+    headers,
+    maxPayload: MAX_MESSAGE_BYTES,
+    closeTimeout: CLOSE_TIMEOUT_MILLIS,
+    perMessageDeflate: false,
+    // Program output is arbitrary bytes, whichever frame type carries it.
+    skipUTF8Validation: true,
+    finishRequest: sendWithConnectTimeout,
   };
+  const socket = new WebSocket(url, protocol, options);
+  const removeListeners: (() => void)[] = [];
+  try {
+    return await new Promise<WebSocket>((resolve, reject) => {
+      let isUpgraded = false;
+      socket.once('upgrade', () => {
+        isUpgraded = true;
+      });
+      // This listener is never removed: terminating a handshake emits one more error.
+      socket.on('error', (error) =>
+        reject(isUpgraded ? malformed(context, `the server does not support ${protocol}`) : error),
+      );
+      socket.once('unexpected-response', (_request, response) => {
+        readRefusal(response).then(
+          (body) => reject(errorFromResponse(response.statusCode ?? 0, body, context)),
+          reject,
+        );
+      });
+      socket.once('open', () => {
+        socket.pause();
+        resolve(socket);
+      });
+      for (const signal of signals)
+        removeListeners.push(
+          onAbort(signal, () =>
+            reject(signal.reason instanceof Error ? signal.reason : new Error('aborted')),
+          ),
+        );
+    });
+  } catch (error) {
+    socket.terminate();
+    throw error;
+  } finally {
+    for (const remove of removeListeners) remove();
+  }
 }
 
-function closing(payload: Buffer): Message {
-  return payload.length < 2
-    ? { kind: 'close', code: 1005, reason: '' }
-    : { kind: 'close', code: payload.readUInt16BE(0), reason: payload.toString('utf8', 2) };
+/** Applies the connect timeout and TCP keep-alive of pooled connections. `ws` has an option for neither. */
+function sendWithConnectTimeout(request: ClientRequest): void {
+  request.once('socket', (socket) => {
+    socket.setKeepAlive(true, TCP_KEEP_ALIVE_MILLIS);
+    socket.setTimeout(CONNECT_TIMEOUT_MILLIS, () => request.destroy(new errors.ConnectTimeoutError()));
+    socket.once('secureConnect', () => socket.setTimeout(0));
+  });
+  request.end();
 }
 
-export const pongFrame = (payload: Buffer, random: Random): Buffer => clientFrame(PONG, payload, random);
-export const closeFrame = (random: Random): Buffer => clientFrame(CLOSE, Buffer.from([0x03, 0xe8]), random);
-
-/** A client's frame: whole, masked, and short as control frames are. */
-function clientFrame(opcode: number, payload: Buffer, random: Random): Buffer {
-  const mask = randomBytes(4, random);
-  const short = payload.subarray(0, 125);
-  const masked = Buffer.from(short.map((byte, index) => byte ^ (mask[index % 4] ?? 0)));
-  return Buffer.concat([Buffer.from([0x80 | opcode, 0x80 | short.length]), mask, masked]);
+async function readRefusal(response: IncomingMessage): Promise<string> {
+  const chunks: Buffer[] = [];
+  let length = 0;
+  for await (const chunk of response as AsyncIterable<Buffer>) {
+    length += chunk.length;
+    if (length > MAX_REFUSAL_BYTES) break;
+    chunks.push(chunk);
+  }
+  return Buffer.concat(chunks).toString('utf8');
 }

@@ -1,27 +1,31 @@
 /**
- * A server on this machine that speaks TLS and answers as a test says, and
- * kubeconfigs that lead to it. It knows nothing of Kubernetes: for tests of how
- * requests reach a server, not of what is in them.
+ * A local TLS server whose responses the test supplies, and kubeconfigs that point to it. It does not implement the
+ * Kubernetes API: use it to test how requests reach a server.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { createServer } from 'node:https';
 import type { Socket } from 'node:net';
+import type { Duplex } from 'node:stream';
 import type { Instant } from '../../../src/domain/time.ts';
 import { type Connection, parseKubeconfig } from '../../../src/kube/kubeconfig.ts';
 import { KEY_OF_SERVER_CERTIFICATE, SERVER_CERTIFICATE } from './certificates.ts';
 
 export interface TestServer {
   readonly port: number;
-  /** Connections that are open now. */
+  /** Counts the connections that are open now. */
   connections(): number;
-  /** Connections that were ever opened. */
+  /** Counts all connections opened so far. */
   opened(): number;
   close(): Promise<void>;
 }
 
-/** @param answer gets the token that a request carries, '' for none */
+/**
+ * @param answer receives the request's bearer token, or '' if it has none
+ * @param upgrade handles upgrade requests; without it they are passed to `answer`
+ */
 export async function startServer(
   answer: (token: string, request: IncomingMessage, response: ServerResponse) => void,
+  upgrade?: (request: IncomingMessage, socket: Duplex, head: Buffer) => void,
 ): Promise<TestServer> {
   const open = new Set<Socket>();
   let opened = 0;
@@ -34,6 +38,7 @@ export async function startServer(
   server.on('request', (request: IncomingMessage, response: ServerResponse) =>
     answer((request.headers.authorization ?? '').replace('Bearer ', ''), request, response),
   );
+  if (upgrade !== undefined) server.on('upgrade', upgrade);
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
   const address = server.address();
   if (address === null || typeof address === 'string') throw new Error('a server without a port');
@@ -48,9 +53,18 @@ export async function startServer(
   };
 }
 
-/** A kubeconfig as it stands in a Secret. */
-export function kubeconfigOf(server: string, user: object, authority = SERVER_CERTIFICATE): string {
-  const cluster = { server, 'certificate-authority-data': Buffer.from(authority).toString('base64') };
+/** Returns a self-contained kubeconfig, as stored in a Secret. */
+export function kubeconfigOf(
+  server: string,
+  user: object,
+  authority = SERVER_CERTIFICATE,
+  clusterFields: object = {},
+): string {
+  const cluster = {
+    server,
+    'certificate-authority-data': Buffer.from(authority).toString('base64'),
+    ...clusterFields,
+  };
   return JSON.stringify({
     'current-context': 'x',
     contexts: [{ name: 'x', context: { cluster: 'x', user: 'x' } }],
@@ -59,7 +73,7 @@ export function kubeconfigOf(server: string, user: object, authority = SERVER_CE
   });
 }
 
-/** @throws Error when it cannot be used at `now` */
+/** @throws Error if the kubeconfig is invalid at `now` */
 export function connectionFrom(kubeconfig: string, now: Instant): Connection {
   const parsed = parseKubeconfig(kubeconfig, { kind: 'secret' }, now);
   if (parsed.kind === 'invalid') throw new Error(parsed.message);
