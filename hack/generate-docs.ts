@@ -49,9 +49,7 @@ process.exitCode = await writeOrCheck(
       text: `${JSON.stringify(z.toJSONSchema(executionReport, { io: 'input' }), undefined, 2)}\n`,
     },
   ],
-  [
-    { path: PAGES, ending: '.md' },
-    { path: PAGES, ending: '.schema.json' },
-  ],
+  // The folder also has pages that are not generated.
+  [{ path: PAGES, ending: '.schema.json' }],
   'make crds',
 );

@@ -1,5 +1,5 @@
 /**
- * The demo in containers: three clusters of kind with real Pods, on which docs/quick-start.md is followed
+ * The demo in containers: three clusters of kind with real Pods, on which docs/getting-started/quick-start.md is followed
  * word for word until a shop with its PostgreSQL is protected.
  */
 import { cp } from 'node:fs/promises';
@@ -50,7 +50,9 @@ export async function onContainers(stages: Stages): Promise<Place> {
     say,
   };
   for (const [section, what] of SECTIONS)
-    await stage(`${what}, as docs/quick-start.md says`, () => follow(reader, 'quick-start', section));
+    await stage(`${what}, as docs/getting-started/quick-start.md says`, () =>
+      follow(reader, 'getting-started/quick-start', section),
+    );
   await stage('Having names move, and failovers start, by themselves', () => automate(clusters, show));
   const { objective, source, recovery } = clusters;
   return {

@@ -1,4 +1,4 @@
-/** Which test files each command runs. `docs/testing.md` explains the tiers. Pure. */
+/** Which test files each command runs. `CONTRIBUTING.md` explains the tiers. Pure. */
 import { type BinaryName, CORE_NAMES } from '../lab/binaries.ts';
 
 /** The end-to-end files of `make test`: one for each main feature. Each also belongs to its area. */

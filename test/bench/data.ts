@@ -1,6 +1,6 @@
 /**
  * `make bench-data [ARGS="peers live large pruning"]`: volume data with real Pods on kind. Without ARGS all parts
- * run. It ends with 1 when a figure is over its limit. docs/performance.md has the method.
+ * run. It ends with 1 when a figure is over its limit. docs/reference/performance.md has the method.
  */
 import { bundle } from '../../hack/bundle.ts';
 import { bash } from '../../hack/kind/bash.ts';
@@ -25,8 +25,8 @@ async function prepared(): Promise<Site> {
   await bash(
     'hack/kind/local-path.sh; kubectl --context eu-west -n shop scale deployment/orders --replicas=0',
   );
-  await site.follow('quick-start', '1');
-  await site.follow('quick-start', '2', (text) =>
+  await site.follow('getting-started/quick-start', '1');
+  await site.follow('getting-started/quick-start', '2', (text) =>
     text.replaceAll('--set mover.enabled', '--set bothWays=true --set mover.enabled'),
   );
   await site.clusters.objective.kubectl(['create', 'namespace', 'dr']);
@@ -40,11 +40,11 @@ async function install(method: MethodName, on: Site): Promise<void> {
   installed.add(method);
   if (method === 'VolSync') {
     await bash('hack/kind/volsync/up.sh');
-    return on.follow('volumes', 'VolSync, step by step');
+    return on.follow('configure/volume-replication', 'VolSync, step by step');
   }
   await bash('hack/kind/velero/up.sh');
   const location = `region=eu-central-1,s3ForcePathStyle=true,s3Url=${await s3Endpoint()}`;
-  await on.follow('velero', "Velero's own mover", (text) =>
+  await on.follow('configure/velero', "Velero's own mover", (text) =>
     text.includes('velero --kubecontext') ? text.replace('region=eu-central-1', location) : '',
   );
 }

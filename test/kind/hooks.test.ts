@@ -1,4 +1,4 @@
-/** docs/hooks.md with real Pods: what a copy of PostgreSQL has of the commands that ran around it. */
+/** docs/configure/hooks.md with real Pods: what a copy of PostgreSQL has of the commands that ran around it. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { sql } from '../../hack/kind/orders.ts';
 import type { Cluster } from '../../hack/lab/types.ts';
@@ -22,9 +22,11 @@ let site: Site;
 
 beforeAll(async () => {
   site = await makeSite('shared');
-  for (const section of ['1', '2']) await site.follow('quick-start', section);
-  await site.follow('hooks', 'Rights');
-  await site.follow('quick-start', '3', (text) => (text.startsWith('# shop.yaml') ? text + HOOKS : text));
+  for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
+  await site.follow('configure/hooks', 'Rights');
+  await site.follow('getting-started/quick-start', '3', (text) =>
+    text.startsWith('# shop.yaml') ? text + HOOKS : text,
+  );
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 

@@ -68,13 +68,17 @@ beforeAll(async () => {
   await bash('hack/kind/local-path.sh && kubectl --context eu-west apply -f test/kind/files.yaml');
   await source.kubectl(['-n', 'shop', 'rollout', 'status', 'deployment/files', '--timeout=180s']);
   await inFiles(source, WRITE_TREE);
-  await site.follow('quick-start', '1');
+  await site.follow('getting-started/quick-start', '1');
   const values = '--set bothWays=true --set mover.bandwidth=20Mi --set mover.enabled';
-  await site.follow('quick-start', '2', (text) => text.replaceAll('--set mover.enabled', values));
+  await site.follow('getting-started/quick-start', '2', (text) =>
+    text.replaceAll('--set mover.enabled', values),
+  );
   // The API server is on the only node, so no NetworkPolicy can isolate a DR test from it.
   const more =
     '    volumes: { mover: { allowLiveCopy: [shop/files] } }\n  verification: { withoutIsolation: true }\n';
-  await site.follow('quick-start', '3', (text) => (text.startsWith('# shop.yaml') ? text + more : text));
+  await site.follow('getting-started/quick-start', '3', (text) =>
+    text.startsWith('# shop.yaml') ? text + more : text,
+  );
 }, 3_600_000);
 afterAll(() => site?.remove(), 300_000);
 
@@ -85,7 +89,7 @@ test('both PVCs use the mover, and a DR test restores them', { timeout: TIMEOUT 
     'Mover Crash',
   ]);
 
-  await site.follow('quick-start', '4');
+  await site.follow('getting-started/quick-start', '4');
 
   const states = [
     '-n',

@@ -1,4 +1,4 @@
-/** docs/quick-start.md, run word for word until the region is lost and its orders are counted in the other one. */
+/** docs/getting-started/quick-start.md, run word for word until the region is lost and its orders are counted in the other one. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { loseRegion, makeSite, type Site } from './site.ts';
 
@@ -12,7 +12,7 @@ afterAll(() => site?.remove(), 300_000);
 
 test('whoever follows the quick start gets the orders back after the loss of the region, but for what the report calls lost', async () => {
   const began = performance.now();
-  for (const section of ['1', '2', '3']) await site.follow('quick-start', section);
+  for (const section of ['1', '2', '3']) await site.follow('getting-started/quick-start', section);
   console.log(`protected after ${Math.round((performance.now() - began) / 1000)} s`);
 
   const methods = ['-n', 'dr', 'get', 'drs', 'shop', '-o', 'jsonpath={.status.volumes[*].strategy}'];

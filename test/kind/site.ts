@@ -60,7 +60,7 @@ export async function loseRegion(site: Site): Promise<Loss> {
     const verdict = await objective.kubectl(['get', 'rh', source.name, '-o', 'jsonpath={.status.verdict}']);
     return verdict === 'Failed' ? true : undefined;
   });
-  await site.follow('quick-start', '5');
+  await site.follow('getting-started/quick-start', '5');
   const orders = await countOrders(source, recovery);
   const report = ['-o', 'jsonpath={.status.report.achievedRpoMillis}'];
   const reported = Number(await objective.kubectl(['-n', 'dr', 'get', 'drx', 'fire-in-eu-west', ...report]));

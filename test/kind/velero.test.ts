@@ -1,4 +1,4 @@
-/** docs/velero.md with real Pods: Velero's own data mover carries the orders between regions that share no storage. */
+/** docs/configure/velero.md with real Pods: Velero's own data mover carries the orders between regions that share no storage. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
 import { s3Endpoint } from '../../hack/kind/clusters.ts';
@@ -20,8 +20,8 @@ test("orders that Velero's data mover has copied are there after the loss of the
     text
       .replace('region=eu-central-1', `region=eu-central-1,s3ForcePathStyle=true,s3Url=${endpoint}`)
       .replace('region: eu-central-1', `region: eu-central-1, endpoint: "${endpoint}", forcePathStyle: true`);
-  for (const section of ['1', '2']) await site.follow('quick-start', section);
-  await site.follow('velero', "Velero's own mover", change);
+  for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
+  await site.follow('configure/velero', "Velero's own mover", change);
 
   const { first, missing, reported } = await loseRegion(site);
 

@@ -1,4 +1,4 @@
-/** docs/volumes.md with real Pods: VolSync carries the orders between regions that share no storage. */
+/** docs/configure/volume-replication.md with real Pods: VolSync carries the orders between regions that share no storage. */
 import { afterAll, beforeAll, expect, test } from 'vitest';
 import { bash } from '../../hack/kind/bash.ts';
 import { loseRegion, makeSite, type Site } from './site.ts';
@@ -13,9 +13,9 @@ beforeAll(async () => {
 afterAll(() => site?.remove(), 300_000);
 
 test('orders that VolSync has copied are there after the loss of the region, but for what the report calls lost', async () => {
-  for (const section of ['1', '2']) await site.follow('quick-start', section);
-  await site.follow('volumes', 'VolSync, step by step');
-  await site.follow('quick-start', '3', (text) =>
+  for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
+  await site.follow('configure/volume-replication', 'VolSync, step by step');
+  await site.follow('getting-started/quick-start', '3', (text) =>
     text.startsWith('# shop.yaml')
       ? `${text.replace('rpo: 1m', 'rpo: 5m')}    volumes: { strategy: VolSync }\n`
       : text,

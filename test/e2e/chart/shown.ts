@@ -6,7 +6,7 @@ import { promisify } from 'node:util';
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { helmPath, kubectlPath, RELEASE } from './helm.ts';
 
-const PAGE = join(import.meta.dirname, '../../../docs/uninstalling.md');
+const PAGE = join(import.meta.dirname, '../../../docs/operate/uninstalling.md');
 
 /** The commands that remove everything, for the objective cluster and for a region, of the release of these tests. */
 export async function removals(): Promise<readonly string[]> {
