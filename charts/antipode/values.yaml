@@ -1,8 +1,8 @@
 # What this release installs:
 #   operator  in the objective cluster: the CRDs and the operator
-#   observer  in a further cluster: watches regions for the operator's quorum, and decides nothing
-#   source    in a region that is only copied from: a user that may read, nothing else
-#   recovery  in a region that may take over: a user that may also create what was copied
+#   observer  in an additional cluster: monitors regions and votes in the quorum, but takes no action
+#   source    in a source-only region: a read-only ServiceAccount
+#   recovery  in a failover target region: a ServiceAccount that can also restore objects
 part: operator
 
 image:
@@ -16,10 +16,10 @@ nameOverride: ""
 fullnameOverride: ""
 
 crds:
-  # They are kept when the release is uninstalled: with them would go every scenario and record.
+  # The CRDs are kept on uninstall, because deleting them would delete all scenarios and executions.
   install: true
 
-# One replica works, the others wait for its lease. More than one needs store.existingClaim.
+# One replica is the leader and the others are on standby. More than one requires store.existingClaim.
 replicas: 1
 # trace, debug, info, warn, error
 logLevel: info
@@ -29,37 +29,35 @@ serviceAccount:
   name: ""
   annotations: {}
 
-# Namespaces of scenarios: in these the operator may write the Services that own DNS names, and the
-# ConfigMaps with the graphs of scenarios.
-# Empty: all.
+# Namespaces that contain DRScenarios. The operator gets RBAC permission to write its Services (for DNS records)
+# and ConfigMaps there. Empty: all namespaces.
 scenarioNamespaces: []
 
 store:
-  # A PersistentVolumeClaim of this namespace that keeps the recovery points. Empty: an emptyDir,
-  # which is lost with the Pod: for trying out only.
+  # A PVC in this namespace for recovery points. Empty: an emptyDir, which is lost with the Pod and is only
+    # suitable for evaluation.
   existingClaim: ""
   # Limit of the emptyDir, e.g. 10Gi.
   sizeLimit: ""
 
-# Who may do what in a region is said by its RegionHealth, in spec.access.
+# Access to each region is controlled by spec.access of its RegionHealth.
 access:
-  # Lets no scenario into a region that does not say who may, and lets scenarios name only the stores and
-  # receivers below.
+  # Denies access to regions without spec.access, and allows only the stores and receivers listed below.
   closed: false
-  # Directories and buckets that scenarios may name as their store, with all that is below them:
-  # /points/team-shop, s3://bucket/folder, https://s3.example.com/bucket. Empty: any, unless closed.
+  # Directory and bucket prefixes that scenarios may use as their store, e.g. /points/team-shop,
+    # s3://bucket/folder, https://s3.example.com/bucket. Empty: any, unless closed is true.
   stores: []
-  # Addresses that scenarios may have notifications sent to, with all that is below them:
-  # https://hooks.example.com/team-shop. Empty: any, unless closed. Those of notify are always allowed.
+  # URL prefixes that scenarios may send notifications to, e.g. https://hooks.example.com/team-shop.
+    # Empty: any, unless closed is true. The receivers in notify are always allowed.
   receivers: []
 
-# Limits of automatic failovers, for all scenarios together; 0 is no limit. The others wait, and begin by
-# spec.priority of their scenarios: see docs/automatic-failover.md.
+# Limits on automatic failovers across all scenarios; 0 means no limit. Queued failovers start in order of
+# spec.priority. See docs/configure/automatic-failover.md.
 failovers:
   atOnce: 10
   perHour: 0
 
-# Who hears of regions and failovers, for all scenarios without a spec.notify of their own, in the same words.
+# Default notification receivers for scenarios without spec.notify, in the same format.
 # Secrets with signing keys are in the namespace of this release.
 #   - name: pager
 #     webhook: { url: https://hooks.example.com/dr, secretName: pager-key }
@@ -83,8 +81,8 @@ service:
   port: 8080
   annotations: {}
 
-# The web console, for everybody who has a token of this cluster: see docs/console.md. It is a Service of its own,
-# and runs where nodeSelector and tolerations let it.
+# The web console. Users log in with a token for this cluster; see docs/operate/console.md. It has its own
+# Deployment and Service, and uses the nodeSelector and tolerations above.
 console:
   enabled: false
   replicas: 1
@@ -102,64 +100,62 @@ serviceMonitor:
 prometheusRule:
   enabled: false
   labels: {}
-  # Where the folder docs/runbooks can be read: each alert links to its page there, NAME.md.
+  # Base URL of a copy of docs/runbooks. Each alert links to NAME.md there.
   runbooks: https://antipode.dev/docs/runbooks
 
-# A dashboard, for the sidecar of Grafana: it takes ConfigMaps with the label grafana_dashboard.
+# A Grafana dashboard, as a ConfigMap with the label grafana_dashboard for Grafana's sidecar.
 dashboard:
   enabled: false
-  # More labels, where the sidecar looks for others.
+  # Additional labels, if the sidecar uses another selector.
   labels: {}
-  # For example the folder, where the sidecar has folderAnnotation: { grafana_folder: Recovery }
+  # For example { grafana_folder: Recovery }, if the sidecar has a folderAnnotation.
   annotations: {}
 
 # part=source
 source:
-  # API groups of custom resources that may be read one by one, e.g. cert-manager.io. Listing and
-  # watching is allowed for all kinds. Not "*": that would cover pods/exec and the proxies of Pods,
-  # Services and nodes too, through which reading becomes writing.
+  # API groups of custom resources for which `get` is allowed, e.g. cert-manager.io. `list` and `watch` are
+    # allowed for all kinds. Do not use "*": it includes pods/exec and the proxy subresources of Pods, Services
+    # and nodes, which amount to write access.
   customGroups: []
 
 tests:
-  # For the Pods by which a test in a recovery region sees whether it is isolated: any image with node
-  # that can be pulled there. Default: the operator's.
+  # Image of the Pods that check a DR test's network isolation. Any image that has `node` and can be pulled in
+    # the recovery region. Default: the operator's image.
   probeImage: ""
 
 # part=recovery
 recovery:
-  # API groups of custom resources that may be created. Which will be needed is only known when it
-  # is too late to ask, so the default is all. Listing them keeps this user from pods/exec and
-  # from serviceaccounts/token.
+  # API groups of custom resources that may be restored. The default is all, because a missing permission would
+    # only show during a failover. An explicit list also denies pods/exec and serviceaccounts/token.
   customGroups: ["*"]
-  # Lets this user delete, for scenarios with replication.standby Warm or replication.conflicts
-  # Recreate. Only what Antipode has put there is ever deleted, but rights know no labels. Without it,
-  # what the source has no more stays in a standby, doing nothing, and the scenario says so.
+  # Grants `delete`, for replication.standby: Warm and replication.conflicts: Recreate. Antipode deletes only
+    # objects that it created, but RBAC cannot restrict that by label. Without it, objects deleted from the
+    # source stay in the standby, inactive, and the scenario reports them.
   removal: false
-  # Lets this user make tests here (DRExecution with kind Test): delete the namespaces that a test has made,
-  # and run commands and ask Services in these. Kubernetes 1.30 and later holds it to such namespaces; before,
-  # it could do so with all.
+  # Allows DR tests in this region: deleting test namespaces, and running commands and proxying to Services in
+    # them. An admission policy restricts these permissions to test namespaces.
   tests: false
 
-# part=source, part=recovery: set it in both regions, so that a region which an application has left is closed,
-# copying turns round, and Switchover and Failback work. This user then has the rights of part=recovery with
-# recovery.removal, and may delete claims: as good as administrator of this cluster.
+# part=source, part=recovery: enables fencing, reverse replication, switchover and failback. Set it in both
+# regions. It grants the permissions of part=recovery and recovery.removal, and deletion of PVCs, which is
+# equivalent to cluster admin.
 bothWays: false
 
 # part=source, part=recovery: for scenarios with replication.engine velero.
 velero:
-  # Lets this user make, restore and have deleted what Antipode marks as its own. Rights know no
-  # marks, though: whoever holds this account can do so with every backup of this Velero.
+  # Allows creating and deleting Velero backups and restores. Antipode touches only its own, but RBAC cannot
+    # restrict that: the ServiceAccount has access to every backup of this Velero.
   enabled: false
   # Must exist.
   namespace: velero
 
 # part=source, part=recovery: for scenarios with replication.hooks.
 hooks:
-  # Lets this user run programs in every Pod of the cluster, which is as good as reading and writing
-  # what those Pods can. Without it, hooks fail and say so.
+  # Grants pods/exec in all namespaces, which gives access to everything those Pods can access. Without it,
+    # hooks fail with a permission error.
   enabled: false
 
-# part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/mover.md.
+# part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/configure/mover.md.
 mover:
   # Set it in both regions. Creates the namespace antipode-data, in which mover Pods run the image above as root.
   enabled: false
@@ -177,20 +173,18 @@ mover:
 
 # Other methods of replicating volume data.
 volumes:
-  # part=source: lets this user take and delete VolumeSnapshots. Rights know no owner: it could delete
-  # those of others too. Without it, volumes are not copied by snapshots, and the scenario says so.
-  # part=recovery may in any case.
+  # part=source: allows creating and deleting VolumeSnapshots, including those of others. Without it,
+    # snapshots are not used, and the scenario reports why. part=recovery always has this permission.
   snapshots: false
-  # part=source, part=recovery: lets this user direct VolSync, and write Secrets, which the keys of its
-  # connections are in.
+  # part=source, part=recovery: allows managing VolSync resources, and writing the Secrets with their TLS keys.
   volsync: false
 
 # part=source, part=recovery: for regions with spec.quorum.
 observers:
-  # A second user, for observers: it may read nodes, and nothing of applications.
+  # Creates a second ServiceAccount for observers, which may only read nodes.
   enabled: false
 
 # part=source, part=recovery, part=observer
 token:
-  # A token that does not expire, in a Secret. Otherwise make one with `kubectl create token`.
+  # Creates a Secret with a token that does not expire. Otherwise use `kubectl create token`.
   create: false

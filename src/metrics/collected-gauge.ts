@@ -1,9 +1,9 @@
-/** Gauges whose samples are made when they are scraped: what is forgotten is gone, and ages are those of that moment. */
+/** Gauges whose samples are computed at scrape time, so that deleted objects disappear and ages are current. */
 import { Gauge, type Registry } from 'prom-client';
 
 type Labels = Readonly<Record<string, string>>;
 
-/** `read` is called at each scrape and tells every sample there is. */
+/** `read` is called on each scrape and must set every sample. */
 export type AddGauge = (
   name: string,
   help: string,

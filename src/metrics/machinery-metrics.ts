@@ -1,4 +1,4 @@
-/** Metrics of the machinery: API requests, watches, queues, leadership, Events. */
+/** Controller metrics: API requests, watches, queues, leadership and Events. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { toSeconds } from '../domain/time.ts';
 import type { ClientObserver, ReconcileObserver } from '../kube/observers.ts';
@@ -37,7 +37,7 @@ function clientMetrics(registers: Registry[]): ClientObserver {
   });
   const restarts = new Counter({
     name: 'antipode_client_watch_restarts_total',
-    help: 'Watches started anew, by reason.',
+    help: 'Watch restarts, by reason.',
     labelNames: ['cluster', 'kind', 'reason'],
     registers,
   });

@@ -19,7 +19,7 @@ export interface Metrics extends MachineryMetrics {
   scenario(scenario: string, facts: ScenarioFacts): void;
   scenarioState(scenario: string, state: ScenarioState): void;
   proof(scenario: string, facts: ProofFacts): void;
-  /** With its state and proof. */
+  /** Also removes its state and DR test metrics. */
   forgetScenario(scenario: string): void;
   capture(scenario: string, result: 'succeeded' | 'unchanged' | 'failed'): void;
   region(region: string, verdict: Verdict): void;
@@ -40,7 +40,7 @@ export function createMetrics(clock: Clock): Metrics {
   collectDefaultMetrics({ register: registry, prefix: 'antipode_' });
   const scenarios = scenarioMetrics(registry, clock);
   const states = stateMetrics(registry);
-  const proofs = proofMetrics(registry, clock);
+  const drTests = proofMetrics(registry, clock);
   const regions = regionMetrics(registry);
   const regionConditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
   return {
@@ -49,14 +49,14 @@ export function createMetrics(clock: Clock): Metrics {
     },
     ...scenarios,
     ...states,
-    ...proofs,
+    ...drTests,
     forgetScenario(scenario) {
       scenarios.forgetScenario(scenario);
       states.forgetState(scenario);
-      proofs.forgetProof(scenario);
+      drTests.forgetDrTest(scenario);
     },
     ...regions,
-    regionConditions: regionConditions.tell,
+    regionConditions: regionConditions.record,
     forgetRegion(region) {
       regions.forgetRegion(region);
       regionConditions.forget(region);

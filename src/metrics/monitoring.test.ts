@@ -11,7 +11,7 @@ const ROOT = join(import.meta.dirname, '../..');
 const RUNBOOKS = join(ROOT, 'docs/runbooks');
 const read = (path: string): string => readFileSync(join(ROOT, path), 'utf8');
 const alertsFile = read('charts/antipode/files/alerts.yaml');
-const manual = read('docs/metrics.md');
+const manual = read('docs/operate/monitoring.md');
 
 const rules = arrayAt(load(alertsFile), 'groups').flatMap((group) => arrayAt(group, 'rules'));
 const alerts = rules.flatMap((rule) => {

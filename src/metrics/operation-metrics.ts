@@ -1,4 +1,4 @@
-/** Metrics of what Antipode watches and does: regions, zones, executions. */
+/** Metrics of regions, zones and executions. */
 import { Counter, Gauge, Histogram, type Registry } from 'prom-client';
 import { type Verdict, type ZoneState } from '../api/v1alpha1/region-health.ts';
 import { verdict as verdicts } from '../api/v1alpha1/region-health-quorum.ts';
@@ -10,7 +10,7 @@ export function regionMetrics(registry: Registry) {
   const registers = [registry];
   const region = new Gauge({
     name: 'antipode_region_verdict',
-    help: '1 for the verdict that stands.',
+    help: "1 for the region's current verdict.",
     labelNames: ['region', 'verdict'],
     registers,
   });

@@ -1,4 +1,4 @@
-/** Metrics of scenarios: objectives against reality, replication. Ages are computed when scraped. */
+/** Scenario metrics: objectives, achieved values and replication. Ages are computed at scrape time. */
 import { Counter, type Registry } from 'prom-client';
 import { isAhead } from '../domain/protection/point-age.ts';
 import { type Clock, elapsed, type Instant, type Millis, millis, toSeconds } from '../domain/time.ts';
@@ -9,13 +9,13 @@ import { addVolumeGauges, type VolumeFacts } from './volume-metrics.ts';
 export interface ScenarioFacts {
   readonly rpo: Millis;
   readonly rto: Millis;
-  /** As of when the newest verified recovery point is what the source has. */
+  /** When the newest verified recovery point last matched the source. */
   readonly currentAsOf: Instant | undefined;
   readonly achievedRpo: Millis | undefined;
   readonly achievedRto: Millis | undefined;
   /** What a failover would typically take now. */
   readonly predictedRto: Millis | undefined;
-  /** Volume claims with data: those that have it in the newest verified point, and those that would lose it. */
+  /** PVCs whose data is in the newest verified point, and PVCs that would be restored empty. */
   readonly claims: { readonly copied: number; readonly missing: number };
   readonly volumes?: VolumeFacts;
   readonly lastCapture:
@@ -23,7 +23,7 @@ export interface ScenarioFacts {
     | undefined;
 }
 
-/** Undefined while there is no point, or nobody knows how old it is. */
+/** Undefined if there is no point, or its timestamp is in the future. */
 function ageAt({ currentAsOf }: ScenarioFacts, now: Instant): Millis | undefined {
   const age = currentAsOf === undefined ? undefined : elapsed(currentAsOf, now);
   return age === undefined || isAhead(age) ? undefined : millis(Math.max(0, age));
@@ -34,7 +34,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   const gauge = collectedGauges(registry);
   gauge(
     'antipode_rpo_seconds',
-    'Recovery point objective: target; current (time since the newest verified point was known to be what the source has); achieved by the last failover.',
+    'Recovery point objective: target; current (time since the newest verified point last matched the source); achieved by the last failover.',
     ['scenario', 'kind'],
     (set) => {
       for (const [scenario, facts] of known) {
@@ -71,7 +71,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
     });
   gauge(
     'antipode_replication_age_seconds',
-    'Time since the newest verified recovery point was known to be what the source has.',
+    'Time since the newest verified recovery point last matched the source.',
     ['scenario'],
     (set) => {
       for (const [scenario, facts] of known) {
@@ -93,7 +93,7 @@ export function scenarioMetrics(registry: Registry, clock: Clock) {
   ofCapture('antipode_replication_bytes', 'Size of the newest recovery point.', (capture) => capture.bytes);
   gauge(
     'antipode_volume_claims',
-    'Volume claims with data, by whether it is in the newest verified recovery point; those that the spec excludes do not count.',
+    'PVCs with data, by whether it is in the newest verified recovery point. Excluded PVCs are not counted.',
     ['scenario', 'data'],
     (set) => {
       for (const [scenario, { claims }] of known) {

@@ -1,4 +1,4 @@
-/** Metrics of the state that scenarios are in, so that alerts can tell one that is new, or has failed over, from one that is in danger. */
+/** Scenario state metrics, which let alerts distinguish a new or failed-over scenario from one at risk. */
 import type { Registry } from 'prom-client';
 import { type DRScenarioStatus, drScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import { collectedGauges } from './collected-gauge.ts';
@@ -22,7 +22,7 @@ export function stateMetrics(registry: Registry) {
   });
   gauge(
     'antipode_last_execution',
-    '1 for the kind and phase of the newest move or restore.',
+    '1 for the kind and phase of the latest failover, switchover, failback or restore.',
     ['scenario', 'kind', 'phase'],
     (set) => {
       for (const [scenario, { lastExecution }] of known)
@@ -45,7 +45,7 @@ export function stateMetrics(registry: Registry) {
   return {
     scenarioState(scenario: string, state: ScenarioState) {
       known.set(scenario, state);
-      conditions.tell(scenario, state.conditions);
+      conditions.record(scenario, state.conditions);
     },
     forgetState(scenario: string) {
       known.delete(scenario);

@@ -1,11 +1,9 @@
-# Rules as Prometheus itself reads them; the PrometheusRule of the chart holds the same.
-# `without (instance, pod)` makes an alert outlive the replica that measured it, and `keep_firing_for` the moments until
-# the next one does.
+# A plain Prometheus rule file. The chart's PrometheusRule contains the same rules.
+# `without (instance, pod)` and `keep_firing_for` keep an alert firing while the leader changes.
 groups:
   - name: antipode
     rules:
-      # An application that is moving, or has moved, is not protected where it was: what is known of that is of no interest.
-      # One whose protection rests on purpose has an alert of its own.
+      # Silences protection alerts during and after a failover, and for suspended scenarios, which have their own alert.
       - record: antipode:scenario_away
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"FailingOver|FailedOver|Suspended"}) == 1
 
@@ -18,8 +16,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.scenario }} would lose more than its RPO allows"
-          description: "Its newest verified recovery point is {{ $value | humanizeDuration }} old. See why captures fail, or take too long: the conditions Replicated and Feasible of the DRScenario say so."
+          summary: "{{ $labels.scenario }} is missing its RPO"
+          description: "The newest verified recovery point is {{ $value | humanizeDuration }} old. Run kubectl dr status: the Replicated and Feasible conditions show why captures fail or are slow."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
       - alert: AntipodeNoRecoveryPoint
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase=~"Pending|Protecting"}) == 1
@@ -28,7 +26,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "{{ $labels.scenario }} has no verified recovery point"
-          description: "If its region were lost now, nothing could be recovered. See the conditions Accepted and Replicated of the DRScenario, and do what they say."
+          description: "The application could not be recovered if its region failed now. Run kubectl dr status: the Accepted and Replicated conditions give the cause and the fix."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeNoRecoveryPoint.md
       - alert: AntipodeSuspended
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="Suspended"}) == 1
@@ -36,8 +34,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} has not been protected for a day, because it is suspended"
-          description: "Nothing is copied while spec.suspend of the DRScenario is true. Set it to false when that is not meant any more, or delete the scenario."
+          summary: "{{ $labels.scenario }} has been suspended for a day"
+          description: "Nothing is replicated while spec.suspend is true. Set it to false, or delete the scenario."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeSuspended.md
       - alert: AntipodeSpecNotAccepted
         expr: |
@@ -47,8 +45,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A change of {{ $labels.scenario }} is not in force"
-          description: "The spec that was accepted before goes on protecting it. Correct what the condition Accepted of the DRScenario names."
+          summary: "A change to {{ $labels.scenario }} was rejected"
+          description: "The previously accepted spec stays in effect. Run kubectl dr status and correct what the Accepted condition names."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeSpecNotAccepted.md
       - alert: AntipodeCapturesFail
         expr: |
@@ -58,8 +56,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "No new recovery point of {{ $labels.scenario }} could be made or verified for half an hour"
-          description: "Earlier points stay in force and get older. The condition Replicated of the DRScenario has the cause and the remedy."
+          summary: "Captures of {{ $labels.scenario }} have failed for 30 minutes"
+          description: "Earlier recovery points remain usable but are ageing. Run kubectl dr status: the Replicated condition gives the cause and the fix."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeCapturesFail.md
       - alert: AntipodeSourceVanished
         expr: |
@@ -68,8 +66,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Much of {{ $labels.scenario }} has vanished from its source"
-          description: "The point that has it is kept, and no failover starts by itself until somebody says whether it was meant. The condition SourceIntact of the DRScenario has the commands."
+          summary: "Mass deletion detected in the source region of {{ $labels.scenario }}"
+          description: "The last complete recovery point is kept. Automatic failover is blocked until you restore the objects or confirm the deletion. Run kubectl dr status for the commands."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeSourceVanished.md
       - alert: AntipodeVolumeDataMissing
         expr: |
@@ -79,8 +77,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }}: {{ $value }} volume claims would come back empty"
-          description: "Their data is in no recovery point. See status.volumes of the DRScenario for why; exclude in replication.volumes.claims what may be empty."
+          summary: "{{ $labels.scenario }}: {{ $value }} PVCs would be restored empty"
+          description: "Their data is not in any recovery point. Run kubectl dr status for the cause. Exclude PVCs that may be empty in replication.volumes.claims."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeVolumeDataMissing.md
       - alert: AntipodeVolumeDataUnprotected
         expr: |
@@ -102,8 +100,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "A failover of {{ $labels.scenario }} would take longer than its RTO"
-          description: "It would typically take {{ $value | humanizeDuration }}. The condition Feasible of the DRScenario says where the time goes: shorten that, or allow more in objectives.rto."
+          summary: "A failover of {{ $labels.scenario }} is predicted to miss its RTO"
+          description: "It would typically take {{ $value | humanizeDuration }}. The Feasible condition names the slowest steps: speed them up, or raise objectives.rto."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodePredictedRTOMissed.md
       - alert: AntipodeNotFeasible
         expr: |
@@ -113,8 +111,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} could not be recovered as wished"
-          description: "A failover would run into something that can be mended now. The condition Feasible of the DRScenario names it, with the remedy."
+          summary: "Preflight checks of {{ $labels.scenario }} are failing"
+          description: "A failover would fail or miss its objectives. Run kubectl dr status: the Feasible condition gives the cause and the fix."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeNotFeasible.md
       - alert: AntipodeDNSNotReady
         expr: max without (instance, pod, condition, status) (antipode_scenario_condition{condition="DNSReady", status="False"}) == 1
@@ -122,8 +120,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "Names of {{ $labels.scenario }} do not lead where they should, or could not be moved"
-          description: "The condition DNSReady of the DRScenario says what the DNS servers answer, and why."
+          summary: "DNS records of {{ $labels.scenario }} are wrong or cannot be switched"
+          description: "Users may be sent to the wrong region. Run kubectl dr status: the DNSReady condition gives the DNS servers' answer and the likely cause."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeDNSNotReady.md
 
       - alert: AntipodeExecutionFailed
@@ -132,7 +130,7 @@ groups:
         labels: { severity: critical }
         annotations:
           summary: "The last {{ $labels.kind }} of {{ $labels.scenario }} failed"
-          description: "{{ if match `Switchover|Failback` $labels.kind }}The message of the DRExecution says where the application is, and what to mend{{ else }}Part of the application may be missing. Remove the cause that the failed steps of the DRExecution name, and create another one: it goes on from what is there{{ end }}."
+          description: "{{ if match `Switchover|Failback` $labels.kind }}Run kubectl dr report for the active region and the fix{{ else }}Part of the application may be missing. Run kubectl dr report, fix the failed steps and start the execution again: it continues from the current state{{ end }}."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
       - alert: AntipodeUnprotectedAfterFailover
         expr: max without (instance, pod, phase) (antipode_scenario_phase{phase="FailedOver"}) == 1
@@ -140,10 +138,10 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} has moved, and nothing protects it where it runs"
-          description: "Nothing has been copied since the move. Copying turns round once the region that was left is closed: the condition Fenced of the DRScenario says what that waits for."
+          summary: "{{ $labels.scenario }} is not protected in its new region"
+          description: "Nothing has been replicated since the application moved. Replication is reversed once the previous region is fenced. Run kubectl dr status: the Fenced condition shows what it is waiting for."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeUnprotectedAfterFailover.md
-      # What needs a person is told soon; what ends by itself, when it has not for an hour. A move that runs has the gates to itself.
+      # States that need an administrator alert after 5 minutes, others after an hour. A running execution controls the fences.
       - record: antipode:scenario_closing
         expr: |
           max without (instance, pod, reason) (antipode_scenario_fence{reason=~"RegionClosing|RegionSilent"})
@@ -159,8 +157,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.scenario }} may run in both of its regions, or in neither"
-          description: "The region that it left is not closed, or a person has to say where it is to run. Do what the condition Fenced of the DRScenario says."
+          summary: "{{ $labels.scenario }} may be running in both regions (split-brain) or in neither"
+          description: "The previous region is not fenced, or you must choose the active region. Run kubectl dr status and follow the Fenced condition."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionNotClosed.md
 
       - alert: AntipodeProofFailed
@@ -168,10 +166,10 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} was restored for a test, and did not work"
-          description: "A failover would probably end like this test. Its report says which check or step failed; mend that and test again."
+          summary: "The last DR test of {{ $labels.scenario }} failed"
+          description: "A failover would probably fail in the same way. Run kubectl dr report for the failed step or check, fix it, then run kubectl dr test."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofFailed.md
-      # Before the first proof there is no age: then the hours count for which one was asked for and there was none.
+      # Before the first successful test there is no age, so count the hours during which a test was scheduled instead.
       - alert: AntipodeProofOverdue
         expr: |
           (
@@ -188,8 +186,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.scenario }} was not proven for {{ $value | humanizeDuration }}"
-          description: "That is more than twice the time in verification.every of the DRScenario. See why its tests do not run, or do not succeed."
+          summary: "No DR test of {{ $labels.scenario }} has passed for {{ $value | humanizeDuration }}"
+          description: "That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofOverdue.md
 
       - alert: AntipodeRegionFailed
@@ -197,8 +195,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "Region {{ $labels.region }} is judged Failed"
-          description: "Scenarios with failover.mode Automatic are being recovered; for others, create a DRExecution. The message of the RegionHealth has the evidence."
+          summary: "Region {{ $labels.region }} is down"
+          description: "Applications that are active there are unavailable. Run kubectl dr status -A, then kubectl dr failover or kubectl dr approve for each scenario that is not failing over automatically."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionFailed.md
       - alert: AntipodeRegionUnreachable
         expr: max without (instance, pod, verdict) (antipode_region_verdict{verdict="Unreachable"}) == 1
@@ -206,8 +204,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The API server of region {{ $labels.region }} does not answer Antipode"
-          description: "Nothing is copied from there or restored into it meanwhile. Bring the API server back, or mend the kubeconfig: the message of the RegionHealth says which."
+          summary: "The API server of region {{ $labels.region }} is unreachable"
+          description: "Nothing can be replicated from or restored into this region. Run kubectl dr doctor, then restore the API server or correct the kubeconfig."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeRegionUnreachable.md
       - alert: AntipodeCredentialsExpire
         expr: max without (instance, pod, condition, status) (antipode_region_condition{condition="CredentialsCurrent", status="False"}) == 1
@@ -215,8 +213,8 @@ groups:
         keep_firing_for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "The credentials for region {{ $labels.region }} end within a week, or have ended"
-          description: "Without them nothing is copied from there or restored into it. Replace the kubeconfig in the Secret that the RegionHealth names."
+          summary: "The credentials for region {{ $labels.region }} expire within a week or have expired"
+          description: "Without them nothing can be replicated from or restored into this region. Replace the kubeconfig in the Secret that the RegionHealth names."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeCredentialsExpire.md
 
       - alert: AntipodeOperatorDown
@@ -224,13 +222,13 @@ groups:
         for: 5m
         labels: { severity: critical }
         annotations:
-          summary: "No replica of Antipode leads"
-          description: "Nothing is copied, and a lost region would not be noticed. See the Pods of the operator and their log."
+          summary: "No Antipode operator replica is the leader"
+          description: "Nothing is replicated, and a region failure would go undetected. Check the operator's Pods and logs."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeOperatorDown.md
       - alert: AntipodeOperatorRestarts
         expr: changes(antipode_process_start_time_seconds[1h]) > 2
         labels: { severity: warning }
         annotations:
-          summary: "The operator of Antipode was started {{ $value }} times again within an hour"
-          description: "Captures are cut off each time, and alerts that wait for some minutes may never fire. See why its container ended: often its memory limit."
+          summary: "The Antipode operator restarted {{ $value }} times within an hour"
+          description: "Each restart interrupts captures, and alerts with a pending period may never fire. Check why the container terminated; a common cause is its memory limit."
           runbook_url: https://antipode.dev/docs/runbooks/AntipodeOperatorRestarts.md

@@ -19,7 +19,7 @@ tests:
           - exp_labels: { scenario: dr/shop, kind: Failover, severity: critical }
             exp_annotations:
               summary: The last Failover of dr/shop failed
-              description: "Part of the application may be missing. Remove the cause that the failed steps of the DRExecution name, and create another one: it goes on from what is there."
+              description: "Part of the application may be missing. Run kubectl dr report, fix the failed steps and start the execution again: it continues from the current state."
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md
       - { eval_time: 40m, alertname: AntipodeExecutionFailed }
 
@@ -51,8 +51,8 @@ tests:
         exp_alerts:
           - exp_labels: { scenario: dr/shop, severity: warning }
             exp_annotations:
-              summary: dr/shop was not proven for 2h 10m 0s
-              description: That is more than twice the time in verification.every of the DRScenario. See why its tests do not run, or do not succeed.
+              summary: No DR test of dr/shop has passed for 2h 10m 0s
+              description: That is more than twice verification.every. Run kubectl dr status to see why tests do not run or fail.
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeProofOverdue.md
 
   - name: one that was never proven is overdue when that has been asked for twice as long, also over a restart

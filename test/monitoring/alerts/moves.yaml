@@ -43,5 +43,5 @@ tests:
           - exp_labels: { scenario: dr/shop, kind: Failback, severity: critical }
             exp_annotations:
               summary: The last Failback of dr/shop failed
-              description: The message of the DRExecution says where the application is, and what to mend.
+              description: Run kubectl dr report for the active region and the fix.
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeExecutionFailed.md

@@ -18,8 +18,8 @@ tests:
         exp_alerts:
           - exp_labels: { scenario: dr/shop, severity: critical }
             exp_annotations:
-              summary: dr/shop would lose more than its RPO allows
-              description: "Its newest verified recovery point is 7m 0s old. See why captures fail, or take too long: the conditions Replicated and Feasible of the DRScenario say so."
+              summary: dr/shop is missing its RPO
+              description: "The newest verified recovery point is 7m 0s old. Run kubectl dr status: the Replicated and Feasible conditions show why captures fail or are slow."
               runbook_url: https://antipode.dev/docs/runbooks/AntipodeRPOMissed.md
 
   - name: it goes on being told while another replica takes over, and ends when there is a new point
