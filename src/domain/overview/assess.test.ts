@@ -31,86 +31,91 @@ interface Row {
   readonly and?: Partial<Assessment>;
   readonly spec?: Partial<DRScenarioSpec>;
   readonly status?: DRScenarioStatus;
-  readonly told?: readonly Told[];
-  /** A region. */
+  readonly conditions?: readonly Told[];
+  /** The failed region. */
   readonly lost?: 'west' | 'north';
   readonly last?: ExecutionObject;
 }
 
 const rows: readonly Row[] = [
-  { when: 'all is well', is: 'Fine: Protected' },
+  { when: 'everything is healthy', is: 'Fine: Protected' },
 
   { when: 'it is suspended', spec: { suspend: true }, is: 'Look: Suspended' },
   {
-    when: 'it is suspended and nothing of it was ever copied, its region is lost',
+    when: 'it is suspended, has no recovery point, and its region is down',
     spec: { suspend: true },
     status: none,
     lost: 'west',
     is: 'Look: Suspended',
   },
   {
-    when: 'it is suspended and its region is lost',
+    when: 'it is suspended and its region is down',
     spec: { suspend: true },
     lost: 'west',
-    is: 'Act: Down, waits for you',
+    is: 'Act: Down, failover required',
   },
 
-  // Its region is lost.
+  // The active region is down.
   {
-    when: 'its region is lost and failover is by hand',
+    when: 'its region is down and failover is manual',
     lost: 'west',
-    is: 'Act: Down, waits for you',
-    and: { next: 'fail over to north within 7m25s to keep the RTO', remedy: 'Failover' },
+    is: 'Act: Down, failover required',
+    and: { next: 'fail over to north within 7m25s to meet the RTO', remedy: 'Failover' },
   },
   {
-    when: 'the RTO can no longer be kept',
+    when: 'the RTO can no longer be met',
     status: { rto: { predictedP95Millis: 560_000 } },
     lost: 'west',
-    is: 'Act: Down, waits for you',
-    and: { next: 'fail over to north now: the RTO can no longer be kept' },
+    is: 'Act: Down, failover required',
+    and: { next: 'fail over to north now: the RTO can no longer be met' },
   },
   {
-    when: 'a rule holds its failover',
-    told: [['AutomaticFailover', 'FailoverDenied']],
+    when: 'a safety rule blocks its failover',
+    conditions: [['AutomaticFailover', 'FailoverDenied']],
     lost: 'west',
-    is: 'Act: Down, held by a rule',
+    is: 'Act: Down, automatic failover blocked',
     and: { why: 'words of FailoverDenied' },
   },
   {
-    when: 'it fails over by itself',
-    told: [automatic('Armed')],
+    when: 'it fails over automatically',
+    conditions: [automatic('Armed')],
     lost: 'west',
-    is: 'Busy: Down, failover begins',
+    is: 'Busy: Down, failover starting',
   },
   {
-    when: 'its failover failed, though the condition says that it was started',
-    told: [automatic('FailoverStarted')],
+    when: 'its failover failed, though the condition reports FailoverStarted',
+    conditions: [automatic('FailoverStarted')],
     lost: 'west',
     last: anExecution('Failover', { ...failed, startedAt: ago(50) }),
-    is: 'Act: Down, its failover failed',
+    is: 'Act: Down, failover failed',
     and: { why: 'run: db did not start', remedy: 'Failover', execution: 'run' },
   },
   {
-    when: 'a failover failed long before its region was lost',
+    when: 'a failover failed long before the outage',
     lost: 'west',
     last: anExecution('Failover', { ...failed, startedAt: ago(DAY) }),
-    is: 'Act: Down, waits for you',
+    is: 'Act: Down, failover required',
   },
   {
     when: 'it is down without a point',
     status: none,
     lost: 'west',
-    is: 'Act: Down, nothing to recover from',
+    is: 'Act: Down, no recovery point',
   },
-  { when: 'it runs elsewhere, and that is lost', status: moved, lost: 'north', is: 'Act: Down again' },
-
-  // It is failed over.
   {
-    when: 'a failover waits for its turn',
+    when: 'it has failed over and the new region is down',
+    status: moved,
+    lost: 'north',
+    is: 'Act: Down after failover',
+  },
+
+  // A failover is in progress or complete.
+  {
+    when: 'a failover is queued',
     lost: 'west',
     last: anExecution('Failover', {}),
-    is: 'Busy: Failover is next',
-    and: { why: 'run: waits for its turn', execution: 'run' },
+    is: 'Busy: Failover pending',
+    and: { why: 'run: queued', execution: 'run' },
   },
   {
     when: 'a failover runs',
@@ -124,58 +129,85 @@ const rows: readonly Row[] = [
     last: anExecution('Failover', { phase: 'Running', steps: [stuck] }),
     is: 'Act: Failing over, with failed steps',
   },
-  { when: 'it runs elsewhere', status: moved, is: 'Moved: Failed over' },
+  { when: 'it has failed over', status: moved, is: 'Moved: Failed over, not protected' },
 
-  // It runs, and would not come back as agreed.
-  { when: 'much has vanished', told: [['SourceIntact', 'MuchVanished']], is: 'Act: Waits for your answer' },
-  { when: 'its spec is refused', told: [['Accepted', 'InvalidSpec']], is: 'Broken: Spec refused' },
-  { when: 'its recovery region is lost', told: [tooOld], lost: 'north', is: 'Look: Runs, not protected' },
-  { when: 'it is new', status: none, told: [['Protected', 'NoRecoveryPoint']], is: 'Busy: Being set up' },
-  { when: 'it cannot be copied at all', status: none, told: [notCopied], is: 'Broken: No recovery point' },
+  // The application runs, but a recovery would miss its objectives.
   {
-    when: 'its first copies failed, and the next one is held',
-    status: { ...none, replication: { consecutiveFailures: 2 } },
-    told: [['Replicated', 'ExecutionRunning', 'Unknown']],
+    when: 'a mass deletion was detected',
+    conditions: [['SourceIntact', 'MuchVanished']],
+    is: 'Act: Confirmation required',
+  },
+  { when: 'its spec is invalid', conditions: [['Accepted', 'InvalidSpec']], is: 'Broken: Invalid spec' },
+  {
+    when: 'its recovery region is down',
+    conditions: [tooOld],
+    lost: 'north',
+    is: 'Look: Running, not protected',
+  },
+  {
+    when: 'it is new',
+    status: none,
+    conditions: [['Protected', 'NoRecoveryPoint']],
+    is: 'Busy: Initializing',
+  },
+  {
+    when: 'no capture has succeeded',
+    status: none,
+    conditions: [notCopied],
     is: 'Broken: No recovery point',
   },
   {
-    when: 'its point is too old, as copies fail',
-    told: [tooOld, notCopied],
-    is: 'Broken: RPO not held',
+    when: 'its first captures failed, and the next one is held',
+    status: { ...none, replication: { consecutiveFailures: 2 } },
+    conditions: [['Replicated', 'ExecutionRunning', 'Unknown']],
+    is: 'Broken: No recovery point',
+  },
+  {
+    when: 'its point is too old, because captures fail',
+    conditions: [tooOld, notCopied],
+    is: 'Broken: RPO exceeded',
     and: { why: 'words of CaptureFailed' },
   },
   {
-    when: 'a test runs while its copies fail',
-    told: [tooOld],
+    when: 'a test runs while its captures fail',
+    conditions: [tooOld],
     last: anExecution('Test', { phase: 'Running' }),
-    is: 'Broken: RPO not held',
+    is: 'Broken: RPO exceeded',
   },
-  { when: 'it is too slow', told: [['Feasible', 'RTOTooShort']], is: 'Broken: Would not recover as agreed' },
-  { when: 'a name is stuck', told: [['DNSReady', 'RecordsNotServed']], is: 'Broken: Names would not move' },
+  {
+    when: 'it is too slow',
+    conditions: [['Feasible', 'RTOTooShort']],
+    is: 'Broken: Preflight checks failed',
+  },
+  {
+    when: 'a DNS record is not served',
+    conditions: [['DNSReady', 'RecordsNotServed']],
+    is: 'Broken: DNS not ready',
+  },
   {
     when: 'its last test failed',
-    told: [proofFailed],
+    conditions: [proofFailed],
     is: 'Broken: Last test failed',
     and: { why: 'words of ProofFailed', remedy: 'Test' },
   },
   {
     when: 'its last test failed and another one runs',
-    told: [proofFailed],
+    conditions: [proofFailed],
     last: anExecution('Test', { phase: 'Running' }),
-    is: 'Busy: Being tested',
+    is: 'Busy: Testing',
   },
   {
-    when: 'objects are put back',
+    when: 'a Restore is running',
     last: anExecution('Restore', { phase: 'Running' }),
-    is: 'Busy: Being restored',
+    is: 'Busy: Restoring',
   },
   { when: 'a test has ended', last: anExecution('Test', { phase: 'Succeeded' }), is: 'Fine: Protected' },
 
-  // Worth a look.
+  // Warnings.
   {
-    when: 'data is left out',
-    told: [['VolumeDataProtected', 'VolumeDataNotCopied']],
-    is: 'Look: Data left out',
+    when: 'volume data is not replicated',
+    conditions: [['VolumeDataProtected', 'VolumeDataNotCopied']],
+    is: 'Look: Volume data not replicated',
   },
   {
     when: 'it was never tested',
@@ -184,28 +216,28 @@ const rows: readonly Row[] = [
     and: { remedy: 'Test' },
   },
   {
-    when: 'its last proof is old',
+    when: 'its last DR test is old',
     status: { proven: { ...proven, at: ago(31 * DAY) } },
     is: 'Look: Test overdue',
-    and: { why: 'last proven 31d ago', remedy: 'Test' },
+    and: { why: 'the last successful DR test was 31d ago', remedy: 'Test' },
   },
   {
-    when: 'tests were to be more often than they succeed',
-    told: [['Proven', 'ProofTooOld']],
+    when: 'DR tests succeed less often than scheduled',
+    conditions: [['Proven', 'ProofTooOld']],
     is: 'Look: Test overdue',
   },
 ];
 
-it.each(rows)('when $when: $is', ({ spec, status, told, lost, last, is, and = {} }) => {
+it.each(rows)('when $when: $is', ({ spec, status, conditions, lost, last, is, and = {} }) => {
   const executions = last === undefined ? [] : [last];
-  const scenario = aScenario(status, told);
-  const found = assess(
+  const scenario = aScenario(status, conditions);
+  const assessment = assess(
     survey(
       { ...scenario, spec: { ...scenario.spec, ...spec } },
       { now: NOW, regions: regions(lost), executions, scenarios: [] },
     ),
   );
 
-  expect(`${found.urgency}: ${found.state}`).toBe(is);
-  expect(found).toMatchObject(and);
+  expect(`${assessment.urgency}: ${assessment.state}`).toBe(is);
+  expect(assessment).toMatchObject(and);
 });

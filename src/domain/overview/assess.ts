@@ -1,7 +1,6 @@
 /**
- * How a scenario is, for people: one state, why, and what to do about it. The
- * first rule that applies is the answer, so they stand in the order in which
- * somebody would want to hear of them. Pure.
+ * Assesses a scenario for the CLI and the console: one state, its cause and the next action. The first rule that
+ * matches wins, so `RULES` is ordered by what the user needs to know first. Pure.
  */
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
@@ -9,30 +8,37 @@ import { down, failingOver, underWay } from './down.ts';
 import { directionOf, isLost, type Surveyed } from './facts.ts';
 import { moved, movedInPart, moving, placeInDoubt, stayed } from './moves.ts';
 
-const PROOF_AGE = minutes(30 * 24 * 60);
+const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
 
-const awaitsAnswer: Rule = (facts) => {
-  const asked = [conditionOf(facts, 'SourceIntact'), conditionOf(facts, 'Replicated')].find((condition) =>
-    hasReason(condition, 'MuchVanished', 'RecoveryPointsMissing', 'NamesElsewhere'),
+const confirmationRequired: Rule = (facts) => {
+  const unconfirmed = [conditionOf(facts, 'SourceIntact'), conditionOf(facts, 'Replicated')].find(
+    (condition) => hasReason(condition, 'MuchVanished', 'RecoveryPointsMissing', 'NamesElsewhere'),
   );
-  return asked && { urgency: 'Act', state: 'Waits for your answer', why: asked.message, next: 'answer it' };
+  return (
+    unconfirmed && {
+      urgency: 'Act',
+      state: 'Confirmation required',
+      why: unconfirmed.message,
+      next: 'review the message, then confirm or fix what it reports',
+    }
+  );
 };
 
 const notAccepted: Rule = (facts) => {
   const accepted = conditionOf(facts, 'Accepted');
   return accepted?.status === 'False'
-    ? { urgency: 'Broken', state: 'Spec refused', why: accepted.message, next: 'correct its spec' }
+    ? { urgency: 'Broken', state: 'Invalid spec', why: accepted.message, next: 'correct the spec' }
     : undefined;
 };
 
-/** Of one that has been copied the loss of its region is told first. */
+/** If the scenario has a recovery point, a failed region takes precedence over the suspension. */
 const suspended: Rule = ({ active, scenario: { spec, status } }) =>
   spec.suspend && !(isLost(active) && status.recoveryPoint !== undefined)
     ? {
         urgency: 'Look',
         state: 'Suspended',
-        why: 'nothing is copied, because spec.suspend is true',
-        next: 'set spec.suspend to false to protect it',
+        why: 'replication is paused because spec.suspend is true',
+        next: 'set spec.suspend to false to resume protection',
       }
     : undefined;
 
@@ -40,9 +46,9 @@ const recoveryLost: Rule = ({ recovery, scenario }) =>
   isLost(recovery)
     ? {
         urgency: 'Look',
-        state: 'Runs, not protected',
-        why: `its recovery region ${directionOf(scenario).to} is lost; copies go on when it is back`,
-        next: 'choose another recovery region if that takes long',
+        state: 'Running, not protected',
+        why: `recovery region ${directionOf(scenario).to} is down; replication resumes when it returns`,
+        next: 'if the outage lasts, choose another recovery region',
       }
     : undefined;
 
@@ -50,59 +56,60 @@ const noPointYet: Rule = (facts) => {
   const { recoveryPoint, replication } = facts.scenario.status;
   if (recoveryPoint !== undefined) return undefined;
   const replicated = conditionOf(facts, 'Replicated');
-  // The condition says what holds the next capture meanwhile, so it alone would hide that the last ones failed.
+  // While the next capture is held, the condition reports only that, which would hide the earlier failures.
   const hasFailed = replicated?.status === 'False' || (replication?.consecutiveFailures ?? 0) > 0;
   return hasFailed
     ? {
         urgency: 'Broken',
         state: 'No recovery point',
         why: replicated?.message ?? 'no capture has succeeded',
-        next: 'remove the cause',
+        next: 'fix the cause; captures are retried automatically',
       }
-    : { urgency: 'Busy', state: 'Being set up', why: 'the first recovery point is being made' };
+    : { urgency: 'Busy', state: 'Initializing', why: 'the first recovery point is being created' };
 };
 
-const notRecent: Rule = (facts) => {
-  const held = conditionOf(facts, 'Protected');
-  if (held?.status !== 'False') return undefined;
+const rpoExceeded: Rule = (facts) => {
+  const protection = conditionOf(facts, 'Protected');
+  if (protection?.status !== 'False') return undefined;
   const replicated = conditionOf(facts, 'Replicated');
-  const why = replicated === undefined || replicated.status === 'True' ? held.message : replicated.message;
-  return { urgency: 'Broken', state: 'RPO not held', why, next: 'remove what keeps it from being copied' };
+  const why =
+    replicated === undefined || replicated.status === 'True' ? protection.message : replicated.message;
+  return { urgency: 'Broken', state: 'RPO exceeded', why, next: 'fix the problem that blocks replication' };
 };
 
 const notFeasible: Rule = (facts) => {
   const feasible = conditionOf(facts, 'Feasible');
   if (feasible?.status !== 'False') return undefined;
   const remedy = facts.scenario.status.feasibility?.findings[0]?.remedy ?? 'see status.feasibility';
-  return { urgency: 'Broken', state: 'Would not recover as agreed', why: feasible.message, next: remedy };
+  return { urgency: 'Broken', state: 'Preflight checks failed', why: feasible.message, next: remedy };
 };
 
-const namesStuck: Rule = (facts) => {
+const dnsNotReady: Rule = (facts) => {
   const ready = conditionOf(facts, 'DNSReady');
   return ready?.status === 'False'
-    ? { urgency: 'Broken', state: 'Names would not move', why: ready.message, next: 'put the record right' }
+    ? { urgency: 'Broken', state: 'DNS not ready', why: ready.message, next: 'fix the DNS record' }
     : undefined;
 };
 
-const proofFailed: Rule = (facts) => {
+const drTestFailed: Rule = (facts) => {
   const proven = conditionOf(facts, 'Proven');
   return hasReason(proven, 'ProofFailed')
     ? {
         urgency: 'Broken',
         state: 'Last test failed',
         why: proven?.message ?? '',
-        next: 'remove the cause, and test it again',
+        next: 'fix the cause, then run the DR test again',
         remedy: 'Test',
       }
     : undefined;
 };
 
-const runs: Rule = ({ running }) =>
-  running && underWay(running, running.spec.kind === 'Test' ? 'Being tested' : 'Being restored');
+const testOrRestoreRunning: Rule = ({ running }) =>
+  running && underWay(running, running.spec.kind === 'Test' ? 'Testing' : 'Restoring');
 
-const dataLeftOut: Rule = (facts) => {
+const volumeDataUnprotected: Rule = (facts) => {
   const volumes = conditionOf(facts, 'VolumeDataProtected');
-  // These messages end with their fix.
+  // These messages already end with the remedy, so `next` is not set.
   const why = volumes?.message ?? '';
   if (hasReason(volumes, 'RestoreFailed')) return { urgency: 'Broken', state: 'Data restore failed', why };
   if (hasReason(volumes, 'RestoreNotVerified', 'LiveCopyNotAllowed'))
@@ -110,25 +117,30 @@ const dataLeftOut: Rule = (facts) => {
   return volumes?.status === 'False'
     ? {
         urgency: 'Look',
-        state: 'Data left out',
+        state: 'Volume data not replicated',
         why: volumes.message,
-        next: 'give these claims a way to be copied, or exclude them',
+        next: 'configure a replication method for these PVCs, or exclude them',
       }
     : undefined;
 };
 
-const notProven: Rule = (facts) => {
+const notTested: Rule = (facts) => {
   const { proven } = facts.scenario.status;
-  const next = { next: 'test it', remedy: 'Test' } as const;
+  const next = { next: 'run a DR test', remedy: 'Test' } as const;
   const at = fromRfc3339(proven?.at ?? '');
   if (at === undefined)
-    return { urgency: 'Look', state: 'Never tested', why: 'no test has brought it up yet', ...next };
+    return { urgency: 'Look', state: 'Never tested', why: 'no DR test has succeeded yet', ...next };
   const age = elapsed(at, facts.now);
-  if (age <= PROOF_AGE && !hasReason(conditionOf(facts, 'Proven'), 'ProofTooOld')) return undefined;
-  return { urgency: 'Look', state: 'Test overdue', why: `last proven ${daysOf(age)} ago`, ...next };
+  if (age <= MAX_DR_TEST_AGE && !hasReason(conditionOf(facts, 'Proven'), 'ProofTooOld')) return undefined;
+  return {
+    urgency: 'Look',
+    state: 'Test overdue',
+    why: `the last successful DR test was ${formatAge(age)} ago`,
+    ...next,
+  };
 };
 
-const daysOf = (age: number): string =>
+const formatAge = (age: number): string =>
   age < 86_400_000 ? formatDuration(millis(age)) : `${Math.floor(age / 86_400_000)}d`;
 
 const RULES: readonly Rule[] = [
@@ -139,25 +151,25 @@ const RULES: readonly Rule[] = [
   down,
   movedInPart,
   moved,
-  awaitsAnswer,
+  confirmationRequired,
   notAccepted,
   recoveryLost,
   noPointYet,
-  notRecent,
+  rpoExceeded,
   notFeasible,
-  namesStuck,
-  // Before the last test: a new one is what that asked for.
-  runs,
-  proofFailed,
-  dataLeftOut,
-  notProven,
+  dnsNotReady,
+  // A running DR test takes precedence over a failed one, whose remedy is to test again.
+  testOrRestoreRunning,
+  drTestFailed,
+  volumeDataUnprotected,
+  notTested,
   stayed,
 ];
 
 export function assess(facts: Surveyed): Assessment {
   for (const rule of RULES) {
-    const found = rule(facts);
-    if (found !== undefined) return found;
+    const assessment = rule(facts);
+    if (assessment !== undefined) return assessment;
   }
   return { urgency: 'Fine', state: 'Protected' };
 }

@@ -1,23 +1,23 @@
-/** What is said of a scenario, and what a rule that says it is made of. Pure. */
+/** The result of assessing a scenario, and helpers for the rules that produce it. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
 import type { Surveyed } from './facts.ts';
 
-/** Most urgent first. `Act`: a person is needed now. `Broken`: what was agreed would not be held. */
+/** Most urgent first. `Act`: the user must act now. `Broken`: a recovery would miss its objectives. */
 export const URGENCIES = ['Act', 'Broken', 'Busy', 'Moved', 'Look', 'Fine'] as const;
 export type Urgency = (typeof URGENCIES)[number];
 
 export interface Assessment {
   readonly urgency: Urgency;
-  /** In a few words, the same for the same cause. */
+  /** A short label. The same cause always gives the same label. */
   readonly state: string;
   readonly why?: string;
-  /** What a person can do. */
+  /** The next action for the user. */
   readonly next?: string;
-  /** The kind of DRExecution that does it, when one does. */
+  /** The kind of DRExecution that performs the next action, if any. */
   readonly remedy?: 'Failover' | 'Test';
-  /** Name of the DRExecution that it is about. */
+  /** The name of the DRExecution that the assessment refers to. */
   readonly execution?: string;
 }
 

@@ -1,4 +1,4 @@
-/** Rules for a scenario whose region is lost, and for one that is failed over, which may be why nobody has to act. Pure. */
+/** Assessment rules for a scenario whose region has failed or whose failover is in progress. Pure. */
 import { findCondition } from '../conditions.ts';
 import { firstFew } from '../first-few.ts';
 import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
@@ -9,7 +9,10 @@ import { timeToDecide } from './figures.ts';
 export const failingOver: Rule = ({ running }) =>
   running?.spec.kind === 'Failover' ? onItsWay(running, 'Failing over') : undefined;
 
-/** Of a move, which may need a person. @param state once it has begun */
+/**
+ * Assesses a move that has not ended, and that may be blocked until the user acts.
+ * @param state the label to show once the move has started
+ */
 export function onItsWay(running: NonNullable<Surveyed['running']>, state: string): Assessment {
   const { status, name } = running;
   if (
@@ -18,7 +21,7 @@ export function onItsWay(running: NonNullable<Surveyed['running']>, state: strin
   )
     return {
       urgency: 'Act',
-      state: 'Waits for your approval',
+      state: 'Approval required',
       why: status.message ?? name,
       next: `approve ${name}`,
       execution: name,
@@ -26,9 +29,9 @@ export function onItsWay(running: NonNullable<Surveyed['running']>, state: strin
   if (findCondition(status.conditions ?? [], 'Admitted')?.reason === 'FailoversPerHour')
     return {
       urgency: 'Act',
-      state: 'Down, held by the limit of the hour',
+      state: 'Down, hourly failover limit reached',
       why: status.message ?? name,
-      next: `cancel ${name} and fail over by hand, or wait for its turn`,
+      next: `cancel ${name} and fail over manually, or wait until the limit allows it to start`,
       execution: name,
     };
   const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
@@ -38,20 +41,20 @@ export function onItsWay(running: NonNullable<Surveyed['running']>, state: strin
         urgency: 'Act',
         state: `${state}, with failed steps`,
         why: `failed: ${firstFew(failed, 3)}`,
-        next: `see why in DRExecution ${name}; the other steps go on`,
+        next: `check the errors in DRExecution ${name}; the other steps continue`,
         execution: name,
       };
 }
 
-/** @param state once it has begun */
+/** @param state the label to show once the execution has started */
 export function underWay(
   { name, spec, status }: NonNullable<Surveyed['running']>,
   state: string,
 ): Assessment {
-  const { phase = 'Pending', progress, message = 'waits for its turn' } = status;
+  const { phase = 'Pending', progress, message = 'queued' } = status;
   return {
     urgency: 'Busy',
-    state: phase === 'Pending' ? `${spec.kind} is next` : state,
+    state: phase === 'Pending' ? `${spec.kind} pending` : state,
     why: progress === undefined ? `${name}: ${message}` : `${name}: ${progress} steps`,
     execution: name,
   };
@@ -64,27 +67,27 @@ export const down: Rule = (facts) => {
   if (isMoved(scenario))
     return {
       urgency: 'Act',
-      state: 'Down again',
-      why: `${region}, where it was failed over to, is lost, and it was not protected there`,
-      next: `bring ${region} back, or what is left in ${directionOf(scenario).from}`,
+      state: 'Down after failover',
+      why: `${region} is down, and the application was not protected after it moved there`,
+      next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
     };
   if (scenario.status.recoveryPoint === undefined)
     return {
       urgency: 'Act',
-      state: 'Down, nothing to recover from',
-      why: `${region} is lost, and there is no verified recovery point`,
-      next: `bring ${region} back, or fail over to a point that was not verified, by its name`,
+      state: 'Down, no recovery point',
+      why: `${region} is down, and there is no verified recovery point`,
+      next: `bring ${region} back, or fail over to an unverified recovery point by specifying its name`,
     };
-  return failedToo(facts) ?? beginsByItself(facts) ?? waits(facts);
+  return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
 };
 
-/** Before the condition, which says of a failover that it was started, whatever came of it. */
-const failedToo: Rule = (facts) => {
+/** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */
+const failoverFailed: Rule = (facts) => {
   const { active, failed } = facts;
   const [lost, started] = [active?.status.failingSince, failed?.status.startedAt].map((time = '') =>
     fromRfc3339(time),
   );
-  // One that failed before has nothing to do with it.
+  // A failover that started before this outage is unrelated to it.
   if (
     failed?.spec.kind !== 'Failover' ||
     lost === undefined ||
@@ -94,41 +97,41 @@ const failedToo: Rule = (facts) => {
     return undefined;
   return {
     urgency: 'Act',
-    state: 'Down, its failover failed',
-    why: `${failed.name}: ${failed.status.message ?? 'it failed'}`,
-    next: `remove the cause, and ${failOver(facts)}`,
+    state: 'Down, failover failed',
+    why: `${failed.name}: ${failed.status.message ?? 'failed'}`,
+    next: `fix the cause, then ${failoverAdvice(facts)}`,
     remedy: 'Failover',
     execution: failed.name,
   };
 };
 
-const beginsByItself: Rule = (facts) => {
+const automaticFailoverStarting: Rule = (facts) => {
   const automatic = conditionOf(facts, 'AutomaticFailover');
   return hasReason(automatic, 'Armed', 'FailoverStarted')
-    ? { urgency: 'Busy', state: 'Down, failover begins', why: automatic?.message ?? '' }
+    ? { urgency: 'Busy', state: 'Down, failover starting', why: automatic?.message ?? '' }
     : undefined;
 };
 
-function waits(facts: Surveyed): Assessment {
-  const held = heldBy(facts);
+function manualFailoverRequired(facts: Surveyed): Assessment {
+  const blocker = heldBy(facts);
   return {
     urgency: 'Act',
-    state: held === undefined ? 'Down, waits for you' : 'Down, held by a rule',
-    why: held ?? `${activeRegionOf(facts.scenario)} is lost, and failover is by hand`,
-    next: failOver(facts),
+    state: blocker === undefined ? 'Down, failover required' : 'Down, automatic failover blocked',
+    why: blocker ?? `${activeRegionOf(facts.scenario)} is down, and failover is manual`,
+    next: failoverAdvice(facts),
     remedy: 'Failover',
   };
 }
 
-/** Of a scenario whose region is lost: why its failover does not start by itself, though it was to. */
+/** Why automatic failover is configured but has not started, for a scenario whose region has failed. */
 export function heldBy(facts: Surveyed): string | undefined {
   const automatic = conditionOf(facts, 'AutomaticFailover');
   return hasReason(automatic, 'ManualMode', 'Armed', 'FailoverStarted') ? undefined : automatic?.message;
 }
 
-function failOver(facts: Surveyed): string {
+function failoverAdvice(facts: Surveyed): string {
   const left = timeToDecide(facts);
   const inTime =
-    left > 0 ? `within ${formatDuration(left)} to keep the RTO` : 'now: the RTO can no longer be kept';
+    left > 0 ? `within ${formatDuration(left)} to meet the RTO` : 'now: the RTO can no longer be met';
   return `fail over to ${directionOf(facts.scenario).to} ${inTime}`;
 }

@@ -1,4 +1,4 @@
-/** What an overview is made of: objects of the objective cluster as they were read, and the moment of it. */
+/** The inputs of an overview: objects read from the objective cluster, and the time of the read. Pure. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
@@ -13,7 +13,9 @@ interface Named {
 }
 
 export interface ScenarioObject extends Named {
-  /** As it is written, wherever it runs. */
+  /** Distinguishes the scenario from a deleted one of the same name. */
+  readonly uid?: string | undefined;
+  /** The spec as written. Its regions are not swapped when replication is reversed. */
   readonly spec: DRScenarioSpec;
   readonly status: DRScenarioStatus;
 }
@@ -32,28 +34,28 @@ export interface OverviewFacts {
   readonly now: Instant;
   readonly regions: readonly RegionObject[];
   readonly scenarios: readonly ScenarioObject[];
-  /** Of these scenarios: at least the last of each, unless it went well. */
+  /** Includes at least the last execution of each scenario, unless that succeeded. */
   readonly executions: readonly ExecutionObject[];
 }
 
-/** What there is to know of one scenario. */
+/** One scenario together with its regions and its last execution. */
 export interface Surveyed {
   readonly now: Instant;
   readonly scenario: ScenarioObject;
   /** The region where it runs; undefined when there is no RegionHealth of that name. */
   readonly active: RegionObject | undefined;
   readonly recovery: RegionObject | undefined;
-  /** That has not ended. */
+  /** The last execution, if it has not ended. */
   readonly running: ExecutionObject | undefined;
-  /** The last execution, when that was a move which did not succeed. */
+  /** The last execution, if it was a move that did not succeed. */
   readonly failed: ExecutionObject | undefined;
 }
 
-/** Whether it has left its home, and is copied there. */
+/** Whether replication is reversed: from the recovery region to the primary region. */
 export const isReversed = ({ spec, status }: ScenarioObject): boolean =>
   reversalOf(spec, status.placement) !== undefined;
 
-/** From which region it is copied to which. */
+/** The current direction of replication. */
 export function directionOf(scenario: ScenarioObject): { readonly from: string; readonly to: string } {
   const [home, away] = [scenario.spec.source.region, scenario.spec.recovery.region];
   return isReversed(scenario) ? { from: away, to: home } : { from: home, to: away };
@@ -63,36 +65,38 @@ export function directionOf(scenario: ScenarioObject): { readonly from: string; 
 export const activeRegionOf = (scenario: ScenarioObject): string =>
   scenario.status.activeRegion ?? directionOf(scenario).from;
 
-/** Whether it runs elsewhere than where it is protected. */
+/** Whether the application runs in a region that it is not replicated from, and is therefore unprotected. */
 export const isMoved = (scenario: ScenarioObject): boolean =>
   activeRegionOf(scenario) !== directionOf(scenario).from;
 
 export const isLost = (region: RegionObject | undefined): boolean => region?.status.verdict === 'Failed';
 
 export function survey(scenario: ScenarioObject, { now, regions, executions }: OverviewFacts): Surveyed {
-  const region = (name: string) => regions.find((one) => one.name === name);
-  // Only the one that the scenario names: not everybody reads all of them, and all are to be told the same.
+  const region = (name: string) => regions.find((candidate) => candidate.name === name);
+  // Use only the execution named in the status. Not every caller lists all executions, and all must get the same result.
   const { lastExecution } = scenario.status;
   const named = lastExecution && byName(executions).get(`${scenario.namespace}/${lastExecution.name}`);
   const last = named?.spec.scenario === scenario.name ? named : undefined;
-  const isOver = last !== undefined && hasEnded(last);
+  const hasLastEnded = last !== undefined && hasEnded(last);
   return {
     now,
     scenario,
     active: region(activeRegionOf(scenario)),
     recovery: region(directionOf(scenario).to),
-    running: isOver ? undefined : last,
-    failed: isOver && moves(last.spec.kind) && last.status.phase !== 'Succeeded' ? last : undefined,
+    running: hasLastEnded ? undefined : last,
+    failed: hasLastEnded && moves(last.spec.kind) && last.status.phase !== 'Succeeded' ? last : undefined,
   };
 }
 
 const indexes = new WeakMap<readonly ExecutionObject[], ReadonlyMap<string, ExecutionObject>>();
 
-/** Made once for a list: each of many scenarios asks for one of many executions. */
+/** Indexes a list once, because each of many scenarios looks up one of many executions. */
 function byName(executions: readonly ExecutionObject[]): ReadonlyMap<string, ExecutionObject> {
-  const known = indexes.get(executions);
-  if (known !== undefined) return known;
-  const made = new Map(executions.map((one) => [`${one.namespace}/${one.name}`, one]));
-  indexes.set(executions, made);
-  return made;
+  const cached = indexes.get(executions);
+  if (cached !== undefined) return cached;
+  const index = new Map(
+    executions.map((execution) => [`${execution.namespace}/${execution.name}`, execution]),
+  );
+  indexes.set(executions, index);
+  return index;
 }

@@ -41,29 +41,29 @@ const surveyed = (
 
 it.each<[string, Surveyed, string, object]>([
   [
-    'the newest verified point, with the claims that it lacks by name',
+    'the newest verified point, and names the PVCs without data',
     surveyed(),
     'latest',
     { point: 'new', lossMillis: 60_000, emptyClaims: 1, emptyClaimNames: ['shop/db'], source: 'Serves' },
   ],
   [
-    'an older one, whose claims are only counted',
+    'an older point, and only counts the PVCs without data',
     surveyed({}, 'Failed'),
     'old',
     { point: 'old', lossMillis: 3_600_000, emptyClaims: 2, emptyClaimNames: [], source: 'Lost' },
   ],
   [
-    'none, and why',
+    'why no point is eligible',
     surveyed({}, 'Unreachable'),
     'other',
     { noPoint: expect.stringContaining('other of shop does not exist'), source: 'Unknown' },
   ],
   [
-    'that it was done already',
+    'that the application has already moved',
     surveyed({ activeRegion: 'eu-north' }),
     'latest',
     { from: 'eu-west', to: 'eu-north', source: 'Left' },
   ],
-])('a preview of a failover says %s', (_, facts, wanted, expected) => {
+])('the failover preview reports %s', (_, facts, wanted, expected) => {
   expect(previewFailover(facts, wanted)).toMatchObject(expected);
 });

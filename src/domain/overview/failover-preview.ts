@@ -1,4 +1,4 @@
-/** What a failover would do now, for whoever is about to start one. Pure. */
+/** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 import { choosePoint } from '../execution/choose-point.ts';
 import { oriented } from '../fencing/reverse.ts';
 import { claimsOf } from '../protection/data-at-risk.ts';
@@ -10,42 +10,42 @@ import { lossWith } from './figures.ts';
 export interface FailoverPreview {
   readonly from: string;
   readonly to: string;
-  /** The recovery point that it would take; absent when none is known that may be taken. */
+  /** The recovery point that would be restored. Absent if none is eligible. */
   readonly point?: string;
-  /** Why that is so, and what to do. */
+  /** Why no recovery point is eligible, and what to do. */
   readonly noPoint?: string;
-  /** Absent without a point, and where its clock was ahead. */
+  /** Absent without a recovery point, or if its timestamp is in the future because of clock skew. */
   readonly lossMillis?: Millis;
-  /** Volume claims that would come back empty: so many, and those whose names are known. */
+  /** The number of PVCs that would be restored empty. `emptyClaimNames` lists those whose names are known. */
   readonly emptyClaims: number;
   readonly emptyClaimNames: readonly string[];
   /**
-   * `Serves`: what users change from now on is lost too, and two copies would run. `Lost`: it is judged failed.
-   * `Unknown`: it may serve. `Left`: the application runs in the recovery region already.
+   * The state of the source region. `Serves`: new writes are lost too, and two instances would run. `Lost`: it is
+   * marked Failed. `Unknown`: it may still serve. `Left`: the application already runs in the recovery region.
    */
   readonly source: 'Serves' | 'Lost' | 'Unknown' | 'Left';
-  /** Antipode closes the source afterwards, as soon as that answers. */
+  /** Set if Antipode will fence the source region as soon as it is reachable. */
   readonly closes?: true;
 }
 
-/** @param recoveryPoint its name, or `latest` */
+/** @param recoveryPoint the name of a recovery point, or `latest` */
 export function previewFailover(facts: Surveyed, recoveryPoint: string): FailoverPreview {
   const { scenario } = facts;
   const { recoveryPoints = [] } = scenario.status;
   const { from, to } = directionOf(scenario);
-  const wanted = { scenario: scenario.name, recoveryPoint, sourceRegion: from, recoveryRegion: to };
-  const choice = choosePoint(wanted, recoveryPoints, undefined);
+  const request = { scenario: scenario.name, recoveryPoint, sourceRegion: from, recoveryRegion: to };
+  const choice = choosePoint(request, recoveryPoints, undefined);
   const closes = conditionOf(facts, 'Closable')?.status === 'True';
-  const both = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
+  const common = { from, to, source: sourceOf(facts), ...(closes && { closes }) };
   if (choice.kind === 'none')
-    return { ...both, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
+    return { ...common, noPoint: choice.message, emptyClaims: 0, emptyClaimNames: [] };
   const { point } = choice;
   const loss = lossWith(point, facts);
   return {
-    ...both,
+    ...common,
     point: point.name,
     ...(loss === undefined ? {} : { lossMillis: loss }),
-    ...emptyOf(point.name, facts),
+    ...emptyPvcsOf(point.name, facts),
   };
 }
 
@@ -56,8 +56,8 @@ function sourceOf({ active, scenario }: Surveyed): FailoverPreview['source'] {
   return verdict === 'Healthy' || verdict === 'Degraded' ? 'Serves' : 'Unknown';
 }
 
-/** The status names the claims of the newest point only; of others it has counts. */
-function emptyOf(
+/** The status lists PVC names only for the newest recovery point. For older points it has only counts. */
+function emptyPvcsOf(
   name: string,
   { scenario: { spec, status } }: Surveyed,
 ): Pick<FailoverPreview, 'emptyClaims' | 'emptyClaimNames'> {

@@ -15,8 +15,11 @@ import { judgeAll } from './overview.ts';
 
 const verified = { ...point, verifiedAt: ago(290) };
 const usable: DRScenarioStatus = { recoveryPoint: verified, recoveryPoints: [verified] };
-const shop = (status: DRScenarioStatus = {}, told: readonly Told[] = [], name = 'shop'): ScenarioObject =>
-  aScenario({ ...usable, ...status }, told, name);
+const shop = (
+  status: DRScenarioStatus = {},
+  conditions: readonly Told[] = [],
+  name = 'shop',
+): ScenarioObject => aScenario({ ...usable, ...status }, conditions, name);
 const due = (
   scenarios: readonly ScenarioObject[],
   executions: readonly ExecutionObject[] = [],
@@ -26,7 +29,7 @@ const due = (
   return failoversDue(judgeAll(facts), facts);
 };
 
-it('has who waits for a person to fail it over, with the least time left first', () => {
+it('lists scenarios that need a manual failover, with the least time left first', () => {
   const scenarios = [
     shop(),
     shop({ rto: { predictedP95Millis: 300_000 } }, [], 'slow'),
@@ -38,7 +41,7 @@ it('has who waits for a person to fail it over, with the least time left first',
   expect(due(scenarios, [], regions())).toEqual([]);
 });
 
-it('leaves out whose failover runs, though a step of it failed', () => {
+it('omits a scenario whose failover is running, even with a failed step', () => {
   const steps = [{ id: 'dns/a', kind: 'DNS', phase: 'Failed' } as const];
 
   expect(due([shop()], [anExecution('Failover', { phase: 'Running', steps })])).toEqual([]);
@@ -52,35 +55,34 @@ interface Row {
   readonly when: string;
   readonly against: string | undefined;
   readonly status?: DRScenarioStatus;
-  readonly told?: readonly Told[];
+  readonly conditions?: readonly Told[];
   readonly executions?: readonly ExecutionObject[];
   readonly seen?: readonly RegionObject[];
 }
 const rows: readonly Row[] = [
-  { when: 'all is well but its region', against: undefined },
+  { when: 'only its region is down', against: undefined },
   {
-    when: 'a safety rule holds it',
-    told: [['AutomaticFailover', 'FailoverDenied']],
+    when: 'a safety rule blocks it',
+    conditions: [['AutomaticFailover', 'FailoverDenied']],
     against: 'words of FailoverDenied',
   },
   {
-    when: 'it has no point that may be taken',
+    when: 'it has no eligible recovery point',
     status: { recoveryPoint: undefined, recoveryPoints: [] },
-    against:
-      'shop has no verified recovery point yet: there is nothing to restore; see its condition Protected',
+    against: expect.stringContaining('shop has no verified recovery point'),
   },
   {
     when: 'it would lose more than twice its RPO',
     status: { recoveryPoint: late, recoveryPoints: [late] },
-    against: '11m20s would be lost, more than the 10m of failover.maxDataLoss',
+    against: '11m20s of data would be lost, which exceeds failover.maxDataLoss (10m)',
   },
   {
-    when: 'its recovery region does not answer',
+    when: 'its recovery region is unreachable',
     seen: north({ verdict: 'Unreachable', message: 'no route' }),
-    against: 'its recovery region north is Unreachable: no route',
+    against: 'recovery region north is Unreachable: no route',
   },
   {
-    when: 'nothing runs in its recovery region that could have answered a probe',
+    when: 'no probe has passed yet in its recovery region',
     seen: north({
       verdict: 'Unknown',
       conditions: [
@@ -103,18 +105,25 @@ const rows: readonly Row[] = [
     against: 'run: db did not start',
   },
   {
-    when: 'objects are put back',
+    when: 'a Restore is running',
     executions: [anExecution('Restore', { phase: 'Running' })],
-    against: 'run is not over',
+    against: 'run is still running',
   },
-  { when: 'it is tested', executions: [anExecution('Test', { phase: 'Running' })], against: undefined },
   {
-    when: 'much had vanished from its source',
-    told: [['SourceIntact', 'MuchVanished']],
+    when: 'a DR test is running',
+    executions: [anExecution('Test', { phase: 'Running' })],
+    against: undefined,
+  },
+  {
+    when: 'a mass deletion was detected',
+    conditions: [['SourceIntact', 'MuchVanished']],
     against: 'words of MuchVanished',
   },
 ];
 
-it.each(rows)('when $when, against it speaks: $against', ({ status, told, executions, seen, against }) => {
-  expect(due([shop(status, told)], executions, seen)).toMatchObject([{ against }]);
-});
+it.each(rows)(
+  'reports the concern, if any, when $when',
+  ({ status, conditions, executions, seen, against }) => {
+    expect(due([shop(status, conditions)], executions, seen)).toMatchObject([{ against }]);
+  },
+);

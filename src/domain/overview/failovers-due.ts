@@ -1,6 +1,6 @@
 /**
- * Scenarios whose region is lost and that wait for a person to fail them over, for whoever starts
- * many at once: what each would lose, and why one should be looked at before it goes along. Pure.
+ * Lists the scenarios whose region has failed and that need a manual failover, for the bulk failover dialog. Each
+ * entry has the expected data loss and any reason to review the scenario first. Pure.
  */
 import { findCondition } from '../conditions.ts';
 import { lossAllowed } from '../protection/loss-allowed.ts';
@@ -12,56 +12,59 @@ import { type FailoverPreview, previewFailover } from './failover-preview.ts';
 import { type Judged, type ScenarioLine } from './overview.ts';
 
 export interface FailoverDue extends Judged {
-  /** Of its newest verified point. */
+  /** The preview for the newest verified recovery point. */
   readonly preview: FailoverPreview;
-  /** Why it is not to be failed over without a look at it; undefined when nothing speaks against it. */
+  /** Why the scenario should be reviewed before its failover. Undefined if there is no concern. */
   readonly against: string | undefined;
 }
 
-/** In the order of `all`, which are judged by the same facts. */
+/** Keeps the order of `all`, which must have been assessed from the same `facts`. */
 export const failoversDue = (all: readonly Judged[], facts: OverviewFacts): readonly FailoverDue[] =>
   all.flatMap((judged) => {
     const surveyed = survey(judged.scenario, facts);
     if (!isDue(surveyed, judged.line)) return [];
     const preview = previewFailover(surveyed, 'latest');
-    return [{ ...judged, preview, against: whyAgainst(surveyed, judged.line, preview) }];
+    return [{ ...judged, preview, against: findConcern(surveyed, judged.line, preview) }];
   });
 
 const isDue = ({ active, scenario, running }: Surveyed, { urgency }: ScenarioLine): boolean =>
   urgency === 'Act' && isLost(active) && !isMoved(scenario) && running?.spec.kind !== 'Failover';
 
-/** What would keep it from coming back is said before what would only cost more than was agreed. */
-function whyAgainst(facts: Surveyed, line: ScenarioLine, preview: FailoverPreview): string | undefined {
-  const vanished = conditionOf(facts, 'SourceIntact');
+/** Problems that would prevent recovery take precedence over those that would only miss an objective. */
+function findConcern(facts: Surveyed, line: ScenarioLine, preview: FailoverPreview): string | undefined {
+  const sourceIntact = conditionOf(facts, 'SourceIntact');
   return (
     preview.noPoint ??
-    unwellRecovery(facts) ??
-    busyWith(facts) ??
-    // Of a failover that failed after the region was lost.
+    unhealthyRecoveryRegion(facts) ??
+    conflictingExecution(facts) ??
+    // The line names an execution only if a failover failed during this outage.
     (line.execution === undefined ? undefined : line.why) ??
     heldBy(facts) ??
-    (hasReason(vanished, 'MuchVanished') ? vanished?.message : undefined) ??
-    tooMuchLost(facts, preview)
+    (hasReason(sourceIntact, 'MuchVanished') ? sourceIntact?.message : undefined) ??
+    excessiveDataLoss(facts, preview)
   );
 }
 
-/** A test gives way. */
-const busyWith = ({ running }: Surveyed): string | undefined =>
-  running === undefined || running.spec.kind === 'Test' ? undefined : `${running.name} is not over`;
+/** A running DR test does not count, because a failover preempts it. */
+const conflictingExecution = ({ running }: Surveyed): string | undefined =>
+  running === undefined || running.spec.kind === 'Test' ? undefined : `${running.name} is still running`;
 
-function unwellRecovery({ recovery, scenario }: Surveyed): string | undefined {
-  const { verdict = 'Unknown', message = 'nothing is known of it', conditions = [] } = recovery?.status ?? {};
-  // Where nothing runs yet, no probe can have passed: that alone speaks against nothing.
-  const isUnproven = findCondition(conditions, 'Healthy')?.reason === 'NoProbePassedYet';
-  if (verdict === 'Healthy' || verdict === 'Degraded' || isUnproven) return undefined;
-  return `its recovery region ${directionOf(scenario).to} is ${verdict}: ${message}`;
+function unhealthyRecoveryRegion({ recovery, scenario }: Surveyed): string | undefined {
+  const { verdict = 'Unknown', message = 'no health data', conditions = [] } = recovery?.status ?? {};
+  // No probe can pass in a region where nothing runs yet, so that alone is no concern.
+  const hasNoProbeYet = findCondition(conditions, 'Healthy')?.reason === 'NoProbePassedYet';
+  if (verdict === 'Healthy' || verdict === 'Degraded' || hasNoProbeYet) return undefined;
+  return `recovery region ${directionOf(scenario).to} is ${verdict}: ${message}`;
 }
 
-function tooMuchLost({ scenario: { spec } }: Surveyed, { lossMillis }: FailoverPreview): string | undefined {
+function excessiveDataLoss(
+  { scenario: { spec } }: Surveyed,
+  { lossMillis }: FailoverPreview,
+): string | undefined {
   const allowed = lossAllowed(spec);
   if (lossMillis === undefined)
-    return 'what it would lose is not known: the clock that dated its point was ahead';
+    return 'the data loss is unknown: the recovery point has a timestamp in the future (clock skew)';
   return lossMillis > allowed
-    ? `${formatDuration(lossMillis)} would be lost, more than the ${formatDuration(allowed)} of failover.maxDataLoss`
+    ? `${formatDuration(lossMillis)} of data would be lost, which exceeds failover.maxDataLoss (${formatDuration(allowed)})`
     : undefined;
 }

@@ -1,41 +1,66 @@
-/** What a loss of its region would cost a scenario now, beside what was agreed. */
+/** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../time.ts';
 import { isLost, isMoved, type Surveyed } from './facts.ts';
 
 export interface Figures {
   /**
-   * What would be lost now; of a region that is lost already, what is; after a failover, what that lost. Absent
-   * without a recovery point, and where the clock that dated it was ahead.
+   * The data that would be lost now, or that was lost if the region has already failed. Absent without a recovery
+   * point, or if the point's timestamp is in the future. With `unreplicated`, the time since the application moved.
    */
   readonly lossMillis?: Millis;
   readonly rpoMillis: Millis;
   /**
-   * What 19 of 20 failovers would not exceed, or the one that runs has taken already; after one, what it took.
-   * Absent while nothing is known.
+   * The predicted 95th percentile of the recovery time, or the elapsed time of a running failover if that is longer.
+   * Absent without a prediction, and with `unreplicated`, because no failover is possible then.
    */
   readonly recoveryMillis?: Millis;
   readonly rtoMillis: Millis;
+  /** Set if the application has moved and nothing is replicated from the region where it now runs. */
+  readonly unreplicated?: true;
+  /** With `unreplicated`, the measured results of the failover that moved the application. */
+  readonly lastFailover?: FailoverResult;
+}
+
+export interface FailoverResult {
+  readonly lossMillis: Millis;
+  readonly recoveryMillis: Millis;
 }
 
 export function figuresOf(facts: Surveyed): Figures {
   const { spec, status } = facts.scenario;
-  const { loss, recovery } = isMoved(facts.scenario)
-    ? achieved(facts)
-    : { loss: status.recoveryPoint && lossWith(status.recoveryPoint, facts), recovery: recoveryOf(facts) };
-  return {
-    ...(loss === undefined ? {} : { lossMillis: millis(loss) }),
+  const objectives = {
     rpoMillis: parseDuration(spec.objectives.rpo) ?? millis(0),
-    ...(recovery === undefined ? {} : { recoveryMillis: millis(recovery) }),
     rtoMillis: parseDuration(spec.objectives.rto) ?? millis(0),
+  };
+  if (isMoved(facts.scenario)) return { ...unreplicatedFigures(facts), ...objectives };
+  const loss = status.recoveryPoint && lossWith(status.recoveryPoint, facts);
+  const recovery = recoveryOf(facts);
+  return {
+    ...(loss === undefined ? {} : { lossMillis: loss }),
+    ...(recovery === undefined ? {} : { recoveryMillis: millis(recovery) }),
+    ...objectives,
   };
 }
 
-/** The figures of the status are those of the last failover, which a planned move leaves as they are. */
-const achieved = ({ scenario: { status } }: Surveyed) =>
-  status.placement?.departure?.lossless === true
-    ? { loss: 0, recovery: undefined }
-    : { loss: status.rpo?.achievedMillis, recovery: status.rto?.achievedMillis };
+/** Every write since the move exists only in the active region. */
+function unreplicatedFigures(facts: Surveyed): Pick<Figures, 'lossMillis' | 'unreplicated' | 'lastFailover'> {
+  const movedAt = fromRfc3339(facts.scenario.status.placement?.startedAt ?? '');
+  const lastFailover = lastFailoverResult(facts);
+  return {
+    ...(movedAt === undefined ? {} : { lossMillis: millis(Math.max(0, elapsed(movedAt, lossEnds(facts)))) }),
+    unreplicated: true,
+    ...(lastFailover && { lastFailover }),
+  };
+}
+
+/** Undefined after a planned move, which leaves the results of an earlier failover in the status. */
+export function lastFailoverResult({ scenario: { status } }: Surveyed): FailoverResult | undefined {
+  const [loss, recovery] = [status.rpo?.achievedMillis, status.rto?.achievedMillis];
+  if (status.placement?.departure?.lossless === true || loss === undefined || recovery === undefined)
+    return undefined;
+  return { lossMillis: millis(loss), recoveryMillis: millis(recovery) };
+}
 
 function recoveryOf({ now, scenario, running }: Surveyed): number | undefined {
   const predicted = scenario.status.rto?.predictedP95Millis;
@@ -45,20 +70,20 @@ function recoveryOf({ now, scenario, running }: Surveyed): number | undefined {
   return Math.max(predicted ?? 0, elapsed(began, now));
 }
 
-/** @returns undefined where the clock that dated the point was ahead */
+/** @returns undefined if the point's timestamp is in the future because of clock skew */
 export function lossWith(point: DatedPoint, facts: Surveyed): Millis | undefined {
   const current = currentAsOf(point);
   if (current === undefined || isAhead(elapsed(current, facts.now))) return undefined;
   return millis(Math.max(0, elapsed(current, lossEnds(facts))));
 }
 
-/** Until when what is written is lost: a region that is lost takes nothing any more. */
+/** The end of the data loss window. A failed region accepts no more writes, so the window ends at the failure. */
 export function lossEnds({ now, active }: Surveyed): Instant {
   const { failingSince, verdictSince = '' } = active?.status ?? {};
   return (isLost(active) ? fromRfc3339(failingSince ?? verdictSince) : undefined) ?? now;
 }
 
-/** How long a person may still think before the RTO is out of reach; negative when it is. */
+/** The time left to start a failover that still meets the RTO. Negative once it is too late. */
 export function timeToDecide({ now, active, scenario: { spec, status } }: Surveyed): Millis {
   const rto = parseDuration(spec.objectives.rto) ?? 0;
   const since = fromRfc3339(active?.status.verdictSince ?? '') ?? now;

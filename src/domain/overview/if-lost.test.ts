@@ -2,7 +2,7 @@ import { expect, it } from 'vitest';
 import { ago, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import { ifLost, isRecoverable } from './if-lost.ts';
 
-it('counts who would wait for a person, who of them could not come back, and names the largest loss', () => {
+it('counts the scenarios that would need action or be unrecoverable, and names the largest loss', () => {
   const scenarios = [
     aScenario(),
     aScenario(
@@ -23,7 +23,8 @@ it('counts who would wait for a person, who of them could not come back, and nam
   expect(ifLost('north', facts)).toEqual({ scenarios: 0, waiting: 0, forGood: 0 });
 });
 
-it('takes nothing for recoverable that would come back without its data', () => {
+it('does not count a scenario as recoverable if it has moved or would lose its volume data', () => {
+  expect(isRecoverable(aScenario({ activeRegion: 'north' }))).toBe(false);
   expect(isRecoverable(aScenario())).toBe(true);
   expect(isRecoverable(aScenario({}, [['VolumeDataProtected', 'VolumeDataNotCopied']]))).toBe(false);
 });

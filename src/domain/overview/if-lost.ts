@@ -1,4 +1,4 @@
-/** What the loss of a region, now, would mean for the scenarios that run there. Pure. */
+/** Predicts the impact of a region failure on the scenarios that run in that region. Pure. */
 import { findCondition } from '../conditions.ts';
 import { type Millis, toRfc3339 } from '../time.ts';
 import { activeRegionOf, isMoved, type OverviewFacts, type ScenarioObject, survey } from './facts.ts';
@@ -6,41 +6,45 @@ import { lineOf } from './overview.ts';
 
 export interface IfLost {
   readonly scenarios: number;
-  /** Those that would wait for a person. */
+  /** The number of scenarios that would need user action. */
   readonly waiting: number;
-  /** Those of them that could not be brought back: without a recovery point, or failed over already. */
+  /** The number of scenarios that could not be recovered: they have no recovery point, or have already moved. */
   readonly forGood: number;
-  /** The largest loss of the others, and whose it is. */
+  /** The recoverable scenario with the largest data loss. */
   readonly worst?: { readonly name: string; readonly lossMillis: Millis };
 }
 
-/** They are judged as they would be then, so that it says now what would be said at night. */
+/** Assesses the scenarios as if the region had failed, so the prediction matches what a real outage would show. */
 export function ifLost(region: string, facts: OverviewFacts): IfLost {
   const at = toRfc3339(facts.now);
   const lost = { verdict: 'Failed', verdictSince: at, failingSince: at } as const;
-  const then: OverviewFacts = {
+  const afterFailure: OverviewFacts = {
     ...facts,
-    regions: facts.regions.map((one) =>
-      one.name === region ? { name: region, status: { ...one.status, ...lost } } : one,
+    regions: facts.regions.map((item) =>
+      item.name === region ? { name: region, status: { ...item.status, ...lost } } : item,
     ),
   };
-  const there = facts.scenarios
-    .filter((one) => activeRegionOf(one) === region)
-    .map((scenario) => ({ scenario, line: lineOf(survey(scenario, then)) }));
-  const recoverable = there.filter(({ scenario }) => scenario.status.recoveryPoint && !isMoved(scenario));
+  const affected = facts.scenarios
+    .filter((item) => activeRegionOf(item) === region)
+    .map((scenario) => ({ scenario, line: lineOf(survey(scenario, afterFailure)) }));
+  const recoverable = affected.filter(({ scenario }) => scenario.status.recoveryPoint && !isMoved(scenario));
   const [worst] = recoverable
     .flatMap(({ line: { name, lossMillis } }) => (lossMillis === undefined ? [] : [{ name, lossMillis }]))
     .toSorted((a, b) => b.lossMillis - a.lossMillis);
   return {
-    scenarios: there.length,
-    waiting: there.filter(({ line }) => line.urgency === 'Act').length,
-    forGood: there.length - recoverable.length,
+    scenarios: affected.length,
+    waiting: affected.filter(({ line }) => line.urgency === 'Act').length,
+    forGood: affected.length - recoverable.length,
     ...(worst && { worst }),
   };
 }
 
-/** Whether a loss of its region, now, would end within both objectives and with all of its data. */
-export const isRecoverable = ({ status }: ScenarioObject): boolean =>
+/**
+ * Whether the scenario could be recovered now, within both objectives and with all of its data. The conditions of a
+ * scenario that has moved may still describe the region that it left.
+ */
+export const isRecoverable = (scenario: ScenarioObject): boolean =>
+  !isMoved(scenario) &&
   ['Protected', 'Feasible', 'VolumeDataProtected'].every(
-    (type) => findCondition(status.conditions ?? [], type)?.status === 'True',
+    (type) => findCondition(scenario.status.conditions, type)?.status === 'True',
   );

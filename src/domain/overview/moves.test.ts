@@ -11,7 +11,7 @@ const moved = { ...turned, placement: { ...turned.placement, reversed: undefined
 const factsOf = (scenario: ScenarioObject, lost?: string, ...executions: readonly ExecutionObject[]) =>
   survey(scenario, { now: NOW, regions: regions(lost), scenarios: [scenario], executions });
 
-it('a scenario whose copying has turned round is protected, and would fail over home', () => {
+it('a scenario with reversed replication is protected, and would fail over to its primary region', () => {
   expect(lineOf(factsOf(aScenario(turned)))).toMatchObject({
     urgency: 'Fine',
     region: 'north',
@@ -19,48 +19,45 @@ it('a scenario whose copying has turned round is protected, and would fail over 
     lossMillis: 40_000,
   });
   expect(lineOf(factsOf(aScenario(turned), 'north')).next).toContain('fail over to west');
-  expect(lineOf(factsOf(aScenario(turned), 'west')).state).toBe('Runs, not protected');
+  expect(lineOf(factsOf(aScenario(turned), 'west')).state).toBe('Running, not protected');
 });
 
 it.each([
   ['PersonDecides', 'Act', 'kubectl dr open shop REGION -n dr'],
-  ['GateClosed', 'Act', 'remove what keeps it closed'],
+  ['GateClosed', 'Act', 'fix the problem that keeps the region fenced'],
   ['RegionSilent', 'Moved', 'bring west back'],
-  ['RegionClosing', 'Moved', 'turns round by itself'],
+  ['RegionClosing', 'Moved', 'reversed automatically'],
   ['NotFenced', 'Moved', 'swap source and recovery'],
-])(
-  'one that is not fenced for the reason %s has the urgency %s, and is told: %s',
-  (reason, urgency, next) => {
-    const line = lineOf(factsOf(aScenario(moved, [['Fenced', reason]])));
+])('Fenced=False with reason %s has urgency %s and the next action: %s', (reason, urgency, next) => {
+  const line = lineOf(factsOf(aScenario(moved, [['Fenced', reason]])));
 
-    expect(line).toMatchObject({ urgency, next: expect.stringContaining(next) });
-  },
-);
+  expect(line).toMatchObject({ urgency, next: expect.stringContaining(next) });
+});
 
 it.each([
   ['runs', 'Busy', 'Switching over', { phase: 'Running' }],
-  ['is on its way back', 'Busy', 'Switchover goes back', { ...givenUp(), phase: 'Running' }],
-  ['went back', 'Fine', 'Protected', givenUp()],
-  ['failed after a name had moved', 'Act', 'Switchover failed', { phase: 'Failed' }],
+  ['is rolling back', 'Busy', 'Switchover rolling back', { ...givenUp(), phase: 'Running' }],
+  ['was rolled back', 'Fine', 'Protected', givenUp()],
+  ['failed after DNS was switched', 'Act', 'Switchover failed', { phase: 'Failed' }],
 ] as const)('a switchover that %s makes its scenario %s: %s', (_, urgency, state, status) => {
   const line = lineOf(factsOf(aScenario(), undefined, anExecution('Switchover', status)));
 
   expect(line).toMatchObject({ urgency, state, execution: 'run' });
 });
 
-it('a planned move that has not begun does not hide that the region is lost', () => {
+it('a planned move that has not started does not hide that the region is down', () => {
   expect(lineOf(factsOf(aScenario(), 'west', anExecution('Switchover', {}))).remedy).toBe('Failover');
 });
 
 it.each([
-  ['may not be closed', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
-  ['west is lost', factsOf(aScenario({}, [closable]), 'west')],
-  ['not settled', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
-  ['not protected where it runs', factsOf(aScenario(moved, [closable]))],
+  ['cannot be fenced', factsOf(aScenario({}, [['Closable', 'MayNotClose']]))],
+  ['west is down', factsOf(aScenario({}, [closable]), 'west')],
+  ['is not complete', factsOf(aScenario(moved, [closable, ['Fenced', 'RegionSilent']]))],
+  ['not protected in its active region', factsOf(aScenario(moved, [closable]))],
   [
-    'run is not over',
+    'run is still running',
     factsOf(aScenario({}, [closable]), undefined, anExecution('Restore', { phase: 'Running' })),
   ],
-])('what speaks against a planned move is said beforehand: %s', (words, facts) => {
+])('the preview reports why a planned move would be refused: %s', (words, facts) => {
   expect(previewMove(facts).against).toContain(words);
 });

@@ -1,16 +1,18 @@
-/** Rules for a scenario that is moved on purpose, and for what any move leaves to be settled. Pure. */
+/** Assessment rules for a planned move in progress, and for the state that any move leaves behind. Pure. */
 import { findCondition } from '../conditions.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
 import { isGoingBack, wasGivenUp, wentBack } from '../execution/went-back.ts';
+import { formatDuration } from '../time.ts';
 import { conditionOf, hasReason, type Rule } from './assessment.ts';
 import { onItsWay, underWay } from './down.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject } from './facts.ts';
+import { lastFailoverResult } from './figures.ts';
 
 export const moving: Rule = ({ running, active }) => {
   if (running === undefined || !isPlannedMove(running.spec.kind)) return undefined;
-  // It will be refused, and must not hide that a failover is needed.
+  // The operator will refuse this move, and it must not hide that a failover is needed.
   if (running.status.phase !== 'Running' && isLost(active)) return undefined;
-  if (isGoingBack(running.status)) return underWay(running, `${running.spec.kind} goes back`);
+  if (isGoingBack(running.status)) return underWay(running, `${running.spec.kind} rolling back`);
   return onItsWay(running, running.spec.kind === 'Failback' ? 'Failing back' : 'Switching over');
 };
 
@@ -18,11 +20,11 @@ export const placeInDoubt: Rule = (facts) => {
   const { scenario, active } = facts;
   const fenced = conditionOf(facts, 'Fenced');
   if (fenced === undefined || !hasReason(fenced, 'PersonDecides', 'GateClosed')) return undefined;
-  // A failover brings its data along, which opening the other region does not.
+  // Recommend a failover instead: it restores the data, and activating the other region does not.
   if (isLost(active) && !isMoved(scenario)) return undefined;
   return {
     urgency: 'Act',
-    state: hasReason(fenced, 'GateClosed') ? 'Down, its region is closed' : 'Waits for your decision',
+    state: hasReason(fenced, 'GateClosed') ? 'Down, active region fenced' : 'Active region unclear',
     why: fenced.message,
     next: towardsFence(scenario),
   };
@@ -33,54 +35,60 @@ export const movedInPart: Rule = ({ failed }) =>
     ? {
         urgency: 'Act',
         state: `${failed.spec.kind} failed`,
-        why: `${failed.name}: ${failed.status.message ?? 'it failed'}`,
-        next: `mend what its failed steps name, then delete DRExecution ${failed.name}`,
+        why: `${failed.name}: ${failed.status.message ?? 'failed'}`,
+        next: `fix the errors in the failed steps, then delete DRExecution ${failed.name}`,
         execution: failed.name,
       }
     : undefined;
 
-export const moved: Rule = ({ scenario }) =>
-  isMoved(scenario)
-    ? {
-        urgency: 'Moved',
-        state: scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over',
-        why: `runs in ${activeRegionOf(scenario)} and is not protected there`,
-        next: towardsProtection(scenario),
-      }
-    : undefined;
+export const moved: Rule = (facts) => {
+  const { scenario } = facts;
+  if (!isMoved(scenario)) return undefined;
+  const result = lastFailoverResult(facts);
+  const lastFailover =
+    result === undefined
+      ? ''
+      : ` (last failover: ${formatDuration(result.lossMillis)} of data lost, ${formatDuration(result.recoveryMillis)} to recover)`;
+  return {
+    urgency: 'Moved',
+    state: `${scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over'}, not protected`,
+    why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}`,
+    next: towardsProtection(scenario),
+  };
+};
 
-/** Nothing is wrong with it, but somebody believes it elsewhere. */
+/** The scenario is healthy, but the user who started the move may assume that it runs in the other region. */
 export const stayed: Rule = ({ failed }) =>
   failed !== undefined && wentBack(failed.status)
     ? {
         urgency: 'Fine',
         state: 'Protected',
-        why: `${failed.spec.kind} ${failed.name} was given up: it runs where it was`,
+        why: `${failed.spec.kind} ${failed.name} was rolled back: the application still runs in its original region`,
         execution: failed.name,
       }
     : undefined;
 
-/** What a person does about a condition Fenced that is False. */
+/** The next action when the Fenced condition is False. */
 export function towardsFence({ namespace, name, status }: ScenarioObject): string {
   const fenced = findCondition(status.conditions ?? [], 'Fenced');
-  const open = `say where it is to run: kubectl dr open ${name} REGION -n ${namespace}`;
+  const open = `choose the active region: kubectl dr open ${name} REGION -n ${namespace}`;
   if (hasReason(fenced, 'PersonDecides')) return open;
-  if (hasReason(fenced, 'GateClosed')) return `remove what keeps it closed, or ${open}`;
-  const left = status.placement?.left?.region ?? 'the region that it left';
+  if (hasReason(fenced, 'GateClosed')) return `fix the problem that keeps the region fenced, or ${open}`;
+  const left = status.placement?.left?.region ?? 'the previous region';
   return hasReason(fenced, 'RegionSilent')
-    ? `bring ${left} back, and keep users away from it until it is closed`
-    : `wait until ${left} is closed`;
+    ? `bring ${left} back, and block traffic to it until it is fenced`
+    : `wait until ${left} is fenced`;
 }
 
-/** What a person does about a scenario that is not protected where it has moved to. */
+/** The next action for a scenario that is not protected in the region it moved to. */
 export function towardsProtection(scenario: ScenarioObject): string {
   const { conditions = [] } = scenario.status;
   const [closable, fenced] = ['Closable', 'Fenced'].map((type) => findCondition(conditions, type));
   if (fenced === undefined || closable?.status === 'False' || hasReason(fenced, 'NotFenced'))
-    return 'protect it there: swap source and recovery in its spec';
+    return 'swap source and recovery in the spec to protect the application again';
   if (scenario.spec.failover.reprotect === 'Manual')
-    return 'protect it there: set failover.reprotect to Automatic';
+    return 'set failover.reprotect to Automatic to protect the application again';
   return fenced.status === 'True'
-    ? 'finish its failover, if not all came up; then copying turns round by itself'
-    : `${towardsFence(scenario)}; then copying turns round by itself`;
+    ? 'complete the failover if any workload did not start; replication is then reversed automatically'
+    : `${towardsFence(scenario)}; replication is then reversed automatically`;
 }

@@ -1,4 +1,4 @@
-/** Regions, and scenarios with those that need somebody first: what the command line and the console show alike. Pure. */
+/** The overview that the CLI and the console share: regions, and scenarios ordered by urgency. Pure. */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { Millis } from '../time.ts';
 import { assess } from './assess.ts';
@@ -17,7 +17,7 @@ export interface RegionLine {
   readonly name: string;
   readonly verdict: Verdict;
   readonly since?: string;
-  /** Healthy zones of all, `2/3`. */
+  /** Healthy and total zones, such as `2/3`. */
   readonly zones?: string;
   readonly message?: string;
 }
@@ -25,11 +25,11 @@ export interface RegionLine {
 export interface ScenarioLine extends Assessment, Figures {
   readonly namespace: string;
   readonly name: string;
-  /** Where it runs. */
+  /** The active region. */
   readonly region: string;
-  /** Where it is copied to: its home, once copying has turned round. */
+  /** The replication target. This is the primary region while replication is reversed. */
   readonly recovery: string;
-  /** When a test has last succeeded. */
+  /** The time of the last successful DR test. */
   readonly provenAt?: string;
 }
 
@@ -62,29 +62,29 @@ interface Ranked extends Judged {
   readonly left: Millis;
 }
 
-/** Those that need somebody first. One of which the same is known as before is the same object as before. */
+/** Most urgent first. A scenario whose inputs have not changed returns the same object as in the previous call. */
 export function judgeAll(facts: OverviewFacts): readonly Judged[] {
   return facts.scenarios
-    .map((scenario) => judge(survey(scenario, facts)))
+    .map((scenario) => assessCached(survey(scenario, facts)))
     .toSorted(
       (a, b) =>
         rank(a.line) - rank(b.line) ||
-        // At night the one goes first that has the least time left.
+        // During an outage, the scenario with the least time left to meet its RTO comes first.
         (a.line.urgency === 'Act' ? a.left - b.left : 0) ||
-        spent(b.line) - spent(a.line) ||
+        rpoUsage(b.line) - rpoUsage(a.line) ||
         keyOf(a.line).localeCompare(keyOf(b.line)),
     );
 }
 
-const judged = new WeakMap<ScenarioObject, { readonly by: Surveyed; readonly as: Ranked }>();
+const cache = new WeakMap<ScenarioObject, { readonly by: Surveyed; readonly as: Ranked }>();
 
-/** The console asks again whenever one of many has changed, and each second. */
-function judge(by: Surveyed): Ranked {
-  const { scenario } = by;
-  const before = judged.get(scenario);
-  if (before !== undefined && isSame(before.by, by)) return before.as;
-  const as = { scenario, line: lineOf(by), left: timeToDecide(by) };
-  judged.set(scenario, { by, as });
+/** Cached, because the console assesses all scenarios every second and whenever one of them changes. */
+function assessCached(facts: Surveyed): Ranked {
+  const { scenario } = facts;
+  const before = cache.get(scenario);
+  if (before !== undefined && isSame(before.by, facts)) return before.as;
+  const as = { scenario, line: lineOf(facts), left: timeToDecide(facts) };
+  cache.set(scenario, { by: facts, as });
   return as;
 }
 
@@ -98,8 +98,8 @@ const isSame = (a: Surveyed, b: Surveyed): boolean =>
 const rank = ({ urgency }: ScenarioLine): number => URGENCIES.indexOf(urgency);
 const keyOf = ({ namespace, name }: ScenarioLine): string => `${namespace}/${name}`;
 
-/** How much of the RPO is used up, in tenths, so that lines do not change places all the time. */
-const spent = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
+/** The share of the RPO that is used, rounded to tenths so that rows do not keep changing places. */
+const rpoUsage = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
   lossMillis === undefined || rpoMillis === 0 ? 0 : Math.floor((10 * lossMillis) / rpoMillis);
 
 export function lineOf(surveyed: Surveyed): ScenarioLine {

@@ -16,10 +16,10 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
   const { volumes = [], transfers = [], placement } = status;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
   const claims = new Set([...volumes, ...transfers].map(({ claim }) => claim));
-  const inForce = oriented(spec, placement);
+  const effectiveSpec = oriented(spec, placement);
   return [...claims].map((claim) => {
     const volume = byClaim.get(claim);
-    const unprotected = volume && whyUnprotected(volume, inForce);
+    const unprotected = volume && whyUnprotected(volume, effectiveSpec);
     return {
       ...volume,
       claim,
@@ -34,5 +34,5 @@ export function unverifiedData(scenario: ScenarioObject): string | undefined {
   const names = volumeLines(scenario).flatMap(({ claim, unprotected }) =>
     unprotected ? [claimName(claim)] : [],
   );
-  return names.length === 0 ? undefined : `copied, but not known to be restorable: ${firstFew(names, 5)}`;
+  return names.length === 0 ? undefined : `replicated, but not known to be restorable: ${firstFew(names, 5)}`;
 }

@@ -1,9 +1,9 @@
-/** Which conditions of a scenario people need not hear of. */
+/** Decides which conditions of a scenario need no attention. Pure. */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 
-/** Not True by the wish of the user, or not yet. */
-const AS_WISHED: readonly string[] = [
+/** Reasons for a status other than True that is intended by the user, or only temporary. */
+const EXPECTED_REASONS: readonly string[] = [
   'ManualMode',
   'MayNotClose',
   'NotFenced',
@@ -12,4 +12,4 @@ const AS_WISHED: readonly string[] = [
 ] satisfies readonly DRScenarioReason[];
 
 export const isWell = ({ status, reason }: Pick<Condition, 'status' | 'reason'>): boolean =>
-  status === 'True' || AS_WISHED.includes(reason);
+  status === 'True' || EXPECTED_REASONS.includes(reason);

@@ -1,17 +1,17 @@
-/** Scenarios, regions and executions for tests of how a scenario is judged. */
+/** Scenarios, regions and executions for tests of the scenario assessment. */
 import { type DRExecutionStatus, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { ExecutionObject, RegionObject, ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { type Instant, instant, toRfc3339 } from '../../../src/domain/time.ts';
 
 export const NOW: Instant = instant(Date.UTC(2026, 5, 1, 12));
-/** So many seconds ago. */
+/** The timestamp that many seconds before `NOW`. */
 export const ago = (seconds: number): string => toRfc3339(instant(NOW - seconds * 1000));
 
-/** A condition in short: its type, reason and status; its message tells of the reason. */
+/** Shorthand for a condition. Its message is derived from the reason. */
 export type Told = readonly [type: string, reason: string, status?: 'True' | 'False' | 'Unknown'];
 
-const USUAL: readonly Told[] = [
+const DEFAULT_CONDITIONS: readonly Told[] = [
   ['Accepted', 'SpecAccepted', 'True'],
   ['Protected', 'RecoveryPointVerified', 'True'],
   ['Feasible', 'Feasible', 'True'],
@@ -30,15 +30,19 @@ export const point = {
 export const proven = { at: ago(86_400), execution: 'audit', recoveryPoint: 'p1' };
 
 /**
- * Protected 40 seconds ago, proven a day ago, its failover by hand.
- * @param told replaces conditions of the same type
+ * A scenario with manual failover that was replicated 40 seconds ago and tested a day ago.
+ * @param conditionOverrides replace the default conditions of the same type
  */
 export function aScenario(
   status: DRScenarioStatus = {},
-  told: readonly Told[] = [],
+  conditionOverrides: readonly Told[] = [],
   name = 'shop',
 ): ScenarioObject {
-  const conditions = [...new Map([...USUAL, ...told].map((one) => [one[0], one])).values()];
+  const conditions = [
+    ...new Map(
+      [...DEFAULT_CONDITIONS, ...conditionOverrides].map((condition) => [condition[0], condition]),
+    ).values(),
+  ];
   return {
     namespace: 'dr',
     name,
@@ -65,7 +69,7 @@ export function aScenario(
   };
 }
 
-/** Both regions; one that is lost was judged so a minute ago, and seen to fail a minute before. */
+/** Both regions. The `lost` region started failing two minutes ago and was marked Failed one minute ago. */
 export const regions = (lost?: string): readonly RegionObject[] =>
   ['west', 'north'].map((name) => ({
     name,
@@ -75,7 +79,7 @@ export const regions = (lost?: string): readonly RegionObject[] =>
         : { verdict: 'Healthy' },
   }));
 
-/** The last one of the scenario. */
+/** The execution that the scenario's `status.lastExecution` names. */
 export const anExecution = (
   kind: ExecutionObject['spec']['kind'],
   status: DRExecutionStatus,

@@ -1,0 +1,57 @@
+/** Predicts the effect of making a region the active one (`kubectl dr open`), for its confirmation. Pure. */
+import { findCondition } from '../conditions.ts';
+import { hasEnded } from '../execution/ended.ts';
+import { moves } from '../execution/move-kinds.ts';
+import { nextEpoch } from '../fencing/epochs.ts';
+import { aimOf, newestOf } from '../fencing/placement.ts';
+import type { ExecutionObject, ScenarioObject } from './facts.ts';
+
+export interface ActivationPreview {
+  /** The regions that can be activated. Empty if the scenario has never moved. */
+  readonly regions: readonly string[];
+  /** The epoch for the `antipode.dev/runs-in` annotation. It changes when the scenario moves. */
+  readonly epoch: number;
+  /** Why no region can be activated at the moment. */
+  readonly blocker: string | undefined;
+}
+
+type Execution = Pick<ExecutionObject, 'name' | 'spec' | 'status'>;
+type Scenario = Pick<ScenarioObject, 'uid' | 'status'>;
+
+/** @param executions all executions of the scenario */
+export function previewActivation(scenario: Scenario, executions: readonly Execution[]): ActivationPreview {
+  const { placement, gates = [] } = scenario.status;
+  const running = executions.find((execution) => moves(execution.spec.kind) && !hasEnded(execution));
+  return {
+    regions: regionsOfLastMove(scenario, executions),
+    epoch: nextEpoch([placement, ...gates, ...executions.map(({ status }) => status.plan?.move)]),
+    blocker: running && `${running.spec.kind} ${running.name} is still running: wait for it, or cancel it`,
+  };
+}
+
+/** The consequences of activating `region`, one sentence each. */
+export function activationConsequences(
+  { status }: Scenario,
+  { regions }: ActivationPreview,
+  region: string,
+): readonly string[] {
+  const other = regions.filter((name) => name !== region).join(' and ');
+  const closable = findCondition(status.conditions, 'Closable');
+  return [
+    closable?.status === 'False'
+      ? `${other} may NOT be fenced, so stop the application there manually: ${closable.message}`
+      : `${other} is fenced as soon as it is reachable, which terminates the application's Pods there`,
+    `${region} is unfenced, and the application runs on the data that is already there`,
+    `No data is copied: changes that exist only in ${other} will be missing`,
+    'DNS records are not switched',
+  ];
+}
+
+/** After the objective cluster was replaced, only the fences record the last move. */
+function regionsOfLastMove({ uid, status }: Scenario, executions: readonly Execution[]): readonly string[] {
+  const { placement, gates = [] } = status;
+  const targets = executions.filter((execution) => execution.status.plan?.scenarioUid === uid).map(aimOf);
+  const last = newestOf([placement, ...targets].filter((candidate) => candidate?.left !== undefined));
+  if (last?.left !== undefined) return [last.active.region, last.left.region];
+  return gates.some(({ state }) => state !== undefined) ? gates.map(({ region }) => region) : [];
+}
