@@ -1,4 +1,4 @@
-/** The frame of every page: where one is, whether it is live, what is lost. */
+/** The frame of every page: navigation, connection status and the notice about failed regions. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useLayoutEffect, useState } from 'preact/hooks';
 import { isLost } from '../src/domain/overview/facts.ts';
@@ -10,25 +10,26 @@ import { Scenario } from './pages/scenario/scenario.tsx';
 import { Change } from './pages/wizard/change.tsx';
 import { Wizard } from './pages/wizard/wizard.tsx';
 import { Account } from './parts/account.tsx';
-import { clock } from './parts/moment.ts';
-import { withStop } from './parts/names.ts';
+import { formatMessage } from './parts/names.ts';
 import { Title } from './parts/section.tsx';
 import { State } from './parts/state.tsx';
+import { clock } from './parts/timestamp.ts';
 import { type Route, routeOf } from './route.ts';
 import { useHeading } from './use-heading.ts';
 
 export function App() {
   const world = useWorld();
   const route = useRoute();
-  const lost = world.regions.filter(isLost).map(({ name }) => name);
-  // With the page, not after its next paint: a tab in the background paints late.
+  const failedRegions = world.regions.filter(isLost).map(({ name }) => name);
+  // A layout effect, because a background tab paints late and its title must show an outage at once.
   useLayoutEffect(() => {
-    const what = lost.length > 0 ? `${lost.join(', ')} is lost` : 'name' in route ? route.name : '';
-    document.title = what === '' ? 'Antipode' : `${what} – Antipode`;
+    const subject =
+      failedRegions.length > 0 ? `${failedRegions.join(', ')} is down` : 'name' in route ? route.name : '';
+    document.title = subject === '' ? 'Antipode' : `${subject} – Antipode`;
   });
   return (
     <>
-      <a class="skip" href="#main" onClick={toContent}>
+      <a class="skip" href="#main" onClick={skipToContent}>
         Skip to content
       </a>
       <header class="top">
@@ -41,16 +42,16 @@ export function App() {
             New scenario
           </a>
         </nav>
-        {lost.length > 0 && 'name' in route && (
+        {failedRegions.length > 0 && 'name' in route && (
           <a class="lost-note" href="#/">
-            {lost.join(', ')} is lost
+            {failedRegions.join(', ')} is down
           </a>
         )}
-        <Freshness world={world} />
+        <ConnectionStatus world={world} />
         <Account />
       </header>
       <main id="main">
-        <Remarks world={world} />
+        <Notices world={world} />
         {world.isListed ? <Page route={route} /> : <Title>Reading the cluster…</Title>}
       </main>
     </>
@@ -62,7 +63,11 @@ function Page({ route }: { route: Route }): ComponentChildren {
     case 'scenario':
     case 'failover':
       return (
-        <Scenario key={`${route.namespace}/${route.name}`} {...route} isAsked={route.page === 'failover'} />
+        <Scenario
+          key={`${route.namespace}/${route.name}`}
+          {...route}
+          isDialogOpen={route.page === 'failover'}
+        />
       );
     case 'execution':
       return <Execution key={`${route.namespace}/${route.name}`} {...route} />;
@@ -72,15 +77,15 @@ function Page({ route }: { route: Route }): ComponentChildren {
       return <Change key={`${route.namespace}/${route.name}`} {...route} />;
     case 'overview':
     case 'failovers':
-      return <Overview isAsked={route.page === 'failovers'} />;
+      return <Overview isDialogOpen={route.page === 'failovers'} />;
   }
 }
 
-/** The address without what is asked on its page. */
-const placeOf = (hash: string): string =>
+/** The address of the page itself, without any dialog that is open on it. */
+const pageAddress = (hash: string): string =>
   (hash || '#/').replace('/failover/', '/scenario/').replace('/failovers', '/');
 
-/** The address is the only state of navigation. */
+/** The URL hash is the only navigation state. */
 function useRoute(): Route {
   const [hash, setHash] = useState(location.hash);
   useEffect(() => {
@@ -88,25 +93,25 @@ function useRoute(): Route {
     addEventListener('hashchange', changed);
     return () => removeEventListener('hashchange', changed);
   }, []);
-  useHeading(placeOf(hash));
+  useHeading(pageAddress(hash));
   return routeOf(hash);
 }
 
-/** The hash belongs to the pages, so this jump is made by hand. */
-function toContent(event: Event): void {
+/** The hash is used for routing, so the skip link moves the focus with a script. */
+function skipToContent(event: Event): void {
   event.preventDefault();
   document.querySelector<HTMLElement>('h1')?.focus();
 }
 
-const Freshness = ({ world: { cut, now, session } }: { world: World }) => (
-  <span class={cut === undefined ? 'fresh' : 'fresh cut'}>
+const ConnectionStatus = ({ world: { connectionError, now, session } }: { world: World }) => (
+  <span class={connectionError === undefined ? 'fresh' : 'fresh cut'}>
     {session?.context !== undefined && (
       <span class="context">
         <span class="hidden">Context </span>
         <bdi>{session.context}</bdi>
       </span>
     )}
-    {cut === undefined ? (
+    {connectionError === undefined ? (
       <span>
         <i aria-hidden="true" />
         Live, {clock(now)} UTC
@@ -117,18 +122,18 @@ const Freshness = ({ world: { cut, now, session } }: { world: World }) => (
   </span>
 );
 
-const Remarks = ({ world: { cut, now, remarks } }: { world: World }) => (
-  <div role="status" class={cut !== undefined || remarks.length > 0 ? 'notice' : ''}>
-    {cut !== undefined && (
+const Notices = ({ world: { connectionError, now, remarks } }: { world: World }) => (
+  <div role="status" class={connectionError !== undefined || remarks.length > 0 ? 'notice' : ''}>
+    {connectionError !== undefined && (
       <p>
-        No contact with the cluster ({cut}). What you see is as of {clock(now)} UTC; executions go on without
-        this page. It tries again by itself.
+        No connection to the cluster ({connectionError}). This page shows the state at {clock(now)} UTC and
+        reconnects automatically. Running executions are not affected.
       </p>
     )}
-    {cut === undefined &&
+    {connectionError === undefined &&
       remarks.map((text) => (
         <p key={text}>
-          <bdi>{withStop(text)}</bdi>
+          <bdi>{formatMessage(text)}</bdi>
         </p>
       ))}
   </div>

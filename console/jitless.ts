@@ -1,4 +1,4 @@
-/** The schemas are read without generated code, which the page's Content-Security-Policy forbids. The bundle begins with it. */
+/** Disables zod's code generation, which the Content-Security-Policy forbids. It is the first module of the bundle. */
 import { config } from 'zod';
 
 config({ jitless: true });

@@ -1,8 +1,8 @@
-/** The console in the browser: connects to its server and draws the page that the address names. */
+/** The console's entry point in the browser: connects to the server and renders the application. */
 import { render } from 'preact';
 import { App } from './app.tsx';
-import { patience } from './live/patience.ts';
 import { LiveContext } from './live/use-live.ts';
+import { watchTiming } from './live/watch-timing.ts';
 import { live } from './live/world.ts';
 
 const sleep = (millis: number, signal: AbortSignal): Promise<void> =>
@@ -14,18 +14,18 @@ const sleep = (millis: number, signal: AbortSignal): Promise<void> =>
     });
   });
 
-const ending = new AbortController();
+const lifetime = new AbortController();
 const deps = {
-  // With its cache, a browser lets a page wait for the same watch of another one to end.
+  // With caching enabled, a browser holds a watch until an identical watch in another tab has ended.
   fetch: (path: string, init?: RequestInit) => fetch(path, { ...init, cache: 'no-store' }),
   sleep,
-  patience: patience(),
+  watchTiming: watchTiming(),
   tick: () => performance.now(),
 };
 const root = document.getElementById('app');
 if (root !== null)
   render(
-    <LiveContext.Provider value={live(deps, ending.signal)}>
+    <LiveContext.Provider value={live(deps, lifetime.signal)}>
       <App />
     </LiveContext.Provider>,
     root,

@@ -1,7 +1,7 @@
 /**
- * Which page the address names: `#/`, `#/scenario/<namespace>/<name>`, `#/execution/<namespace>/<name>`;
- * `#/new` and `#/change/…` are those of the wizard; `#/failover/…` is the page of a scenario with the question whether to fail it over, `#/failovers` that of all
- * with the same question for those that are down. Pure.
+ * Maps the URL hash to a page: `#/`, `#/scenario/<namespace>/<name>` and `#/execution/<namespace>/<name>`. `#/new` and
+ * `#/change/…` open the wizard. `#/failover/…` is the scenario page with the failover dialog open, and `#/failovers`
+ * is the overview with the bulk failover dialog open. Pure.
  */
 
 interface Named {
@@ -20,7 +20,7 @@ export function routeOf(hash: string): Route {
 const isPage = (text: string | undefined): text is Page =>
   text === 'scenario' || text === 'failover' || text === 'execution' || text === 'change';
 
-/** An address that somebody has mangled names nothing, and breaks nothing. */
+/** A malformed escape sequence is kept as it is, so that it matches no object instead of throwing. */
 function decoded(part: string): string {
   try {
     return decodeURIComponent(part);

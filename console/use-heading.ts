@@ -1,10 +1,10 @@
 /**
- * A new page moves the focus to its heading, as a full load would. What a page shows may come a moment later, with
- * another heading: then it moves on, unless somebody has gone elsewhere meanwhile.
+ * Moves the focus to the heading after navigation, as a full page load would. If the content arrives later with
+ * another heading, the focus follows it, unless the user has interacted with the page in the meantime.
  */
 import { useEffect, useRef } from 'preact/hooks';
 
-/** @param place another one is another page */
+/** @param place identifies the page; a change counts as navigation */
 export function useHeading(place: string): void {
   const before = useRef(place);
   const isWanted = useRef(false);
@@ -19,7 +19,7 @@ export function useHeading(place: string): void {
       removeEventListener('pointerdown', leave);
     };
   }, []);
-  // After each render, as any may have brought another heading.
+  // Runs after every render, because any render may replace the heading.
   useEffect(() => {
     const isNew = before.current !== place;
     before.current = place;

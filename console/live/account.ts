@@ -1,35 +1,35 @@
 /**
- * Who has logged in, where a console is for many people. It asks again and again: a token expires while its pages
- * are open, and then, as for somebody who has none, the log-in page comes next.
+ * Tracks the logged-in user of an in-cluster console. It polls the session, because a token can expire while a page
+ * is open, and redirects to the login page when there is no valid token.
  */
 import { z } from 'zod';
 
 const session = z.object({ user: z.object({ name: z.string(), canLogOut: z.boolean() }).optional() });
 export type User = NonNullable<z.infer<typeof session>['user']>;
 
-const EVERY = 60_000;
+const POLL_INTERVAL = 60_000;
 const PATH = '/api/session';
 
-/** The log-in page leads back to where one was, which is behind the `#`. */
-const toLogIn = (): void => location.assign(`/log-in${location.hash}`);
+/** Keeps the hash, so that the user returns to the same page after logging in. */
+const redirectToLogin = (): void => location.assign(`/log-in${location.hash}`);
 
-/** @returns what ends it */
+/** @returns a function that stops polling */
 export function followUser(onUser: (user: User) => void): () => void {
-  const ask = async (): Promise<void> => {
+  const checkSession = async (): Promise<void> => {
     const response = await fetch(PATH, { cache: 'no-store' });
-    if (response.status === 401) return toLogIn();
+    if (response.status === 401) return redirectToLogin();
     const user = response.ok ? session.safeParse(await response.json()).data?.user : undefined;
     if (user !== undefined) onUser(user);
   };
-  // Without an answer it stays as it is: that there is no contact is said elsewhere.
-  const tryToAsk = (): void => void ask().catch(() => undefined);
-  const timer = setInterval(tryToAsk, EVERY);
-  tryToAsk();
+  // A failed request is ignored here, because the connection status reports it.
+  const poll = (): void => void checkSession().catch(() => undefined);
+  const timer = setInterval(poll, POLL_INTERVAL);
+  poll();
   return () => clearInterval(timer);
 }
 
 export async function logOut(): Promise<void> {
-  // Without its server there is no log-in page either, which the browser then says.
+  // If the server is unreachable, the browser reports that when it loads the login page.
   await fetch(PATH, { method: 'DELETE', headers: { 'x-antipode': 'console' } }).catch(() => undefined);
-  toLogIn();
+  redirectToLogin();
 }

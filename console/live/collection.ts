@@ -1,13 +1,13 @@
-/** The objects of one kind as they are now, read through their schema once each. */
+/** An in-memory cache of the objects of one kind. Each object is parsed once. */
 import type { z } from 'zod';
 import { parseResource } from '../../src/api/v1alpha1/parse.ts';
-import type { Follower, Item } from './follow.ts';
+import type { Follower, Item } from './list-watch.ts';
 
 export interface Collection<One> extends Follower {
   readonly all: () => readonly One[];
   /** Objects that this version cannot read, with the reason. */
   readonly unreadable: () => readonly string[];
-  /** Whether they have been listed once. */
+  /** Whether the first list request has completed. */
   readonly isListed: () => boolean;
   readonly problem: () => string | undefined;
 }
@@ -20,17 +20,17 @@ interface Schemas<Spec, Status> {
 /** @param onChange called after each change */
 export function collection<Spec, Status, One>(
   schemas: Schemas<Spec, Status>,
-  make: (item: Item, spec: Spec, status: Status) => One,
+  convert: (item: Item, spec: Spec, status: Status) => One,
   onChange: () => void,
 ): Collection<One> {
-  const known = new Map<string, { one?: One; why?: string }>();
+  const entries = new Map<string, { one?: One; why?: string }>();
   let isListed = false;
   let problem: string | undefined;
-  // Asked for many times between two changes.
+  // Memoized, because they are read many times between changes.
   let all: readonly One[] | undefined;
   let unreadable: readonly string[] | undefined;
   const put = (item: Item): void => {
-    known.set(keyOf(item), read(item, schemas, make));
+    entries.set(keyOf(item), parseItem(item, schemas, convert));
   };
   const changed = (): void => {
     all = undefined;
@@ -38,18 +38,18 @@ export function collection<Spec, Status, One>(
     onChange();
   };
   return {
-    all: () => (all ??= [...known.values()].flatMap(({ one }) => (one === undefined ? [] : [one]))),
-    unreadable: () => (unreadable ??= [...known.values()].flatMap(({ why }) => why ?? [])),
+    all: () => (all ??= [...entries.values()].flatMap(({ one }) => (one === undefined ? [] : [one]))),
+    unreadable: () => (unreadable ??= [...entries.values()].flatMap(({ why }) => why ?? [])),
     isListed: () => isListed,
     problem: () => problem,
     replaced(items) {
-      known.clear();
+      entries.clear();
       for (const item of items) put(item);
       isListed = true;
       changed();
     },
     changed(item, isGone) {
-      if (isGone) known.delete(keyOf(item));
+      if (isGone) entries.delete(keyOf(item));
       else put(item);
       changed();
     },
@@ -61,14 +61,14 @@ export function collection<Spec, Status, One>(
   };
 }
 
-function read<Spec, Status, One>(
+function parseItem<Spec, Status, One>(
   item: Item,
   schemas: Schemas<Spec, Status>,
-  make: (item: Item, spec: Spec, status: Status) => One,
+  convert: (item: Item, spec: Spec, status: Status) => One,
 ): { one?: One; why?: string } {
   const parsed = parseResource(item, schemas);
   return parsed.kind === 'valid'
-    ? { one: make(item, parsed.spec, parsed.status) }
+    ? { one: convert(item, parsed.spec, parsed.status) }
     : { why: `${item.kind} ${keyOf(item)}: ${parsed.message}` };
 }
 

@@ -1,16 +1,16 @@
-/** Executions as the pages list them. Pure. */
+/** Selects the executions of a scenario. Pure. */
 import type { ExecutionObject, ScenarioObject } from '../../src/domain/overview/facts.ts';
 import type { Instant } from '../../src/domain/time.ts';
 
-export interface ExecutionNow extends ExecutionObject {
+export interface ConsoleExecution extends ExecutionObject {
   readonly createdAt: Instant;
 }
 
 /** Newest first. */
 export const executionsOf = (
   { namespace, name }: Pick<ScenarioObject, 'namespace' | 'name'>,
-  executions: readonly ExecutionNow[],
-): readonly ExecutionNow[] =>
+  executions: readonly ConsoleExecution[],
+): readonly ConsoleExecution[] =>
   executions
     .filter((one) => one.namespace === namespace && one.spec.scenario === name)
     .toSorted((a, b) => b.createdAt - a.createdAt);

@@ -23,16 +23,21 @@ it('reads the graph of a scenario from its ConfigMap', async () => {
 
 it.each([
   ['it is not there', { status: 404 }, {}, 'The graph is not published yet'],
-  ['the reader may not', { status: 403 }, {}, 'You may not read ConfigMaps in namespace dr'],
   [
-    'no cluster answers',
+    'the user lacks permission',
+    { status: 403 },
+    {},
+    'you do not have permission to get ConfigMaps in namespace dr',
+  ],
+  [
+    'the cluster is unreachable',
     { status: 502 },
     { message: 'it is away' },
     'The graph could not be read: it is away',
   ],
   ['it is not packed', {}, { data: { graph: 'nonsense' } }, 'The published graph cannot be read'],
   ['it is empty', {}, {}, 'The published graph cannot be read'],
-])('says why there is none when %s', async (_, init, body, message) => {
+])('explains why there is no graph when %s', async (_, init, body, message) => {
   const answer = await graphOf(async () => Response.json(body, init), SHOP);
 
   expect(answer).toEqual({ kind: 'none', message: expect.stringContaining(message) as unknown });

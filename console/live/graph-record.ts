@@ -1,4 +1,4 @@
-/** The graph of a scenario, which the operator publishes in a ConfigMap beside it: asked for when a page needs it. */
+/** Reads a scenario's dependency graph from the ConfigMap in which the operator publishes it. */
 import { textAt } from '../../src/api/fields.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import type { GraphRecord } from '../../src/domain/graph/render/record.ts';
@@ -7,7 +7,7 @@ import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
 
 export type GraphAnswer =
   | { readonly kind: 'graph'; readonly record: GraphRecord }
-  /** `message` is a sentence for people. */
+  /** `message` is a sentence to show to the user. */
   | { readonly kind: 'none'; readonly message: string };
 
 export async function graphOf(
@@ -21,19 +21,20 @@ export async function graphOf(
     return unpacked.kind === 'record'
       ? { kind: 'graph', record: unpacked.record }
       : none(
-          `The published graph cannot be read (${unpacked.message}): it is of another version of Antipode, or was changed.`,
+          `The published graph cannot be read (${unpacked.message}). It was written by another version of Antipode, or was modified.`,
         );
   } catch (error) {
-    return none(whyNot(error, namespace));
+    return none(describeFailure(error, namespace));
   }
 }
 
 const none = (message: string): GraphAnswer => ({ kind: 'none', message });
 
-function whyNot(error: unknown, namespace: string): string {
+function describeFailure(error: unknown, namespace: string): string {
   const status = error instanceof RefusedError ? error.status : undefined;
   if (status === 404)
-    return "The graph is not published yet: the operator does so after a copy. If it stays away, the operator's log says why.";
-  if (status === 403) return `You may not read ConfigMaps in namespace ${namespace}, where the graph is.`;
+    return "The graph is not published yet. The operator publishes it after a capture; if it does not appear, check the operator's log.";
+  if (status === 403)
+    return `The graph is stored in a ConfigMap, and you do not have permission to get ConfigMaps in namespace ${namespace}.`;
   return `The graph could not be read: ${messageOf(error)}`;
 }

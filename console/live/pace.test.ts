@@ -4,7 +4,7 @@ import { pace } from './pace.ts';
 beforeEach(() => void vi.useFakeTimers());
 afterEach(() => void vi.useRealTimers());
 
-it('draws soon after the first change, then at most four times a second', () => {
+it('renders soon after the first change, then at most four times a second', () => {
   const draw = vi.fn<() => void>();
   const changed = pace(draw, new AbortController().signal);
   changed();
@@ -18,7 +18,7 @@ it('draws soon after the first change, then at most four times a second', () => 
   expect(draw).toHaveBeenCalledTimes(4);
 });
 
-it('draws each second without a change, until it is ended', () => {
+it('renders each second without a change, until it is ended', () => {
   const draw = vi.fn<() => void>();
   const ending = new AbortController();
   pace(draw, ending.signal);

@@ -1,10 +1,10 @@
-/** When pages are drawn: soon after a change, some times a second at most, and each second, as ages grow. */
+/** Throttles rendering: shortly after a change, at most four times a second, and once a second to update ages. */
 
-const SOON = 30;
-const BETWEEN = 250;
+const DEBOUNCE = 30;
+const MIN_RENDER_INTERVAL = 250;
 const SECOND = 1000;
 
-/** Timers and no animation frames: those do not come to a page in the background, whose title carries the alarm. */
+/** Uses timers, because a background tab gets no animation frames and its title must still show an outage. */
 export function pace(draw: () => void, signal: AbortSignal): () => void {
   let pending: ReturnType<typeof setTimeout> | undefined;
   let last = Number.NEGATIVE_INFINITY;
@@ -14,12 +14,12 @@ export function pace(draw: () => void, signal: AbortSignal): () => void {
     last = performance.now();
     draw();
   };
-  const each = setInterval(drawNow, SECOND);
+  const ticker = setInterval(drawNow, SECOND);
   signal.addEventListener('abort', () => {
-    clearInterval(each);
+    clearInterval(ticker);
     clearTimeout(pending);
   });
   return () => {
-    pending ??= setTimeout(drawNow, Math.max(SOON, last + BETWEEN - performance.now()));
+    pending ??= setTimeout(drawNow, Math.max(DEBOUNCE, last + MIN_RENDER_INTERVAL - performance.now()));
   };
 }

@@ -1,14 +1,14 @@
-/** Requests to the console's server, which passes them to the API server with the reader's own rights. */
+/** Requests to the console's server, which forwards them to the API server with the user's own credentials. */
 import { z } from 'zod';
 import { type Instant, instant } from '../../src/domain/time.ts';
 
 export type Fetch = (path: string, init?: RequestInit) => Promise<Response>;
 
-/** The API server, or what is before it, has said no; the message is its own. */
+/** An error response from the API server or a proxy, with the message of that response. */
 export class RefusedError extends Error {
   override readonly name = 'RefusedError';
   readonly status: number;
-  /** In one word, where the API server has one. */
+  /** The Kubernetes Status reason, if the response has one. */
   readonly reason: string | undefined;
   constructor(status: number, message: string, reason?: string) {
     super(message);
@@ -19,10 +19,10 @@ export class RefusedError extends Error {
 
 const refusal = z.object({ message: z.string(), reason: z.string().optional() });
 
-/** @throws RefusedError for every answer that is not a good one */
+/** @throws RefusedError for any response that is not 2xx */
 export async function answered(response: Response): Promise<Response> {
   if (response.ok) return response;
-  const { message = `it answered ${response.status}`, reason } = refusalIn(await response.text());
+  const { message = `HTTP status ${response.status}`, reason } = refusalIn(await response.text());
   throw new RefusedError(response.status, message, reason);
 }
 
@@ -34,7 +34,7 @@ function refusalIn(text: string): Partial<z.infer<typeof refusal>> {
   }
 }
 
-/** The server's clock: that of the device may be wrong. */
+/** The server's time, which is used because the device's clock may be wrong. */
 export function timeOf(response: Response): Instant | undefined {
   const at = Date.parse(response.headers.get('date') ?? '');
   return Number.isNaN(at) ? undefined : instant(at);
@@ -42,7 +42,7 @@ export function timeOf(response: Response): Instant | undefined {
 
 const CONTENT_TYPES = { POST: 'application/json', PATCH: 'application/merge-patch+json' } as const;
 
-/** A write says who makes it, which no page of another site can. @throws RefusedError */
+/** Sends the `x-antipode` header, which a page of another site cannot set. @throws RefusedError */
 export async function write(
   fetch: Fetch,
   method: 'POST' | 'PATCH',

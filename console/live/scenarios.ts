@@ -1,4 +1,4 @@
-/** Writes scenarios, with the rights of the reader and in the words of the API server when it refuses. */
+/** Creates, updates and deletes DRScenarios with the user's permissions. Errors carry the API server's message. */
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { drScenarioKind } from '../../src/api/v1alpha1/dr-scenario.ts';
@@ -6,17 +6,17 @@ import { DRAFT_PREFIX } from '../../src/api/v1alpha1/draft-name.ts';
 import { type Fetch, post, write } from './requests.ts';
 
 const written = z.object({ metadata: z.object({ name: z.string(), generation: z.int() }) });
-/** What an object was called when it was written, and the generation that this made. */
+/** The name and generation of an object after a write. */
 export type Written = z.infer<typeof written>['metadata'];
 
 export interface Scenarios {
   /** @throws RefusedError */
   readonly create: (namespace: string, name: string, spec: object) => Promise<Written>;
-  /** A suspended one with a name of its own, to look at a source. @throws RefusedError */
+  /** Creates a suspended scenario with a generated name, to preview a source region. @throws RefusedError */
   readonly createDraft: (namespace: string, spec: object) => Promise<Written>;
   /** @param spec the fields that change. @throws RefusedError */
   readonly change: (namespace: string, name: string, spec: object) => Promise<Written>;
-  /** Also while the page is being closed; nobody is left then to be told of a failure. */
+  /** Also works while the page is closing. Errors are ignored, because there is no page left to show them. */
   readonly removeDraft: (namespace: string, name: string) => void;
 }
 

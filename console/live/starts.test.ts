@@ -7,7 +7,7 @@ const shop = { namespace, name: 'shop' };
 const web = { namespace, name: 'web' };
 const how = { kind: 'Failover', reason: 'eu-west is lost' } as const;
 
-/** A cluster that refuses those named until told otherwise; what was asked of it, in order. */
+/** A fake cluster that refuses the scenarios in `refused`, and records the requests in order. */
 function cluster(...refused: string[]) {
   const asked: string[] = [];
   let endings = 0;
@@ -27,19 +27,19 @@ function cluster(...refused: string[]) {
   };
 }
 
-it('starts all in the order given, though one is refused', async () => {
+it('starts all scenarios in order, even if one is refused', async () => {
   const { asked, all } = cluster('shop');
   await all.begin([web, shop, billing], how);
 
   expect(asked).toEqual(['web-1', 'shop-2', 'billing-3']);
-  expect([web, shop, billing].map(all.fateOf)).toEqual([
+  expect([web, shop, billing].map(all.resultFor)).toEqual([
     { kind: 'Started', name: 'web-1' },
     { kind: 'Refused', why: 'no shop' },
     { kind: 'Started', name: 'billing-3' },
   ]);
 });
 
-it('tries again by the same name what has no good answer, and by another one what was started', async () => {
+it('retries a failed request with the same name, and uses a new name after a success', async () => {
   const { asked, refused, all } = cluster('shop');
   await all.begin([shop, web], how);
   refused.pop();
@@ -49,7 +49,7 @@ it('tries again by the same name what has no good answer, and by another one wha
   expect(asked).toEqual(['shop-1', 'web-2', 'shop-1', 'shop-3', 'web-4']);
 });
 
-it('starts none twice that is asked for twice at once', async () => {
+it('starts a scenario only once for concurrent requests', async () => {
   const { asked, all } = cluster();
   await Promise.all([all.begin([shop], how), all.begin([shop], how)]);
 

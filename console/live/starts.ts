@@ -1,58 +1,58 @@
 /**
- * Starts executions of several scenarios, and keeps what became of each. They begin in the order
- * given; a refusal is the end of one and not of the others, and can be tried again.
+ * Starts executions for several scenarios in the given order, and records the result of each request. A refused
+ * request does not stop the others, and can be retried.
  */
 import type { ScenarioObject } from '../../src/domain/overview/facts.ts';
 import { messageOf } from './requests.ts';
 import type { Live, NewExecution } from './world.ts';
 
-export type Fate =
+export type StartResult =
   | { readonly kind: 'Starting' }
   | { readonly kind: 'Started'; readonly name: string }
   | { readonly kind: 'Refused'; readonly why: string };
 type Named = Pick<ScenarioObject, 'namespace' | 'name'>;
 
 export interface Starts {
-  readonly fateOf: (scenario: Named) => Fate | undefined;
-  /** Ends when each has its answer. One that is being started already is left out. */
-  readonly begin: (scenarios: readonly Named[], how: Omit<NewExecution, 'scenario'>) => Promise<void>;
+  readonly resultFor: (scenario: Named) => StartResult | undefined;
+  /** Resolves when every request has a result. Skips scenarios whose request is already in flight. */
+  readonly begin: (scenarios: readonly Named[], template: Omit<NewExecution, 'scenario'>) => Promise<void>;
 }
 
-/** Browsers have few connections for one server, and watches keep most of them. */
-const AT_ONCE = 2;
+/** A browser allows few connections per server, and watches hold most of them. */
+const MAX_CONCURRENT_REQUESTS = 2;
 
-/** @param ending makes what names of executions end with @param onChange called after each answer */
-export function starts(start: Live['start'], ending: () => string, onChange: () => void): Starts {
-  const fates = new Map<string, Fate>();
-  const endings = new Map<string, string>();
-  const become = (key: string, fate: Fate): void => {
-    fates.set(key, fate);
+/** @param newSuffix generates the suffix of an execution name @param onChange called after each result */
+export function starts(start: Live['start'], newSuffix: () => string, onChange: () => void): Starts {
+  const results = new Map<string, StartResult>();
+  const suffixes = new Map<string, string>();
+  const setResult = (key: string, result: StartResult): void => {
+    results.set(key, result);
     onChange();
   };
-  const one = async (scenario: Named, how: Omit<NewExecution, 'scenario'>): Promise<void> => {
+  const startOne = async (scenario: Named, template: Omit<NewExecution, 'scenario'>): Promise<void> => {
     const key = keyOf(scenario);
-    // Without an answer nobody knows whether it was created. With the same name it is not created twice.
-    const kept = endings.get(key) ?? ending();
-    endings.set(key, kept);
+    // A request without a response may have succeeded. Reusing the name makes the retry idempotent.
+    const suffix = suffixes.get(key) ?? newSuffix();
+    suffixes.set(key, suffix);
     try {
-      const name = await start(scenario.namespace, { ...how, scenario: scenario.name }, kept);
-      // From here on another try is another execution.
-      endings.delete(key);
-      become(key, { kind: 'Started', name });
+      const name = await start(scenario.namespace, { ...template, scenario: scenario.name }, suffix);
+      // After a success, another attempt creates a new execution.
+      suffixes.delete(key);
+      setResult(key, { kind: 'Started', name });
     } catch (error) {
-      become(key, { kind: 'Refused', why: messageOf(error) });
+      setResult(key, { kind: 'Refused', why: messageOf(error) });
     }
   };
   return {
-    fateOf: (scenario) => fates.get(keyOf(scenario)),
-    async begin(scenarios, how) {
-      const left = scenarios.filter((scenario) => fates.get(keyOf(scenario))?.kind !== 'Starting');
-      for (const scenario of left) become(keyOf(scenario), { kind: 'Starting' });
+    resultFor: (scenario) => results.get(keyOf(scenario)),
+    async begin(scenarios, template) {
+      const queue = scenarios.filter((scenario) => results.get(keyOf(scenario))?.kind !== 'Starting');
+      for (const scenario of queue) setResult(keyOf(scenario), { kind: 'Starting' });
       const next = async (): Promise<void> => {
-        for (let scenario = left.shift(); scenario !== undefined; scenario = left.shift())
-          await one(scenario, how);
+        for (let scenario = queue.shift(); scenario !== undefined; scenario = queue.shift())
+          await startOne(scenario, template);
       };
-      await Promise.all(Array.from({ length: AT_ONCE }, next));
+      await Promise.all(Array.from({ length: MAX_CONCURRENT_REQUESTS }, next));
     },
   };
 }

@@ -1,4 +1,4 @@
-/** How a part of a page gets at what is live. */
+/** Hooks that give components access to the live cluster state. */
 import { createContext } from 'preact';
 import { useContext, useEffect, useState } from 'preact/hooks';
 import type { Live, World } from './world.ts';
@@ -8,14 +8,14 @@ export const LiveContext = createContext<Live | undefined>(undefined);
 /** @throws Error outside of a LiveContext */
 export function useLive(): Live {
   const live = useContext(LiveContext);
-  if (live === undefined) throw new Error('nothing is live here');
+  if (live === undefined) throw new Error('useLive was called outside of a LiveContext');
   return live;
 }
 
-/** Renders anew whenever something has changed, some times a second at most, and each second, as ages grow. */
+/** Re-renders on every change, throttled, and once a second to update ages. */
 export function useWorld(): World {
   const live = useLive();
-  const [, again] = useState(0);
-  useEffect(() => live.listen(() => again((n) => n + 1)), [live]);
+  const [, rerender] = useState(0);
+  useEffect(() => live.listen(() => rerender((n) => n + 1)), [live]);
   return live.world();
 }

@@ -1,4 +1,4 @@
-/** Starts one execution at a time, and goes to its page, or says why the API server refused it. */
+/** Starts one execution at a time and opens its page, or reports why the API server refused it. */
 import { useState } from 'preact/hooks';
 import { executionHref } from '../route.ts';
 import { messageOf } from './requests.ts';

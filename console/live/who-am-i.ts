@@ -1,17 +1,18 @@
-/** What the API server calls the reader. */
+/** Looks up the user's name with a SelfSubjectReview. */
 import { textAt } from '../../src/api/fields.ts';
 import { type Fetch, write } from './requests.ts';
 
-const QUESTION = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+const REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
 const PATH = '/api/kube/apis/authentication.k8s.io/v1/selfsubjectreviews';
-/** A failover is not to wait for a name. */
-const PATIENCE = 2000;
+/** Short, because the lookup must not delay a failover. */
+const TIMEOUT = 2000;
 
-/** Undefined when it does not say in time. */
+/** Undefined if the lookup fails or times out. */
 export async function whoAmI(fetch: Fetch): Promise<string | undefined> {
-  const soon: Fetch = (path, init) => fetch(path, { ...init, signal: AbortSignal.timeout(PATIENCE) });
+  const fetchWithTimeout: Fetch = (path, init) =>
+    fetch(path, { ...init, signal: AbortSignal.timeout(TIMEOUT) });
   try {
-    return textAt(await write(soon, 'POST', PATH, QUESTION), 'status', 'userInfo', 'username');
+    return textAt(await write(fetchWithTimeout, 'POST', PATH, REVIEW), 'status', 'userInfo', 'username');
   } catch {
     return undefined;
   }

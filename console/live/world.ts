@@ -1,4 +1,4 @@
-/** All that the pages show, kept as it is in the cluster, and the few things that they do there. */
+/** The live cluster state that the pages show, and the actions that they can perform. */
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
@@ -10,17 +10,17 @@ import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/reg
 import type { OverviewFacts, RegionObject, ScenarioObject } from '../../src/domain/overview/facts.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/time.ts';
 import { collection } from './collection.ts';
-import { keepContact } from './contact.ts';
-import type { ExecutionNow } from './executions.ts';
-import { type FollowDeps, follow, type Item } from './follow.ts';
+import { monitorConnection } from './connection.ts';
+import type { ConsoleExecution } from './executions.ts';
 import { type GraphAnswer, graphOf } from './graph-record.ts';
+import { type FollowDeps, follow, type Item } from './list-watch.ts';
 import { pace } from './pace.ts';
+import { type Permission, permissionChecker } from './permissions.ts';
 import { answered, post, RefusedError, write } from './requests.ts';
-import { type Right, rights } from './rights.ts';
 import { type Scenarios, scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
 
-export interface PointNow {
+export interface ConsolePoint {
   readonly namespace: string;
   readonly name: string;
   readonly scenario: string;
@@ -29,34 +29,34 @@ export interface PointNow {
 }
 
 export interface World extends OverviewFacts {
-  /** Scenarios that only pages like this one have made, to look at a source. */
+  /** Suspended scenarios that the wizard created to preview a source region. */
   readonly drafts: readonly ScenarioObject[];
-  readonly executions: readonly ExecutionNow[];
-  readonly points: readonly PointNow[];
+  readonly executions: readonly ConsoleExecution[];
+  readonly points: readonly ConsolePoint[];
   readonly session: Session | undefined;
-  /** Why what is shown is not live: it is as of `now`. */
-  readonly cut: string | undefined;
-  /** What else the reader has to know of what is shown. */
+  /** The connection error, if any. While it is set, the state is as of `now`. */
+  readonly connectionError: string | undefined;
+  /** Notices about incomplete or unreadable data. */
   readonly remarks: readonly string[];
   readonly isListed: boolean;
 }
 
 export interface Live {
-  /** The same one until listeners are called. */
+  /** Returns the same object until the listeners are called. */
   readonly world: () => World;
-  /** @param onChange called some times a second at most, and each second. @returns what ends it */
+  /** @param onChange called on changes, throttled, and once a second @returns a function that unsubscribes */
   readonly listen: (onChange: () => void) => () => void;
-  /** Why the reader cannot do that there now; undefined when they can. Default: create executions. */
-  readonly whyNot: (namespace: string, right?: Right) => string | undefined;
+  /** Why the user cannot perform the action now, or undefined. The default action is to create executions. */
+  readonly whyDisabled: (namespace: string, permission?: Permission) => string | undefined;
   readonly scenarios: Scenarios;
-  /** Asks something of an execution that has not ended. @throws RefusedError */
+  /** Patches `spec.control` of an execution that has not ended. @throws RefusedError */
   readonly steer: (namespace: string, name: string, control: Control) => Promise<unknown>;
   /**
-   * @param ending of its name: with the same one, a second request starts nothing more. Default: one that is new
-   * @returns its name @throws RefusedError with the words of the API server
+   * @param suffix of the execution's name; repeating a request with the same suffix is idempotent. Default: generated
+   * @returns the name of the execution @throws RefusedError with the API server's message
    */
-  readonly start: (namespace: string, execution: NewExecution, ending?: string) => Promise<string>;
-  /** What a scenario consists of and how that depends on each other, as last published. */
+  readonly start: (namespace: string, execution: NewExecution, suffix?: string) => Promise<string>;
+  /** Reads the last published dependency graph of a scenario. */
   readonly graphOf: (scenario: { readonly namespace: string; readonly name: string }) => Promise<GraphAnswer>;
 }
 
@@ -74,8 +74,8 @@ const session = z.object({
 export type Session = z.infer<typeof session>;
 
 const API = `/api/kube/apis/${API_VERSION}`;
-/** What names of executions end with, before a few characters that make them unique. */
-const SUFFIX = {
+/** The part of an execution's name between the scenario name and the unique suffix. */
+const NAME_INFIXES = {
   Failover: 'over',
   Switchover: 'move',
   Failback: 'home',
@@ -85,7 +85,7 @@ const SUFFIX = {
 
 const createdAt = ({ metadata }: Item): Instant => fromRfc3339(metadata.creationTimestamp) ?? instant(0);
 
-/** Each collection with the plural that its path ends with. */
+/** The collections, keyed by the plural resource name. */
 function collections(onChange: () => void) {
   return {
     regionhealths: collection(
@@ -105,7 +105,7 @@ function collections(onChange: () => void) {
     ),
     drexecutions: collection(
       { spec: drExecutionSpec, status: drExecutionStatus },
-      (item, spec, status): ExecutionNow => {
+      (item, spec, status): ConsoleExecution => {
         const { namespace, name } = item.metadata;
         return { namespace, name, createdAt: createdAt(item), spec, status };
       },
@@ -113,7 +113,7 @@ function collections(onChange: () => void) {
     ),
     recoverypoints: collection(
       { spec: recoveryPointSpec, status: recoveryPointStatus },
-      ({ metadata: { namespace, name } }, { scenario, keep }, { missing }): PointNow => ({
+      ({ metadata: { namespace, name } }, { scenario, keep }, { missing }): ConsolePoint => ({
         namespace,
         name,
         scenario,
@@ -133,55 +133,62 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
     for (const listener of listeners) listener();
   }, signal);
   const kinds = collections(changed);
-  let about: Session | undefined;
+  let currentSession: Session | undefined;
   let only: string | undefined;
-  const asked = readSession(deps);
+  const sessionRequest = readSession(deps);
   for (const [plural, to] of Object.entries(kinds)) {
     const narrower = async (): Promise<string | undefined> => {
-      // Regions belong to no namespace.
+      // RegionHealth is cluster-scoped.
       if (to === kinds.regionhealths) return undefined;
-      only = (await asked)?.namespace;
+      only = (await sessionRequest)?.namespace;
       return only && `${API}/namespaces/${only}/${plural}`;
     };
     void follow({ path: `${API}/${plural}`, narrower }, to, deps, signal);
   }
-  const contact = keepContact(`${API}/regionhealths?limit=1`, deps, signal, changed);
-  void asked.then((found) => {
-    about = found;
+  const contact = monitorConnection(`${API}/regionhealths?limit=1`, deps, signal, changed);
+  void sessionRequest.then((result) => {
+    currentSession = result;
     changed();
   });
-  const mayNot = rights(deps.fetch, changed);
-  const cut = (): string | undefined => contact.lost();
+  const permissionDenial = permissionChecker(deps.fetch, changed);
+  const connectionError = (): string | undefined => contact.lost();
   return {
     world: () =>
-      (world ??= { ...seen(kinds, only), now: wholeSecond(contact.now()), cut: cut(), session: about }),
+      (world ??= {
+        ...snapshot(kinds, only),
+        now: wholeSecond(contact.now()),
+        connectionError: connectionError(),
+        session: currentSession,
+      }),
     listen(onChange) {
       listeners.add(onChange);
       return () => void listeners.delete(onChange);
     },
-    whyNot: (namespace, right = 'create DRExecutions') =>
-      cut() === undefined ? mayNot(namespace, right) : 'There is no contact with the cluster.',
+    whyDisabled: (namespace, permission = 'create DRExecutions') =>
+      connectionError() === undefined
+        ? permissionDenial(namespace, permission)
+        : 'There is no connection to the cluster.',
     scenarios: scenarios(deps.fetch),
     steer: (namespace, name, control) =>
       write(deps.fetch, 'PATCH', `${API}/namespaces/${namespace}/drexecutions/${name}`, {
         spec: { control },
       }),
-    start: (namespace, spec, ending) => start(deps, namespace, spec, ending),
+    start: (namespace, spec, suffix) => start(deps, namespace, spec, suffix),
     graphOf: (scenario) => graphOf(deps.fetch, scenario),
   };
 }
 
-/** Nothing is shown more exactly, and what was judged at the same moment need not be judged again. */
+/** Pages show whole seconds, and rounding lets assessments within the same second be cached. */
 const wholeSecond = (at: Instant): Instant => instant(Math.floor(at / 1000) * 1000);
 
-/** @param only the namespace that the reader may see, when that is not all */
-function seen(kinds: ReturnType<typeof collections>, only: string | undefined) {
+/** @param only the namespace that is listed, if the user may not list all namespaces */
+function snapshot(kinds: ReturnType<typeof collections>, only: string | undefined) {
   const all = Object.values(kinds);
-  const every = kinds.drscenarios.all();
-  const drafts = every.filter(isDraft);
+  const allScenarios = kinds.drscenarios.all();
+  const drafts = allScenarios.filter(isDraft);
   return {
     regions: kinds.regionhealths.all(),
-    scenarios: drafts.length === 0 ? every : every.filter((one) => !isDraft(one)),
+    scenarios: drafts.length === 0 ? allScenarios : allScenarios.filter((one) => !isDraft(one)),
     drafts,
     executions: kinds.drexecutions.all(),
     points: kinds.recoverypoints.all(),
@@ -189,17 +196,19 @@ function seen(kinds: ReturnType<typeof collections>, only: string | undefined) {
     remarks: [
       ...(only === undefined
         ? []
-        : [`Only namespace ${only} is shown: you may not list those of the whole cluster`]),
+        : [
+            `Only namespace ${only} is shown: you do not have permission to list resources in all namespaces`,
+          ]),
       ...Object.entries(kinds).flatMap(([plural, one]) => {
         const why = one.problem();
-        return why === undefined ? [] : `Changes of ${plural} are not heard: ${why}`;
+        return why === undefined ? [] : `Cannot watch ${plural}: ${why}`;
       }),
       ...all.flatMap((one) => one.unreadable()),
     ],
   };
 }
 
-/** Who reads is a convenience: without it the pages are whole. */
+/** The session is optional: the pages work without it. */
 async function readSession({ fetch }: LiveDeps): Promise<Session | undefined> {
   try {
     return session.parse(await (await answered(await fetch('/api/session'))).json());
@@ -214,16 +223,16 @@ async function start(
   { fetch }: LiveDeps,
   namespace: string,
   spec: NewExecution,
-  ending: string | undefined,
+  suffix: string | undefined,
 ): Promise<string> {
-  const begin = `${spec.scenario}-${SUFFIX[spec.kind]}-`;
-  const name = ending && `${begin}${ending}`;
+  const prefix = `${spec.scenario}-${NAME_INFIXES[spec.kind]}-`;
+  const name = suffix && `${prefix}${suffix}`;
   const requestedBy = await whoAmI(fetch);
   try {
     const answer = await post(fetch, `${API}/namespaces/${namespace}/drexecutions`, {
       apiVersion: API_VERSION,
       kind: drExecutionKind.kind,
-      metadata: name === undefined ? { generateName: begin, namespace } : { name, namespace },
+      metadata: name === undefined ? { generateName: prefix, namespace } : { name, namespace },
       spec: { ...spec, ...(requestedBy === undefined ? {} : { requestedBy }) },
     });
     return created.parse(answer).metadata.name;

@@ -1,13 +1,14 @@
-/** For an address that names nothing: it may have been deleted, or is not there yet. */
+/** The page for an object that does not exist: it was deleted, or has not been created yet. */
 import { Title } from '../parts/section.tsx';
 
 export const Missing = ({ what, namespace, name }: { what: string; namespace: string; name: string }) => (
   <header class="page-head">
     <Title>
-      There is no {what} {name}
+      {what} {name} not found
     </Title>
     <p>
-      Namespace <bdi>{namespace}</bdi> has none of this name, or not yet. <a href="#/">See all scenarios</a>
+      It does not exist in namespace <bdi>{namespace}</bdi>, or has not been created yet.{' '}
+      <a href="#/">See all scenarios</a>
     </p>
   </header>
 );

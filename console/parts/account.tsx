@@ -1,4 +1,4 @@
-/** Who has logged in, and the way out. Nothing on somebody's own machine, where it can be nobody else. */
+/** The logged-in user and the logout button. Renders nothing in a local console, which has only one user. */
 import { useEffect, useState } from 'preact/hooks';
 import { followUser, logOut, type User } from '../live/account.ts';
 import { Button } from './button.tsx';
@@ -12,7 +12,7 @@ export function Account() {
       <span class="hidden">Logged in as </span>
       <bdi>{user.name}</bdi>
       {user.canLogOut && (
-        <Button look="plain" onClick={() => void logOut()}>
+        <Button variant="plain" onClick={() => void logOut()}>
           Log out
         </Button>
       )}

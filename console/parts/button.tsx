@@ -1,32 +1,32 @@
-/** A button that cannot be pressed now stays reachable, so that the reason beside it can be read. */
+/** A button that stays focusable while disabled, so that screen readers announce the reason. */
 import type { ComponentProps } from 'preact';
 import { useId } from 'preact/hooks';
 
 type Props = Omit<ComponentProps<'button'>, 'disabled' | 'class'> & {
-  /** Default: one among others. */
-  readonly look?: 'main' | 'danger' | 'careful' | 'plain' | '' | undefined;
-  /** Why it cannot be pressed. */
-  readonly not?: string | undefined;
+  /** Default: a secondary button. */
+  readonly variant?: 'main' | 'danger' | 'careful' | 'plain' | '' | undefined;
+  /** Disables the button, and is shown next to it. */
+  readonly disabledReason?: string | undefined;
 };
 
-export const Button = ({ look = '', not, children, onClick, ...rest }: Props) => {
+export const Button = ({ variant = '', disabledReason, children, onClick, ...rest }: Props) => {
   const id = useId();
-  const isOff = not !== undefined;
+  const isDisabled = disabledReason !== undefined;
   return (
     <>
       <button
         type="button"
         {...rest}
-        class={`button ${look}`}
-        aria-disabled={isOff}
-        aria-describedby={isOff ? id : undefined}
-        onClick={isOff ? (event) => event.preventDefault() : onClick}
+        class={`button ${variant}`}
+        aria-disabled={isDisabled}
+        aria-describedby={isDisabled ? id : undefined}
+        onClick={isDisabled ? (event) => event.preventDefault() : onClick}
       >
         {children}
       </button>
-      {isOff && (
+      {isDisabled && (
         <span class="why" id={id}>
-          {not}
+          {disabledReason}
         </span>
       )}
     </>

@@ -1,9 +1,9 @@
-/** What has to be written before something is done that cannot be taken back: why, and a word that shows that it is meant. */
+/** The inputs that confirm an irreversible action: a reason and a confirmation word. */
 
 interface Props {
   readonly reason: string;
   readonly onReason: (reason: string) => void;
-  /** Says what to type. */
+  /** The label of the confirmation input. */
   readonly ask: string;
   readonly typed: string;
   readonly onTyped: (typed: string) => void;
@@ -11,7 +11,7 @@ interface Props {
 
 export const Confirmation = ({ reason, onReason, ask, typed, onTyped }: Props) => (
   <div class="confirm">
-    <Line label="Reason, kept in the report" value={reason} onValue={onReason} />
+    <Line label="Reason (recorded in the report)" value={reason} onValue={onReason} />
     <Line label={ask} value={typed} onValue={onTyped} />
   </div>
 );
@@ -35,6 +35,6 @@ const Line = ({ label, value, onValue }: LineProps) => (
   </label>
 );
 
-/** What is still to be written, where a name confirms. */
+/** Why the confirmation is incomplete, or undefined if it is complete. */
 export const missing = (name: string, typed: string, reason: string): string | undefined =>
-  typed.trim() !== name ? `Type ${name} first.` : reason.trim() === '' ? 'Give a reason first.' : undefined;
+  typed.trim() !== name ? `Type ${name} first.` : reason.trim() === '' ? 'Enter a reason first.' : undefined;

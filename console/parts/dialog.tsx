@@ -1,4 +1,4 @@
-/** A question before something is done, over the page that it is about. Escape leaves it. */
+/** A modal confirmation dialog. Escape closes it. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useId, useRef } from 'preact/hooks';
 
@@ -16,7 +16,7 @@ export function Dialog({ title, isWide = false, onLeave, onConfirm, children }: 
   useEffect(() => {
     const dialog = box.current;
     dialog?.showModal();
-    // Gives the focus back to what had it.
+    // Closing the dialog returns the focus to the element that had it.
     return () => dialog?.close();
   }, []);
   const confirm = (event: Event): void => {

@@ -1,4 +1,4 @@
-/** Facts in a row, each a term and its value. */
+/** A row of key figures, each with a term and a value. */
 import type { ComponentChildren } from 'preact';
 
 export const Facts = ({ children }: { children: ComponentChildren }) => <dl class="facts">{children}</dl>;

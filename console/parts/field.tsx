@@ -1,9 +1,9 @@
-/** A labelled field with what is wrong with it beside it, and said of it to those who do not see it. */
+/** A labelled form field with help text and a validation error, both linked for screen readers. */
 import type { ComponentChildren } from 'preact';
-import { withStop } from './names.ts';
+import { formatMessage } from './names.ts';
 import { Icon } from './state.tsx';
 
-/** For the control itself. */
+/** The ARIA attributes for the field's control. */
 export const described = (id: string, problem: string | undefined) => ({
   id,
   'aria-invalid': problem !== undefined,
@@ -35,7 +35,7 @@ export const Problem = ({ id, text }: { id: string; text: string | undefined }) 
   <span id={`${id}-problem`} class="error" role={text === undefined ? undefined : 'alert'}>
     {text !== undefined && (
       <>
-        <Icon mark="bad" /> <bdi>{withStop(text)}</bdi>
+        <Icon mark="bad" /> <bdi>{formatMessage(text)}</bdi>
       </>
     )}
   </span>

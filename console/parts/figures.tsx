@@ -1,9 +1,9 @@
-/** Times and figures: each tells of when it is, or stands against its objective. */
+/** Components that show a timestamp, or a duration against its objective. */
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/time.ts';
-import { exact, relative } from './moment.ts';
-import { span } from './span.ts';
+import { span } from './duration.ts';
+import { exact, relative } from './timestamp.ts';
 
-/** Relative to feel it, exact to hold it against a log. */
+/** Shows the relative time for orientation, and the exact time for comparing with logs. */
 export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instant }) => {
   const then = typeof at === 'string' ? fromRfc3339(at) : at;
   if (then === undefined) return <span class="quiet">never</span>;
@@ -14,7 +14,7 @@ export const Ago = ({ at, now }: { at: string | Instant | undefined; now: Instan
   );
 };
 
-/** How much of an objective is used up. */
+/** Shows how much of an objective is used. */
 const Meter = ({ value, target }: { value: Millis; target: Millis }) => {
   const part = Math.min(1, target === 0 ? 1 : value / target);
   const state = value > target ? 'over' : part > 0.85 ? 'near' : '';
@@ -26,15 +26,21 @@ const Meter = ({ value, target }: { value: Millis; target: Millis }) => {
 };
 
 /** `4 s of 30 s`. */
-export const Against = ({ value, target }: { value: Millis | undefined; target: Millis | undefined }) => {
-  if (value === undefined) return <span class="quiet">not known yet</span>;
+export const DurationVsTarget = ({
+  value,
+  target,
+}: {
+  value: Millis | undefined;
+  target: Millis | undefined;
+}) => {
+  if (value === undefined) return <span class="quiet">unknown</span>;
   if (target === undefined) return <b>{span(value)}</b>;
   return (
     <span class="against">
       <span class="number">
         <b>{span(value)}</b> <span class="quiet">of {span(target)}</span>
       </span>
-      {value > target && <span class="over-text">{span(millis(value - target))} too long</span>}
+      {value > target && <span class="over-text">{span(millis(value - target))} over</span>}
       <Meter value={value} target={target} />
     </span>
   );

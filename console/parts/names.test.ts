@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { instant } from '../../src/domain/time.ts';
-import { exact } from './moment.ts';
-import { shortName, size, withStop } from './names.ts';
+import { formatMessage, shortName, size } from './names.ts';
+import { exact } from './timestamp.ts';
 
 it.each([
   [0, '0 B'],
@@ -13,19 +13,19 @@ it.each([
   expect(size(bytes)).toBe(text);
 });
 
-it('names an object by its kind and name, and a step that is about none by itself', () => {
+it('names an object by its kind and name, and a step without an object by its ID', () => {
   expect(shortName('StatefulSet.apps/shop/db')).toBe('StatefulSet db');
   expect(shortName('Namespace/shop')).toBe('Namespace shop');
   expect(shortName('prepare')).toBe('prepare');
 });
 
-it('ends messages with a full stop, and none twice', () => {
-  expect(withStop('it failed')).toBe('it failed.');
-  expect(withStop('Wait…')).toBe('Wait…');
-  expect(withStop('')).toBe('');
+it('ends messages with a full stop, unless they have one', () => {
+  expect(formatMessage('it failed')).toBe('it failed.');
+  expect(formatMessage('Wait…')).toBe('Wait…');
+  expect(formatMessage('')).toBe('');
 });
 
-it('names the day when it is another one, and the year when that is', () => {
+it('includes the date and the year only if they differ from today', () => {
   const now = instant(Date.UTC(2026, 11, 16, 2, 52));
 
   expect(exact(instant(Date.UTC(2026, 11, 16, 2, 51, 20)), now)).toBe('02:51:20');

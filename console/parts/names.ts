@@ -1,6 +1,6 @@
-/** Objects, numbers and sentences as people read them. Pure. */
+/** Formats object keys, counts, sizes and messages for display. Pure. */
 
-/** `Deployment.apps/shop/web` in its parts; the group is left out, as few kinds need it. */
+/** Splits a key such as `Deployment.apps/shop/web`. The API group is dropped, because few kinds need it. */
 export function partsOf(key: string): {
   readonly kind: string;
   readonly namespace: string;
@@ -30,7 +30,7 @@ export function size(bytes: number): string {
 }
 
 /** The cluster's words as they are, with the full stop that they lack. A name or field may come first, so nothing is made large. */
-export function withStop(text: string): string {
+export function formatMessage(text: string): string {
   const trimmed = text.trim();
   return /[.!?…]$/.test(trimmed) || trimmed === '' ? trimmed : `${trimmed}.`;
 }

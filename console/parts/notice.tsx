@@ -1,4 +1,4 @@
-/** What needs somebody, with the mark of its urgency. */
+/** A highlighted message with an icon for its severity. */
 import type { ComponentChildren } from 'preact';
 import { Icon, type Mark } from './state.tsx';
 

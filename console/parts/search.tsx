@@ -1,7 +1,7 @@
-/** A field that narrows down what stands below it. */
+/** A search field that filters the content below it. */
 
 interface Props {
-  /** For those who do not see what it belongs to. */
+  /** The label for screen readers. */
   readonly label: string;
   readonly hint: string;
   readonly value: string;

@@ -1,4 +1,4 @@
-/** Headings: one `h1` a page, which takes the focus when the page is entered, and one `h2` a section. */
+/** Headings: one `h1` per page, which receives the focus on navigation, and one `h2` per section. */
 import type { ComponentChildren } from 'preact';
 
 interface Props {

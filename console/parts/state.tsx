@@ -1,4 +1,4 @@
-/** A state is a shape and a word besides its colour, so that nobody has to tell it by the colour alone. */
+/** State icons and labels. Each state has a shape and a text, so it never depends on colour alone. */
 import type { ComponentChildren, JSX } from 'preact';
 
 export type Mark = 'act' | 'bad' | 'busy' | 'back' | 'warn' | 'ok' | 'fail' | 'wait' | 'skip' | 'none';

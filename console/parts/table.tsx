@@ -1,6 +1,6 @@
 /**
- * Tables that turn into cards on a narrow screen. Their roles are said, since some
- * browsers forget them with the change of `display`.
+ * Tables that turn into cards on a narrow screen. The ARIA roles are explicit, because some browsers drop the
+ * implicit ones when `display` changes.
  */
 import type { ComponentChildren } from 'preact';
 
@@ -40,7 +40,7 @@ export const RowName = ({ children }: PartProps) => (
     {children}
   </th>
 );
-/** `label` is shown where the head of the table is not. */
+/** `label` is shown on narrow screens, where the table header is hidden. */
 export const Cell = ({ label, children, class: name }: PartProps & { readonly label?: string }) => (
   <td role="cell" data-label={label} class={name}>
     {children}

@@ -1,4 +1,4 @@
-/** The mark of each urgency, so that a state looks the same on all pages. */
+/** The icon for each urgency, so that a state looks the same on all pages. */
 import type { Urgency } from '../../src/domain/overview/assessment.ts';
 import type { Mark } from './state.tsx';
 

@@ -1,10 +1,10 @@
-/** How the console answers by itself, and the headers that are on everything it sends. */
+/** The responses that the console server produces itself, and the security headers of every response. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import type { Page } from './pages.ts';
 
-/** Pages run their own scripts and styles, ask their own server, and appear in no frame. */
+/** Pages may load only their own scripts and styles, connect only to their own server, and not be framed. */
 const policyFor = (forms: "'none'" | "'self'"): string =>
   [
     "default-src 'none'",
@@ -17,9 +17,9 @@ const policyFor = (forms: "'none'" | "'self'"): string =>
     "frame-ancestors 'none'",
   ].join('; ');
 
-/** To be called before anything else is done with a response. */
+/** Must be called before anything else is done with a response. */
 export function setCommonHeaders(response: ServerResponse): void {
-  // Pages take this header for the clock of the API server: only its own answers have it.
+  // Pages use the Date header as the API server's clock, so only proxied responses may have it.
   response.sendDate = false;
   response.setHeader('content-security-policy', policyFor("'none'"));
   response.setHeader('x-content-type-options', 'nosniff');
@@ -27,7 +27,7 @@ export function setCommonHeaders(response: ServerResponse): void {
   response.setHeader('cache-control', 'no-store');
 }
 
-/** For a page that sends a form to its own server, which is to see from where it comes. */
+/** Lets a page post a form to its own server, with an Origin header that the server can check. */
 export function allowForms(response: ServerResponse): void {
   response.setHeader('content-security-policy', policyFor("'self'"));
   response.setHeader('referrer-policy', 'same-origin');
@@ -37,7 +37,7 @@ export function sendJson(response: ServerResponse, status: number, body: object)
   response.writeHead(status, { 'content-type': 'application/json' }).end(JSON.stringify(body));
 }
 
-/** Packed for whoever can unpack it: the scripts have half a megabyte, and may come over a slow network. */
+/** Compresses the file if the client accepts gzip: the scripts are about 500 kB, and the network may be slow. */
 export async function sendPage(
   { headers }: IncomingMessage,
   response: ServerResponse,
@@ -49,15 +49,15 @@ export async function sendPage(
   response.setHeader('content-encoding', 'gzip').end(packed);
 }
 
-/** @param message a sentence of ours, which needs no escaping */
+/** @param message a constant of this program; it is not escaped */
 export function sendRefusal(response: ServerResponse, message: string): void {
   const page = `<!doctype html>
 <html lang="en">
 <meta charset="utf-8">
 <title>Antipode console</title>
-<h1>The console is not open here</h1>
+<h1>Access denied</h1>
 <p>${message}</p>
-<p>Run <code>kubectl dr console</code> and open the address that it prints, by pasting it into the address bar.</p>
+<p>Run <code>kubectl dr console</code> and paste the URL that it prints into the address bar.</p>
 </html>
 `;
   response.writeHead(403, { 'content-type': 'text/html; charset=utf-8' }).end(page);

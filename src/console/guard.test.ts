@@ -15,9 +15,9 @@ const ask = (headers: Question['headers'], method = 'GET', url = '/') => guard({
 describe('the guard of a console on loopback', () => {
   it.each<[string, Question['headers']]>([
     ['its own pages', { ...known, origin: `http://127.0.0.1:${PORT}`, 'sec-fetch-site': 'same-origin' }],
-    ['somebody who types its address', { ...known, 'sec-fetch-site': 'none' }],
-    ['its other name', { ...known, host: `localhost:${PORT}`, origin: `http://localhost:${PORT}` }],
-  ])('lets %s in', (_, headers) => {
+    ['a typed URL', { ...known, 'sec-fetch-site': 'none' }],
+    ['localhost', { ...known, host: `localhost:${PORT}`, origin: `http://localhost:${PORT}` }],
+  ])('allows %s', (_, headers) => {
     expect(ask(headers)).toEqual(allowed);
   });
 
@@ -25,26 +25,31 @@ describe('the guard of a console on loopback', () => {
     ['another host name', { ...known, host: `evil.example:${PORT}` }, /address/],
     ['another port', { ...known, host: '127.0.0.1:80' }, /address/],
     ['no host', { cookie: known.cookie }, /address/],
-    ['another origin', { ...known, origin: 'https://evil.example' }, /another page/i],
-    ['another port of this machine', { ...known, origin: 'http://127.0.0.1:80' }, /another page/i],
-    ['an origin without a name', { ...known, origin: 'null' }, /another page/i],
-    ['a page of another site', { ...known, 'sec-fetch-site': 'cross-site' }, /another page/i],
-    ['a page of the same site', { ...known, 'sec-fetch-site': 'same-site' }, /another page/i],
-    ['no cookie', { host: known.host }, /not opened/],
-    ['a wrong cookie', { ...known, cookie: `antipode-console-${PORT}=x` }, /not opened/],
-    ['the cookie of another console', { ...known, cookie: `antipode-console-1=${session.cookie}` }, /not op/],
-    ['the token for a cookie', { ...known, cookie: `antipode-console-${PORT}=${session.token}` }, /not op/],
+    ['another origin', { ...known, origin: 'https://evil.example' }, /another site/],
+    ['another port of this machine', { ...known, origin: 'http://127.0.0.1:80' }, /another site/],
+    ['a null origin', { ...known, origin: 'null' }, /another site/],
+    ['a page of another site', { ...known, 'sec-fetch-site': 'cross-site' }, /another site/],
+    ['a page of the same site', { ...known, 'sec-fetch-site': 'same-site' }, /another site/],
+    ['no cookie', { host: known.host }, /no console session/],
+    ['a wrong cookie', { ...known, cookie: `antipode-console-${PORT}=x` }, /no console session/],
+    [
+      'the cookie of another console',
+      { ...known, cookie: `antipode-console-1=${session.cookie}` },
+      /no console session/,
+    ],
+    [
+      'the link token used as a cookie',
+      { ...known, cookie: `antipode-console-${PORT}=${session.token}` },
+      /no console session/,
+    ],
   ])('refuses %s', (_, headers, message) => {
     expect(ask(headers)).toEqual({ kind: 'refused', message: expect.stringMatching(message) });
   });
 
-  it.each(['POST', 'DELETE'])(
-    'lets no %s in without the header that only its own scripts can send',
-    (method) => {
-      expect(ask(known, method)).toMatchObject({ kind: 'refused' });
-      expect(ask({ ...known, 'x-antipode': 'console' }, method)).toEqual(allowed);
-    },
-  );
+  it.each(['POST', 'DELETE'])('refuses a %s without the x-antipode header', (method) => {
+    expect(ask(known, method)).toMatchObject({ kind: 'refused' });
+    expect(ask({ ...known, 'x-antipode': 'console' }, method)).toEqual(allowed);
+  });
 
   it('exchanges the token of the link for a cookie, as often as the link is opened', () => {
     const entered = {
@@ -56,7 +61,7 @@ describe('the guard of a console on loopback', () => {
       expect(ask({ host: known.host }, 'GET', `/?token=${session.token}`)).toEqual(entered);
   });
 
-  it('takes the token that a browser was started with once, and again only from that browser', () => {
+  it('accepts a one-time token once, and afterwards only with the session cookie', () => {
     const url = `/?token=${session.tokenForOnce()}`;
 
     expect(ask({ host: known.host }, 'GET', url)).toMatchObject({ kind: 'enter' });

@@ -1,6 +1,6 @@
 /**
- * Who may ask the console on a user's own machine. Any page in their browser can send requests to it, and other
- * users of the machine can connect; so a request must be for this address, from this origin, and know the session.
+ * Access control for the local console. Any page in the user's browser can send requests to it, and other users of the
+ * machine can connect to it. So a request must have the right Host, the right origin and the session cookie.
  */
 import { cookieOf } from './cookies.ts';
 import { type Question, splitUrl } from './routes.ts';
@@ -8,7 +8,7 @@ import type { Session } from './session.ts';
 
 export type Verdict =
   | { readonly kind: 'allowed' }
-  /** It came by a link: it gets this cookie, and is sent on to where no token is in the address. */
+  /** The URL has a valid token: set this cookie, and redirect to a URL without the token. */
   | { readonly kind: 'enter'; readonly cookie: string }
   | { readonly kind: 'refused'; readonly message: string };
 
@@ -16,29 +16,30 @@ export type Guard = (question: Question) => Verdict;
 
 const refused = (message: string): Verdict => ({ kind: 'refused', message });
 
-/** @param port that the console listens on */
+/** @param port the port that the console listens on */
 export function loopbackGuard(port: number, session: Session): Guard {
   const urls = ['127.0.0.1', 'localhost'].map((name) => new URL(`http://${name}:${port}`));
   const hosts = urls.map((url) => url.host);
   const origins = urls.map((url) => url.origin);
-  // Browsers send the cookies of one port to all others of a host: each console needs a name of its own.
+  // Browsers share cookies between the ports of a host, so each console needs its own cookie name.
   const cookieName = `antipode-console-${port}`;
   return ({ method = '', url = '', headers }) => {
     const { host = '', origin, 'sec-fetch-site': site, cookie = '' } = headers;
-    // Another name may be one that somebody else has pointed at this machine.
-    if (!hosts.includes(host)) return refused('This address is not that of the console.');
-    if (origin !== undefined && !origins.includes(origin)) return refused('Another page has asked for this.');
+    // Any other host name could be a DNS rebinding attack.
+    if (!hosts.includes(host)) return refused('The Host header does not match the address of the console.');
+    if (origin !== undefined && !origins.includes(origin))
+      return refused('Requests from another site are not allowed.');
     if (site !== undefined && site !== 'same-origin' && site !== 'none')
-      return refused('Another page has led here.');
+      return refused('Navigation from another site is not allowed.');
     const isKnown = session.knows(cookieOf(cookie, cookieName));
     const { path, query } = splitUrl(url);
     const token = new URLSearchParams(query).get('token');
     if (method === 'GET' && path === '/' && token !== null)
       return session.redeem(token) || isKnown
         ? { kind: 'enter', cookie: `${cookieName}=${session.cookie}; HttpOnly; SameSite=Strict; Path=/` }
-        : refused('This link is not valid, or not any more.');
-    if (!isKnown) return refused('This browser has not opened the console yet.');
-    // Forms cannot send it, and scripts of other origins would have to ask first.
+        : refused('This link is invalid or has expired.');
+    if (!isKnown) return refused('This browser has no console session.');
+    // CSRF protection: a form cannot send this header, and a cross-origin script would need a preflight.
     const writes = method !== 'GET' && method !== 'HEAD';
     if (writes && headers['x-antipode'] !== 'console') return refused('The header x-antipode is missing.');
     return { kind: 'allowed' };

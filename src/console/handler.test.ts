@@ -23,7 +23,7 @@ async function start(answer?: (request: IncomingMessage, response: ServerRespons
   return started;
 }
 
-/** Remembers what reached the API server. */
+/** A fake API server that records its requests. */
 function echo() {
   const seen: { url: string | undefined; headers: IncomingMessage['headers']; body: string }[] = [];
   const answer = async (request: IncomingMessage, response: ServerResponse): Promise<void> => {
@@ -36,7 +36,7 @@ function echo() {
 }
 
 describe('the console', () => {
-  it('exchanges the token for a cookie and leads away from it; the cookie opens the pages', async () => {
+  it('exchanges the token for a cookie and redirects; the cookie grants access to the pages', async () => {
     const { port, session } = await start();
 
     const entered = await send(port, `/?token=${session.token}`);
@@ -55,7 +55,7 @@ describe('the console', () => {
     });
   });
 
-  it('tells whoever has no token how to open it, and programs in JSON', async () => {
+  it('explains a refusal in HTML for pages, and in JSON for the API', async () => {
     const { port } = await start();
 
     const page = await send(port, '/?token=wrong');
@@ -66,7 +66,7 @@ describe('the console', () => {
     expect(JSON.parse(await textOf(answer))).toEqual({ message: expect.any(String) });
   });
 
-  it('packs its pages for browsers that can unpack them', async () => {
+  it('compresses pages for browsers that accept gzip', async () => {
     const { open } = await start();
 
     const page = await open('/', { headers: { 'accept-encoding': 'gzip, br' } });
@@ -75,7 +75,7 @@ describe('the console', () => {
     expect(gunzipSync(await buffer(page)).toString()).toBe('<p>console</p>');
   });
 
-  it('says where it is connected to', async () => {
+  it('reports the cluster that it is connected to', async () => {
     const { ask, host } = await start();
 
     const { text, headers } = await ask('/api/session');
@@ -84,7 +84,7 @@ describe('the console', () => {
     expect(headers.date).toBeUndefined();
   });
 
-  it('passes a question on with the rights of the user and nothing else of the browser', async () => {
+  it('forwards a request with the credentials of the user and no browser header', async () => {
     const { seen, answer } = echo();
     const { ask } = await start(answer);
 
@@ -106,7 +106,7 @@ describe('the console', () => {
     );
   });
 
-  it('passes on what is to be made, but not more than an API server takes', async () => {
+  it('forwards a request body up to the size limit of the API server', async () => {
     const { seen, answer } = echo();
     const { ask } = await start(answer);
     const make = (body: string, more = {}) =>
@@ -120,7 +120,7 @@ describe('the console', () => {
     expect(seen.map(({ body }) => body)).toEqual(['{"kind":"DRExecution","ü":1}']);
   });
 
-  it('passes on that a draft is to be deleted, with the conditions for it', async () => {
+  it('forwards the deletion of a draft with its preconditions', async () => {
     const { seen, answer } = echo();
     const { ask } = await start(answer);
     const body = '{"preconditions":{"uid":"1"}}';
@@ -146,7 +146,7 @@ describe('the console', () => {
     '/../package.json',
     '/%2e%2e/package.json',
     '//version',
-  ])('has nothing at %s, and asks nobody for it', async (path) => {
+  ])('returns 404 for %s without forwarding it', async (path) => {
     const { seen, answer } = echo();
     const { ask } = await start(answer);
 
@@ -155,13 +155,13 @@ describe('the console', () => {
     expect(seen).toEqual([]);
   });
 
-  it('passes a refusal on as it is', async () => {
+  it('returns an error response unchanged', async () => {
     const { ask } = await start((_, response) => response.writeHead(403).end('{"reason":"Forbidden"}'));
 
     expect(await ask(SCENARIOS)).toMatchObject({ status: 403, text: '{"reason":"Forbidden"}' });
   });
 
-  it('says in words that the API server cannot be reached', async () => {
+  it('reports that the API server is unreachable', async () => {
     const { ask } = await start();
 
     const { status, text } = await ask(SCENARIOS);
@@ -170,7 +170,7 @@ describe('the console', () => {
     expect(JSON.parse(text)).toEqual({ message: expect.stringContaining('the connection was closed') });
   });
 
-  it('says so too when it is silent', async () => {
+  it('reports that the API server timed out', async () => {
     let isAsked = (): void => undefined;
     const asked = new Promise<void>((resolve) => (isAsked = resolve));
     const { ask, clock } = await start(() => isAsked());
@@ -187,7 +187,7 @@ describe('the console', () => {
 });
 
 describe('a watch', () => {
-  it('comes as it happens, for longer than a call may take, and ends when the page leaves', async () => {
+  it('streams events beyond the request timeout, and ends when the client disconnects', async () => {
     const watches: ServerResponse[] = [];
     const { open, clock } = await start((_, response) => {
       watches.push(response.writeHead(200, { 'content-type': 'application/json' }));

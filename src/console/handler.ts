@@ -1,4 +1,4 @@
-/** Answers the requests of the console's pages: asks the guard, then the router, then does what is asked for. */
+/** The console's request handler: checks access, routes the request, then serves or forwards it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../kube/transport.ts';
 import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './answers.ts';
@@ -7,28 +7,28 @@ import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough } from './pass-through.ts';
 import { isForPrograms, type Route, routeOf } from './routes.ts';
 
-/** What the pages are told of who reads them, and where. */
+/** The user and cluster information that `/api/session` returns. */
 export interface SessionFacts {
   /** Address of the API server. */
   readonly cluster?: string;
-  /** Of the reader's kubeconfig. */
+  /** The context of the user's kubeconfig. */
   readonly context?: string;
-  /** Where they work unless they say otherwise. */
+  /** The default namespace. */
   readonly namespace: string;
-  /** Absent where it can be nobody else, and while it is not known. */
+  /** Absent in a local console, and while the user is not known. */
   readonly user?: { readonly name: string; readonly canLogOut: boolean };
-  /** Of Antipode. */
+  /** The version of Antipode. */
   readonly version: string;
 }
 
 export interface ConsoleParts {
   readonly guard: Guard;
-  /** The objective cluster, with the rights of whoever sends this request, which the guard has allowed. */
+  /** A connection to the objective cluster with the credentials of the request, which the guard has allowed. */
   readonly connectionOf: (request: IncomingMessage) => Pick<Transport, 'relay'>;
-  /** Undefined for somebody whom the cluster does not know. */
+  /** Undefined if the cluster rejects the user's token. */
   readonly sessionOf: (request: IncomingMessage) => Promise<SessionFacts | undefined>;
   readonly readPage: ReadPage;
-  /** That may be open at once. @default 64: some windows, each with one for every kind */
+  /** The limit of concurrent watches. @default 64, enough for several windows with one watch per kind */
   readonly mostWatches?: number;
 }
 
@@ -39,16 +39,16 @@ export function createHandler(parts: ConsoleParts): Handler {
   return answeredBy((request, response) => answer(parts, passThrough, request, response));
 }
 
-/** Whatever happens, the request gets an answer, with the headers that all have. */
+/** Ensures that every request gets a response with the common headers, even if `work` throws. */
 export function answeredBy(
   work: (request: IncomingMessage, response: ServerResponse) => Promise<void>,
 ): Handler {
   return (request, response) => {
     setCommonHeaders(response);
     work(request, response).catch(() => {
-      // Nothing that is known to happen; its words may be about anything.
+      // The error is unexpected and its message could contain anything, so it is not sent to the client.
       if (response.headersSent) response.destroy();
-      else sendJson(response, 500, { message: 'the console could not answer this' });
+      else sendJson(response, 500, { message: 'internal error in the console server' });
     });
   };
 }
@@ -73,11 +73,11 @@ async function answer(
   const route = routeOf(request);
   if (route.kind === 'kube' && route.route.kind === 'allowed')
     return passThrough(route.route, parts.connectionOf(request), request, response);
-  return answerHere(parts, route, request, response);
+  return respondLocally(parts, route, request, response);
 }
 
-/** What needs no API server. */
-async function answerHere(
+/** Handles the routes that are not forwarded to the API server. */
+async function respondLocally(
   { sessionOf, readPage }: ConsoleParts,
   route: Route,
   request: IncomingMessage,
@@ -86,12 +86,12 @@ async function answerHere(
   if (route.kind === 'session') {
     const session = await sessionOf(request);
     return session === undefined
-      ? sendJson(response, 401, { message: 'the cluster does not know you, or not any more' })
+      ? sendJson(response, 401, { message: 'your token is invalid or has expired' })
       : sendJson(response, 200, session);
   }
   if (route.kind === 'kube' && route.route.kind === 'wrong')
     return sendJson(response, route.route.status, { message: route.route.message });
   const page = route.kind === 'page' ? await readPage(route.name) : undefined;
-  if (page === undefined) return sendJson(response, 404, { message: 'the console has nothing here' });
+  if (page === undefined) return sendJson(response, 404, { message: 'not found' });
   return sendPage(request, response, page);
 }

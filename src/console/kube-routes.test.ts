@@ -5,7 +5,7 @@ const OURS = '/apis/antipode.dev/v1alpha1';
 const route = (method: string, path: string, query = '', contentType?: string) =>
   kubeRouteOf({ method, path, query, accept: undefined, contentType });
 
-describe('what the console passes on', () => {
+describe('the allowlist', () => {
   it.each([
     ['GET', '/version'],
     ['GET', `${OURS}/regionhealths`],
@@ -19,7 +19,7 @@ describe('what the console passes on', () => {
     ['POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'],
     ['PATCH', `${OURS}/namespaces/dr/drscenarios/shop`],
     ['DELETE', `${OURS}/namespaces/dr/drscenarios/antipode-draft-x7k2p`],
-  ])('is %s %s', (method, path) => {
+  ])('allows %s %s', (method, path) => {
     const contentType =
       method === 'PATCH' ? 'application/merge-patch+json' : 'application/json; charset=utf-8';
 
@@ -60,11 +60,11 @@ describe('what the console passes on', () => {
     ['POST', `${OURS}/namespaces/dr/recoverypoints`],
     ['POST', `${OURS}/drscenarios`],
     ['TICKLE', `${OURS}/drscenarios`],
-  ])('is not %s %s', (method, path) => {
+  ])('refuses %s %s', (method, path) => {
     expect(route(method, path, '', 'application/json')).toEqual({ kind: 'unknown' });
   });
 
-  it('are the parameters that pages need; another is refused and not left out, for it may be a mistyped one', () => {
+  it('forwards known parameters, and refuses an unknown one instead of dropping it', () => {
     const known = 'labelSelector=a%3Db%2Cc&limit=5&continue=x%2By';
 
     expect(route('GET', `${OURS}/drscenarios`, known)).toMatchObject({
@@ -80,11 +80,11 @@ describe('what the console passes on', () => {
     ['POST', `${OURS}/namespaces/dr/drscenarios`, 'text/plain'],
     ['POST', `${OURS}/namespaces/dr/drscenarios`, undefined],
     ['DELETE', `${OURS}/namespaces/dr/drscenarios/antipode-draft-x`, 'text/plain'],
-  ])('is no %s of %s as %s', (method, path, contentType) => {
+  ])('refuses a %s of %s as %s', (method, path, contentType) => {
     expect(route(method, path, '', contentType)).toMatchObject({ kind: 'wrong', status: 415 });
   });
 
-  it('is a DELETE without a body too', () => {
+  it('allows a DELETE without a body', () => {
     expect(route('DELETE', `${OURS}/namespaces/dr/drscenarios/antipode-draft-x`)).toMatchObject({
       kind: 'allowed',
     });
@@ -96,7 +96,7 @@ describe('what the console passes on', () => {
     ['watch=false', false],
     ['watch=0', false],
     ['', false],
-  ])('lasts with "%s": %s', (query, lasts) => {
+  ])('treats "%s" as a watch: %s', (query, lasts) => {
     expect(route('GET', `${OURS}/drscenarios`, query)).toMatchObject({ lasts });
   });
 });

@@ -1,6 +1,6 @@
 /**
- * Which requests the console passes on to the API server, and in what form: what its pages need and no more.
- * Paths are compared as they were sent. Nothing decodes or resolves them, so `..`, `%2f` and `//` match nothing.
+ * The allowlist of requests that the console forwards to the API server: only those that its pages need.
+ * Paths are compared exactly as sent. Nothing decodes or resolves them, so `..`, `%2f` and `//` match nothing.
  */
 import { DRAFT_PREFIX } from '../api/v1alpha1/draft-name.ts';
 import type { ApiRequest } from '../kube/api-request.ts';
@@ -8,7 +8,7 @@ import type { ApiRequest } from '../kube/api-request.ts';
 export type KubeRoute =
   | { readonly kind: 'allowed'; readonly request: ApiRequest; readonly lasts: boolean }
   | { readonly kind: 'unknown' }
-  /** The path is one of those allowed; `message` says what else is wrong. */
+  /** The path is allowed, but the request is invalid for the reason in `message`. */
   | { readonly kind: 'wrong'; readonly status: 400 | 415; readonly message: string };
 
 type Method = 'GET' | 'POST' | 'PATCH' | 'DELETE';
@@ -39,7 +39,7 @@ const ALLOWED: readonly Allowed[] = [
   allow('POST', `${ANTIPODE}/namespaces/*/drexecutions`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drscenarios/*`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drexecutions/*`),
-  // Made by the pages themselves, to look at a source before somebody decides.
+  // The wizard creates drafts to preview a source region, and deletes them afterwards.
   allow('DELETE', `${ANTIPODE}/namespaces/*/drscenarios/${DRAFT_PREFIX}*`),
   allow('POST', '/apis/authorization.k8s.io/v1/selfsubjectaccessreviews'),
   allow('POST', '/apis/authentication.k8s.io/v1/selfsubjectreviews'),
@@ -67,7 +67,7 @@ const CONTENT_TYPES: Readonly<Partial<Record<string, string>>> = {
 
 export interface KubeQuestion {
   readonly method: string;
-  /** Below the API server's URL, as it was sent. */
+  /** The path below the API server's URL, exactly as sent. */
   readonly path: string;
   readonly query: string;
   readonly accept: string | undefined;
@@ -75,13 +75,17 @@ export interface KubeQuestion {
 }
 
 export function kubeRouteOf({ method, path, query, accept, contentType }: KubeQuestion): KubeRoute {
-  const found = ALLOWED.find((one) => one.method === method && one.path.test(path));
-  if (found === undefined) return { kind: 'unknown' };
+  const rule = ALLOWED.find((candidate) => candidate.method === method && candidate.path.test(path));
+  if (rule === undefined) return { kind: 'unknown' };
   const parameters = new URLSearchParams(query);
-  // Left out, a mistyped `dryRun` would make a trial into the real thing.
-  const foreign = [...parameters.keys()].find((name) => !PARAMETERS.has(name));
-  if (foreign !== undefined)
-    return { kind: 'wrong', status: 400, message: `the console does not pass on the parameter ${foreign}` };
+  // Refuse unknown parameters: dropping a mistyped `dryRun` would turn a dry run into a real write.
+  const unknownParameter = [...parameters.keys()].find((name) => !PARAMETERS.has(name));
+  if (unknownParameter !== undefined)
+    return {
+      kind: 'wrong',
+      status: 400,
+      message: `the console does not forward the parameter ${unknownParameter}`,
+    };
   // Only a DELETE may come without a body.
   const isBare = method === 'DELETE' && contentType === undefined;
   const expected = isBare ? undefined : CONTENT_TYPES[method];
@@ -90,7 +94,7 @@ export function kubeRouteOf({ method, path, query, accept, contentType }: KubeQu
   const lasts = method === 'GET' && isWatch(parameters);
   const request = {
     verb: lasts ? 'watch' : method.toLowerCase(),
-    method: found.method,
+    method: rule.method,
     path: parameters.size === 0 ? path : `${path}?${parameters.toString()}`,
     kind: path,
     repeat: 'once',
@@ -99,7 +103,7 @@ export function kubeRouteOf({ method, path, query, accept, contentType }: KubeQu
   return { kind: 'allowed', request, lasts };
 }
 
-/** As API servers read it: anything but `false` and `0` is yes. */
+/** Follows the API server: any value except `false` and `0` is true. */
 function isWatch(parameters: URLSearchParams): boolean {
   const value = parameters.get('watch');
   return value !== null && !/^(false|0)$/i.test(value);

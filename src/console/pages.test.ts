@@ -5,7 +5,7 @@ import { pathToFileURL } from 'node:url';
 import { expect, it } from 'vitest';
 import { pagesIn } from './pages.ts';
 
-it('reads what browsers show from one folder, as it is now, and nothing else', async () => {
+it('serves only known file types from the folder, without caching', async () => {
   const folder = await mkdtemp(join(tmpdir(), 'pages-'));
   try {
     const read = pagesIn(pathToFileURL(`${folder}/`));

@@ -1,4 +1,4 @@
-/** The files that a browser shows, from one folder without others in it. */
+/** Reads the console's static files from one flat folder. */
 import { readFile } from 'node:fs/promises';
 import { extname } from 'node:path';
 import { textAt } from '../api/fields.ts';
@@ -22,8 +22,8 @@ const CONTENT_TYPES: Readonly<Partial<Record<string, string>>> = {
 };
 
 /**
- * Names come from the router, which lets none with a slash through; other kinds of files are not served.
- * @param folder with a slash at its end
+ * The router allows no slash in a name. Files with other extensions are not served.
+ * @param folder must end with a slash
  */
 export const pagesIn =
   (folder: URL): ReadPage =>

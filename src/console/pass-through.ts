@@ -1,6 +1,6 @@
 /**
- * Passes a request on to the API server, and its answer back as it comes: status, body, type and the server's
- * clock. Whoever leaves ends the request on the other side too.
+ * Forwards a request to the API server and streams the response back: status, body, content type and date. If either
+ * side disconnects, the other is closed too.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
@@ -18,16 +18,18 @@ export type PassThrough = (
   response: ServerResponse,
 ) => Promise<void>;
 
-/** @param mostWatches that may be open at once */
-export function createPassThrough(mostWatches = 64): PassThrough {
+/** @param maxWatches the limit of concurrent watches */
+export function createPassThrough(maxWatches = 64): PassThrough {
   let watches = 0;
-  return async ({ request: asked, lasts }, transport, request, response) => {
-    if (lasts && watches >= mostWatches)
-      return sendJson(response, 429, { message: 'too many windows of the console are open: close some' });
-    const sent = await withBody(asked, request);
+  return async ({ request: apiRequest, lasts }, transport, request, response) => {
+    if (lasts && watches >= maxWatches)
+      return sendJson(response, 429, { message: 'too many console windows are open: close some of them' });
+    const sent = await withBody(apiRequest, request);
     if (sent === undefined) {
       response.setHeader('connection', 'close');
-      return sendJson(response, 413, { message: 'this is more than the API server would take' });
+      return sendJson(response, 413, {
+        message: 'the request body exceeds the size limit of the API server',
+      });
     }
     if (lasts) watches += 1;
     try {
@@ -38,11 +40,11 @@ export function createPassThrough(mostWatches = 64): PassThrough {
   };
 }
 
-async function withBody(asked: ApiRequest, request: IncomingMessage): Promise<ApiRequest | undefined> {
+async function withBody(apiRequest: ApiRequest, request: IncomingMessage): Promise<ApiRequest | undefined> {
   const { 'content-type': contentType } = request.headers;
-  if (asked.method === 'GET' || contentType === undefined) return asked;
+  if (apiRequest.method === 'GET' || contentType === undefined) return apiRequest;
   const text = await readBody(request);
-  return text === undefined ? undefined : { ...asked, body: { contentType, text } };
+  return text === undefined ? undefined : { ...apiRequest, body: { contentType, text } };
 }
 
 async function relay(
@@ -50,13 +52,13 @@ async function relay(
   transport: Pick<Transport, 'relay'>,
   response: ServerResponse,
 ): Promise<void> {
-  const left = new AbortController();
-  response.once('close', () => left.abort());
+  const disconnected = new AbortController();
+  response.once('close', () => disconnected.abort());
   let answer: RelayedAnswer;
   try {
-    answer = await transport.relay(sent, left.signal);
+    answer = await transport.relay(sent, disconnected.signal);
   } catch (error) {
-    if (left.signal.aborted) return;
+    if (disconnected.signal.aborted) return;
     if (!(error instanceof KubeError)) throw error;
     return sendJson(response, 502, { message: error.message });
   }
@@ -64,11 +66,11 @@ async function relay(
   response.writeHead(status, {
     ...(contentType === undefined ? {} : { 'content-type': contentType }),
     ...(date === undefined ? {} : { date }),
-    // nginx would keep the events of a watch until it has a few kilobytes of them.
+    // Otherwise nginx buffers the events of a watch until it has a few kilobytes.
     'x-accel-buffering': 'no',
   });
-  // A watch may be silent for long, and whoever waits for it wants to know that it is there.
+  // A watch may be idle for a long time, and the client needs to know that it is established.
   response.flushHeaders();
-  // When one side breaks off, the other is broken off too: there is nobody left to tell.
+  // If one side disconnects, the pipeline closes the other, so there is no client left to report the error to.
   await pipeline(body, response).catch(() => undefined);
 }

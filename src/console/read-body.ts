@@ -1,7 +1,7 @@
-/** The body of a request, as long as it may be. */
+/** Reads a request body up to a size limit. */
 import type { IncomingMessage } from 'node:http';
 
-/** That of API servers for objects; what they store is no longer. */
+/** The API server's size limit for a stored object. */
 export const LONGEST_BODY = 1.5 * 2 ** 20;
 
 /** @returns undefined when it is longer than {@link LONGEST_BODY}; the rest is left unread */
@@ -9,7 +9,7 @@ export async function readBody(request: IncomingMessage): Promise<string | undef
   if (Number(request.headers['content-length'] ?? 0) > LONGEST_BODY) return undefined;
   const chunks: Buffer[] = [];
   let length = 0;
-  // Left early, the iterator would take the connection with it, and with that the answer.
+  // By default, leaving the loop early would destroy the connection before the response is sent.
   for await (const chunk of request.iterator({ destroyOnReturn: false }) as AsyncIterable<Buffer>) {
     length += chunk.length;
     if (length > LONGEST_BODY) return undefined;

@@ -1,16 +1,16 @@
-/** What a request to the console asks for. Pure: whether it may ask at all is for the guard. */
+/** Maps a request to a route of the console. The guard decides whether it is allowed. Pure. */
 import type { IncomingMessage } from 'node:http';
 import { type KubeRoute, kubeRouteOf } from './kube-routes.ts';
 
 export type Route =
-  /** A file of the pages. */
+  /** A static file. */
   | { readonly kind: 'page'; readonly name: string }
-  /** Where the console is connected to. */
+  /** The user and cluster information. */
   | { readonly kind: 'session' }
   | { readonly kind: 'kube'; readonly route: KubeRoute }
   | { readonly kind: 'unknown' };
 
-/** The parts of a request that decide. */
+/** The parts of a request that routing and access control use. */
 export type Question = Pick<IncomingMessage, 'method' | 'url' | 'headers'>;
 
 const KUBE = '/api/kube';
@@ -19,8 +19,8 @@ export function routeOf({ method = '', url = '', headers }: Question): Route {
   const { path, query } = splitUrl(url);
   if (path.startsWith(`${KUBE}/`)) {
     const { accept, 'content-type': contentType } = headers;
-    const question = { method, path: path.slice(KUBE.length), query, accept, contentType };
-    return { kind: 'kube', route: kubeRouteOf(question) };
+    const request = { method, path: path.slice(KUBE.length), query, accept, contentType };
+    return { kind: 'kube', route: kubeRouteOf(request) };
   }
   if (method !== 'GET') return { kind: 'unknown' };
   if (path === '/api/session') return { kind: 'session' };
@@ -29,11 +29,11 @@ export function routeOf({ method = '', url = '', headers }: Question): Route {
   return name === undefined ? { kind: 'unknown' } : { kind: 'page', name };
 }
 
-/** The parts of a URL as they were sent: `URL` would resolve `..` in them. */
+/** Splits a URL without normalising it. `URL` would resolve `..` segments. */
 export function splitUrl(url: string): { readonly path: string; readonly query: string } {
   const mark = url.indexOf('?');
   return mark < 0 ? { path: url, query: '' } : { path: url.slice(0, mark), query: url.slice(mark + 1) };
 }
 
-/** Whether a program asked, which reads JSON, and not somebody who reads a page. */
+/** Whether the request is for the API, and therefore expects JSON instead of HTML. */
 export const isForPrograms = (url: string): boolean => splitUrl(url).path.startsWith('/api/');

@@ -1,26 +1,26 @@
-/** Listens for whoever opens the console's pages. */
+/** Starts the console's HTTP server. */
 import { createServer } from 'node:http';
 import type { Handler } from './handler.ts';
 
-/** Longer than proxies keep idle connections, a minute: they would send a request over one that is just closing. */
+/** Longer than the one minute that proxies keep idle connections, so that they never reuse one that is closing. */
 const IDLE_MILLIS = 75_000;
 
 export interface ConsoleAddress {
-  /** Undefined: every address of the machine. */
+  /** Undefined listens on all addresses. */
   readonly host: string | undefined;
-  /** 0: any that is free. */
+  /** 0 chooses a free port. */
   readonly port: number;
 }
 
 export interface RunningConsole {
   readonly port: number;
-  /** Ends everything that is open, streams too. */
+  /** Closes the server and all open connections, including watches. */
   close(): Promise<void>;
 }
 
 /**
- * @param handlerFor is told the port before anybody can ask
- * @throws the system error when the port cannot be had
+ * @param handlerFor receives the port before the first request arrives
+ * @throws the system error if the port cannot be bound
  */
 export async function serveConsole(
   { host, port }: ConsoleAddress,
@@ -32,7 +32,7 @@ export async function serveConsole(
     server.listen({ host, port }, resolve);
   });
   const address = server.address();
-  if (address === null || typeof address === 'string') throw new Error('a server without a port');
+  if (address === null || typeof address === 'string') throw new Error('the server has no TCP port');
   server.on('request', handlerFor(address.port));
   return {
     port: address.port,

@@ -1,9 +1,9 @@
-/** What people do in the console, by keyboard where it matters, and what the cluster gets of it. */
+/** Tests the actions in the console, by keyboard where that matters, and the requests that they send. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { openPage, problemsOnScreens, SIZES } from './browser.ts';
+import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { runningFailover } from './sample-executions.ts';
-import { ODD } from './sample-object.ts';
+import { HOSTILE_TEXT } from './sample-object.ts';
 import { lostRegion, quiet, scenario } from './samples.ts';
 import { type ServedCluster, serveCluster } from './server.ts';
 
@@ -32,43 +32,43 @@ it('starts a test by keyboard and goes to its page', async () => {
   ]);
 });
 
-it('shows a change of the cluster by itself, in the title too', async () => {
+it('shows a cluster change without a reload, also in the title', async () => {
   const page = await open('');
   cluster.put('regionhealths', lostRegion('eu-west'));
-  await page.waitForSelector('h1:text("eu-west is lost")');
+  await page.waitForSelector('h1:text("eu-west is down")');
 
-  expect(await page.title()).toBe('eu-west is lost – Antipode');
+  expect(await page.title()).toBe('eu-west is down – Antipode');
 });
 
-it('steers an execution that runs, and cancels it only when that is said twice', async () => {
+it('controls a running execution, and cancels it only after a confirmation', async () => {
   cluster.put('drexecutions', runningFailover);
   const page = await open(`#/execution/dr/${runningFailover.metadata.name}`);
   await page.getByRole('button', { name: 'Pause' }).click();
-  await page.getByRole('button', { name: 'Go on' }).waitFor();
+  await page.getByRole('button', { name: 'Resume' }).waitFor();
   await page.getByRole('button', { name: 'Cancel…' }).click();
   expect(cluster.changed).toMatchObject([{ patch: { spec: { control: { paused: true } } } }]);
 
-  await page.getByRole('button', { name: 'Cancel it for good' }).click();
-  await page.getByText('It was cancelled, and ends.').waitFor();
+  await page.getByRole('button', { name: 'Confirm cancellation' }).click();
+  await page.getByText('The execution was cancelled and').waitFor();
 });
 
-it('keeps a button reachable that the reader has no right to, and says why', async () => {
-  cluster.manner.mayCreate = false;
+it('keeps a button focusable when the user lacks permission, and explains why', async () => {
+  cluster.behavior.isAllowed = false;
   const page = await open('#/scenario/dr/shop');
-  await page.waitForSelector('text=You may not create DRExecutions in namespace dr.');
+  await page.waitForSelector('text=You do not have permission to create DRExecutions in namespace dr.');
   await page.getByRole('button', { name: 'Test', exact: true }).focus();
   await page.keyboard.press('Enter');
 
   expect(cluster.created).toEqual([]);
 });
 
-it('says since when it has no contact, lets nothing be started, and comes back by itself', async () => {
+it('reports a lost connection, blocks actions, and reconnects automatically', async () => {
   const page = await open('#/scenario/dr/shop');
-  cluster.manner.isCut = true;
+  cluster.behavior.isOffline = true;
   await page.waitForSelector('text=/Not live since \\d\\d:\\d\\d:\\d\\d UTC/');
-  await page.waitForSelector('text=There is no contact with the cluster.');
+  await page.waitForSelector('text=There is no connection to the cluster.');
   await page.getByRole('button', { name: 'Test', exact: true }).click({ force: true });
-  cluster.manner.isCut = false;
+  cluster.behavior.isOffline = false;
   await page.waitForSelector('text=/^Live, /');
 
   expect(cluster.created).toEqual([]);
@@ -94,32 +94,32 @@ it('fails over by keyboard alone, once the name is typed', async () => {
       kind: 'Failover',
       from: 'eu-west',
       recoveryPoint: 'latest',
-      reason: expect.stringContaining('eu-west is lost since') as unknown,
+      reason: expect.stringContaining('eu-west has been down since') as unknown,
       requestedBy: 'ada',
     },
   ]);
 });
 
-it('says why the API server has refused a failover, whatever is in its words', async () => {
+it('shows the message of a refused failover as plain text', async () => {
   const page = await open('#/failover/dr/shop');
   await page.route('**/namespaces/dr/drexecutions', (route) =>
-    route.fulfill({ status: 403, json: { message: ODD } }),
+    route.fulfill({ status: 403, json: { message: HOSTILE_TEXT } }),
   );
-  await page.getByLabel('Reason').fill(ODD);
+  await page.getByLabel('Reason').fill(HOSTILE_TEXT);
   await page.getByLabel('Type shop to confirm').fill('shop');
   await page.getByRole('button', { name: 'Fail over shop' }).click();
-  await page.getByRole('alert').getByText(ODD).waitFor();
+  await page.getByRole('alert').getByText(HOSTILE_TEXT).waitFor();
 
-  expect(await problemsOnScreens(page, 'failover-refused')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'failover-refused')).toEqual([]);
   expect(await page.title()).not.toContain('broken');
 });
 
-it('says that all claims come back only where there are any', async () => {
+it('states that all PVCs are restored only if the scenario has PVCs', async () => {
   cluster.put('drscenarios', scenario('stateless', { status: { volumes: [] } }));
   const told = async (name: string) => {
     const page = await open(`#/failover/dr/${name}`);
     await page.waitForSelector('dialog .loss');
-    return page.getByText('All volume claims whose data is to be copied come back with it.').count();
+    return page.getByText('All replicated PVCs will be restored with their data.').count();
   };
 
   expect([await told('shop'), await told('stateless')]).toEqual([1, 0]);
@@ -138,11 +138,11 @@ it('shows a copy that was never restored as not protected, with its transfer, an
 
   await page.waitForSelector('dialog .loss');
   expect(await page.locator('dialog').textContent()).toContain('not known to be restorable: wiki/pages');
-  const row = await page.locator('tr', { hasText: 'By Mover' }).textContent();
+  const row = await page.locator('tr', { hasText: 'Mover, not protected' }).textContent();
   expect(row).toMatch(/not protected.*Crash-consistent.*256.0 MiB of 1.0 GiB, 8.0 MiB\/s, 1m36s left/);
 });
 
-it('leaves the question by Escape, with nothing started', async () => {
+it('closes the dialog on Escape without starting anything', async () => {
   const page = await open('#/failover/dr/shop');
   await page.waitForSelector('dialog[open]');
   await page.keyboard.press('Escape');
@@ -165,8 +165,8 @@ it('shows changes on more pages at once than a browser has connections for', asy
   cluster.put('regionhealths', lostRegion('eu-west'));
 
   const titles = [first, ...others].map(async (page) => {
-    await page.waitForSelector('h1:text("eu-west is lost")');
+    await page.waitForSelector('h1:text("eu-west is down")');
     return page.title();
   });
-  expect(new Set(await Promise.all(titles))).toEqual(new Set(['eu-west is lost – Antipode']));
+  expect(new Set(await Promise.all(titles))).toEqual(new Set(['eu-west is down – Antipode']));
 });

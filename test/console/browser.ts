@@ -1,11 +1,11 @@
-/** Opens pages of the console in a real browser, looks at each as people do, and asks axe. */
+/** Opens console pages in a real browser, takes screenshots, and checks layout and accessibility with axe. */
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import axe from 'axe-core';
 import { type Browser, chromium, type Page } from 'playwright-core';
 import { findChromium, NO_CHROMIUM } from '../../hack/harness/chromium.ts';
 
-/** Pictures of all pages are put into this folder, when it is named. */
+/** If set, screenshots of all pages are saved in this folder. */
 const PICTURES = process.env['ANTIPODE_PICTURES'];
 
 export const SIZES = [
@@ -14,8 +14,8 @@ export const SIZES = [
 ] as const;
 export const THEMES = ['light', 'dark'] as const;
 
-/** It talks to nobody but the console: it looks for no updates, and resolves no names. */
-const ALONE = [
+/** Chromium flags that prevent any connection except to the console: no updates and no name resolution. */
+const OFFLINE_FLAGS = [
   '--no-first-run',
   '--disable-background-networking',
   '--disable-component-update',
@@ -24,11 +24,11 @@ const ALONE = [
   '--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1',
 ];
 
-/** With a new profile, which is removed with it. */
+/** Uses a temporary profile, which is removed when the browser closes. */
 export async function openBrowser(): Promise<Browser> {
   const executablePath = findChromium(process.env);
   if (executablePath === undefined) throw new Error(NO_CHROMIUM);
-  return chromium.launch({ executablePath, args: ALONE });
+  return chromium.launch({ executablePath, args: OFFLINE_FLAGS });
 }
 
 export interface Look {
@@ -37,7 +37,7 @@ export interface Look {
   readonly theme: (typeof THEMES)[number];
 }
 
-/** What the browser complains of while the page is open is in `complaints`. */
+/** `browserErrors` collects the page errors and console errors of the browser. */
 export async function openPage(browser: Browser, url: string, { width, height, theme }: Look) {
   const context = await browser.newContext({
     viewport: { width, height },
@@ -46,14 +46,14 @@ export async function openPage(browser: Browser, url: string, { width, height, t
   });
   const page = await context.newPage();
   page.setDefaultTimeout(30_000);
-  const complaints: string[] = [];
-  page.on('pageerror', (error) => complaints.push(error.message));
+  const browserErrors: string[] = [];
+  page.on('pageerror', (error) => browserErrors.push(error.message));
   page.on('console', (message) => {
-    if (message.type() === 'error') complaints.push(message.text());
+    if (message.type() === 'error') browserErrors.push(message.text());
   });
   await page.goto(url);
   await page.waitForSelector('h1:not(:text("Reading the cluster"))');
-  return { page, complaints };
+  return { page, browserErrors };
 }
 
 export async function picture(page: Page, name: string): Promise<void> {
@@ -63,12 +63,12 @@ export async function picture(page: Page, name: string): Promise<void> {
   await page.screenshot({ path: join(PICTURES, `${name}.png`), fullPage: !isDialog });
 }
 
-/** What is wrong with the page as it stands: its width, and what axe finds. */
+/** Reports horizontal overflow and axe violations on the current page. */
 export async function problemsOf(page: Page): Promise<readonly string[]> {
   const wide = await page.evaluate<number>(
     `Math.max(...[document.documentElement, ...document.querySelectorAll('dialog')].map((box) => box.scrollWidth - box.clientWidth))`,
   );
-  // As the browser's own tools would: the page's policy does not let it in by a script element.
+  // Inject axe through the DevTools protocol, because the Content-Security-Policy blocks a script element.
   if (!(await page.evaluate<boolean>(`'axe' in window`))) await page.evaluate(axe.source);
   const found = await page.evaluate<string[]>(
     `axe.run({ runOnly: ['wcag2a', 'wcag2aa', 'wcag21aa', 'wcag22aa', 'best-practice'] }).then(({ violations }) =>
@@ -78,10 +78,10 @@ export async function problemsOf(page: Page): Promise<readonly string[]> {
 }
 
 /**
- * The same on a phone and on a large screen, where the page is left, in the dark and in the light.
- * @param name of its pictures
+ * Runs `problemsOf` at phone and desktop size, in both themes. The page is left at desktop size, in the light theme.
+ * @param name the prefix of the screenshot files
  */
-export async function problemsOnScreens(page: Page, name: string): Promise<readonly string[]> {
+export async function problemsOnAllScreens(page: Page, name: string): Promise<readonly string[]> {
   const problems: string[] = [];
   for (const { width, height } of SIZES.toReversed())
     for (const theme of THEMES.toReversed()) {

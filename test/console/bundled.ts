@@ -1,4 +1,4 @@
-/** The console's pages as they are shipped, and a browser, for the tests of one file. */
+/** Bundles the console as it is shipped and starts a browser, once per test file. */
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -9,7 +9,7 @@ import { openBrowser } from './browser.ts';
 
 export interface Bundled {
   readonly pages: string;
-  /** From the first test on. */
+  /** Available from the first test on. */
   readonly browser: Browser;
 }
 

@@ -1,15 +1,15 @@
-/** The graph of a scenario and the time line of its recovery points, as people use them. */
+/** Tests the dependency graph and the recovery point timeline on the scenario page. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
 import { openPage, picture, problemsOf, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { graphOf, graphStatusOf, largeGraph, shopGraph } from './sample-graph.ts';
-import { ago, ODD, object } from './sample-object.ts';
+import { ago, HOSTILE_TEXT, object } from './sample-object.ts';
 import { quiet, scenario } from './samples.ts';
 import { type ServedCluster, serveCluster } from './server.ts';
 
 const [WIDE, NARROW] = SIZES;
 const large = largeGraph(12, 20);
-/** Far enough from each other for a mark each. */
+/** Spaced so that each point gets its own marker. */
 const points = Array.from({ length: 12 }, (_, i) => ({
   name: `large-${i}`,
   sequence: 100 - i,
@@ -29,7 +29,7 @@ beforeEach(async () => {
   cluster = await serveCluster(shown.pages, {
     ...quiet,
     drscenarios: [...quiet.drscenarios, scenario('large', { status })],
-    recoverypoints: [object('RecoveryPoint', 'large-8', { scenario: 'large', keep: ODD }, {})],
+    recoverypoints: [object('RecoveryPoint', 'large-8', { scenario: 'large', keep: HOSTILE_TEXT }, {})],
     configmaps: [...quiet.configmaps, graphOf('large', large)],
   });
 });
@@ -38,7 +38,7 @@ afterEach(() => cluster.close());
 const open = async (name: string, size: (typeof SIZES)[number] = WIDE) =>
   (await openPage(shown.browser, `${cluster.url}#/scenario/dr/${name}`, { ...size, theme: 'light' })).page;
 
-it('says by keyboard alone what a unit waits for, and why', async () => {
+it('shows the dependencies of a unit and their reasons, by keyboard alone', async () => {
   const page = await open('shop');
   await page.locator('.sheet .unit[tabindex="0"]').focus();
   await page.keyboard.press('ArrowRight');
@@ -55,7 +55,7 @@ it('says by keyboard alone what a unit waits for, and why', async () => {
   expect(await page.locator('.unit:focus').innerText()).toContain('db-credentials');
 });
 
-it('begins with the list on a narrow screen, and says the same there', async () => {
+it('starts with the list view on a narrow screen, with the same details', async () => {
   const page = await open('shop', NARROW);
   await page.getByRole('button', { name: 'cart Deployment' }).click();
   const reasons = page.locator('.waves .reasons');
@@ -64,7 +64,7 @@ it('begins with the list on a narrow screen, and says the same there', async () 
   expect(await reasons.innerText()).toContain('ConfigMap/shop/feature-flags');
 });
 
-it('folds many units by namespace, and finds one in them', async () => {
+it('collapses many units by namespace, and finds one in them', async () => {
   const page = await open('large');
   await page.waitForSelector('.sheet');
   expect(await page.locator('.sheet .unit').count()).toBe(12);
@@ -72,11 +72,11 @@ it('folds many units by namespace, and finds one in them', async () => {
   await page.getByRole('button', { name: 'Deployment service-3' }).click();
 
   await page.waitForSelector('.sheet .unit:focus[aria-pressed=true]');
-  await page.getByRole('button', { name: 'Fold team-7' }).click();
+  await page.getByRole('button', { name: 'Collapse team-7' }).click();
   await page.waitForSelector('.sheet .unit[aria-expanded=false]:has-text("team-7")');
 });
 
-it('reads the graph again when there is another one, and keeps it when it cannot be read', async () => {
+it('reloads the graph when it changes, and keeps it when it cannot be read', async () => {
   const page = await open('shop');
   await page.waitForSelector('.sheet .unit:has-text("cart")');
   const renamed = JSON.parse(JSON.stringify(shopGraph).replaceAll('cart', 'basket')) as typeof shopGraph;
@@ -84,20 +84,20 @@ it('reads the graph again when there is another one, and keeps it when it cannot
   cluster.put('configmaps', graphOf('shop', { ...renamed, point: 'dr-shop-next' }));
   cluster.put('drscenarios', scenario('shop', { status }));
   await page.waitForSelector('.sheet .unit:has-text("basket")');
-  cluster.manner.isCut = true;
+  cluster.behavior.isOffline = true;
 
   await page.waitForSelector('text=/Not live since/');
   expect(await page.locator('.sheet .unit:has-text("basket")').count()).toBe(1);
 });
 
-it('leads from a mark on the time line to its row, by keyboard', async () => {
+it('moves from a marker on the timeline to its row, by keyboard', async () => {
   const page = await open('large');
   await page.locator('.point-line button[tabindex="0"]').focus();
   await page.keyboard.press('ArrowLeft');
   await page.keyboard.press('ArrowLeft');
   const mark = page.locator('.point-line button:focus');
   expect(await mark.getAttribute('aria-label')).toMatch(
-    /^Recovery point, not compared with the source\. It has the data of 1 of 2 claims\. Going back to it loses the last \d+ min/,
+    /^Recovery point, not verified\. It has the data of 1 of 2 PVCs\. Restoring it loses the last \d+ min/,
   );
   await page.locator('.point-line button').first().press('Enter');
 
@@ -106,7 +106,7 @@ it('leads from a mark on the time line to its row, by keyboard', async () => {
 });
 
 describe.each(SIZES)('on a screen of $width pixels', (size) => {
-  it('shows names that nobody wishes for, all that is open, and what was cut', async () => {
+  it('shows hostile names as text, and reports a truncated graph', async () => {
     const page = await open('large', size);
     await page.waitForSelector('text=The graph is too large to be published whole');
     await page.getByPlaceholder('Find a unit').fill('onerror');

@@ -1,4 +1,4 @@
-/** A console in a cluster, as people meet it in a browser: with the real server before an API server that knows one token. */
+/** Tests the login of the in-cluster console in a browser, with the real server in front of a fake API server. */
 import type { ServerResponse } from 'node:http';
 import { pathToFileURL } from 'node:url';
 import type { Page } from 'playwright-core';
@@ -38,16 +38,16 @@ function answer(token: string, url: string, response: ServerResponse): void {
 const addressOf = (path: string): string => `http://127.0.0.1:${running.port}${path}`;
 
 async function enter(page: Page, token: string): Promise<void> {
-  await page.getByLabel('Token of this cluster').fill(token);
+  await page.getByLabel('Token for this cluster').fill(token);
   await page.getByRole('button', { name: 'Log in' }).click();
 }
 
 const looks = SIZES.flatMap((size) => THEMES.map((theme) => ({ ...size, theme })));
 
 describe.each(looks)('on a screen of $width pixels, $theme', (look) => {
-  it('somebody logs in, comes out where they wanted to go, and logs out', async () => {
+  it('a user logs in, arrives at the requested page, and logs out', async () => {
     known.add('good');
-    const { page, complaints } = await openPage(shown.browser, addressOf('/#/execution/dr/one'), look);
+    const { page, browserErrors } = await openPage(shown.browser, addressOf('/#/execution/dr/one'), look);
     expect(await problemsOf(page)).toEqual([]);
 
     await enter(page, 'bad');
@@ -65,8 +65,8 @@ describe.each(looks)('on a screen of $width pixels, $theme', (look) => {
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
     await page.goto(addressOf('/'));
     await page.getByRole('heading', { name: 'Log in' }).waitFor();
-    // Of the answer to the wrong token.
-    expect(complaints).toEqual([expect.stringContaining('401')]);
+    // The browser logs the response to the invalid token.
+    expect(browserErrors).toEqual([expect.stringContaining('401')]);
     await page.context().close();
   });
 });
@@ -89,7 +89,7 @@ it('works without scripts, with the longest token too', async () => {
   await context.close();
 });
 
-it('leads to the log-in page when a token has expired, and a link of another site to the page itself', async () => {
+it('follows a cross-site link to its page, and redirects to the login page when the token has expired', async () => {
   known.add('brief');
   const { page } = await openPage(shown.browser, addressOf('/'), look);
   await enter(page, 'brief');

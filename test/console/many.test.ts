@@ -1,10 +1,10 @@
-/** Many scenarios at once: a night on which one question fails over all that are down. */
+/** Tests the bulk failover dialog during a region outage. */
 import type { Page } from 'playwright-core';
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import type { KubeObject } from '../../src/api/object.ts';
 import { openPage, picture, problemsOf, SIZES, THEMES } from './browser.ts';
 import { bundled } from './bundled.ts';
-import { ago, ODD } from './sample-object.ts';
+import { ago, HOSTILE_TEXT } from './sample-object.ts';
 import { lostRegion, region, scenario } from './samples.ts';
 import { type ServedCluster, serveCluster } from './server.ts';
 
@@ -12,7 +12,7 @@ const held = {
   type: 'AutomaticFailover',
   status: 'False',
   reason: 'FailoverDenied',
-  message: `refused (VolumeDataMissing): ${ODD}`,
+  message: `refused (VolumeDataMissing): ${HOSTILE_TEXT}`,
   lastTransitionTime: ago(30),
 } as const;
 const thumbnails = {
@@ -45,7 +45,7 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-/** Creates executions by the names that the page gives them, as an API server does, but for scenarios that are `refused`. */
+/** Creates executions under the requested names, as an API server does, except for the scenarios in `refused`. */
 async function admitting(page: Page, refused: ReadonlySet<string>): Promise<readonly KubeObject[]> {
   const made: KubeObject[] = [];
   await page.route('**/drexecutions', async (route) => {
@@ -63,7 +63,7 @@ async function admitting(page: Page, refused: ReadonlySet<string>): Promise<read
   return made;
 }
 
-it('fails over all that are down in one question, by keyboard, the most urgent first', async () => {
+it('fails over several scenarios in one dialog, by keyboard, the most urgent first', async () => {
   const { page } = await openPage(shown.browser, cluster.url, { ...SIZES[1], theme: 'light' });
   const refused = new Set(['shop']);
   const made = await admitting(page, refused);
@@ -93,13 +93,13 @@ it('fails over all that are down in one question, by keyboard, the most urgent f
     ['search', 'shop'].map((name) => ({
       scenario: name,
       kind: 'Failover',
-      reason: expect.stringMatching(/^eu-west is lost since \d\d:\d\d:\d\d UTC$/) as unknown,
+      reason: expect.stringMatching(/^eu-west has been down since \d\d:\d\d:\d\d UTC$/) as unknown,
       requestedBy: 'ada',
     })),
   );
 });
 
-it('leaves the question by Escape, with nothing started and the focus where it was', async () => {
+it('closes the dialog on Escape without starting anything, and restores the focus', async () => {
   const { page } = await openPage(shown.browser, cluster.url, { ...SIZES[0], theme: 'light' });
   await page.getByRole('link', { name: 'Fail over 5 scenarios…' }).press('Enter');
   await page.waitForSelector('dialog[open]');
@@ -111,23 +111,23 @@ it('leaves the question by Escape, with nothing started and the focus where it w
   expect(cluster.created.filter(({ path }) => path.endsWith('drexecutions'))).toEqual([]);
 });
 
-it('says so when nothing waits for a failover any more', async () => {
+it('reports that no failover is needed any more', async () => {
   cluster.put('regionhealths', region('eu-west'));
   const { page } = await openPage(shown.browser, `${cluster.url}#/failovers`, {
     ...SIZES[0],
     theme: 'light',
   });
 
-  expect(await page.locator('dialog[open] h2').textContent()).toBe('No scenario waits for a failover');
+  expect(await page.locator('dialog[open] h2').textContent()).toBe('No scenario needs a failover');
 });
 
 const looks = SIZES.flatMap((size) => THEMES.map((theme) => ({ ...size, theme })));
-it.each(looks)('the question has nothing that axe finds at $width pixels, $theme', async (look) => {
-  const { page, complaints } = await openPage(shown.browser, `${cluster.url}#/failovers`, look);
+it.each(looks)('the dialog has no axe violations at $width pixels, $theme', async (look) => {
+  const { page, browserErrors } = await openPage(shown.browser, `${cluster.url}#/failovers`, look);
   await page.waitForSelector('text=Type 3 first.');
   await picture(page, `failovers-${look.width}-${look.theme}`);
 
-  expect([...(await problemsOf(page)), ...complaints]).toEqual([]);
+  expect([...(await problemsOf(page)), ...browserErrors]).toEqual([]);
   expect(await page.title()).not.toContain('broken');
   await page.context().close();
 });

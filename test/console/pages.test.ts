@@ -1,9 +1,9 @@
-/** Every page of the console, as the browser shows it, in both themes and on both kinds of screens. */
+/** Checks every console page in a browser, in both themes and at both screen sizes. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openPage, problemsOnScreens, SIZES } from './browser.ts';
+import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
-import { LONG, odd } from './sample-odd.ts';
+import { LONG, odd } from './sample-hostile.ts';
 import { lost, quiet } from './samples.ts';
 import { type ServedCluster, serveCluster } from './server.ts';
 
@@ -50,24 +50,24 @@ const VIEWS: readonly View[] = [
 ];
 
 it.each(VIEWS)(
-  '$name has nothing that axe finds, fits and keeps the policy, on small and large screens, dark and light',
+  '$name has no axe violations, overflow or CSP errors, at both sizes and in both themes',
   async ({ name, cluster, hash, act }) => {
     const look = { ...SIZES[0], theme: 'light' } as const;
-    const { page, complaints } = await openPage(shown.browser, `${clusters[cluster]?.url}${hash}`, look);
+    const { page, browserErrors } = await openPage(shown.browser, `${clusters[cluster]?.url}${hash}`, look);
     await act?.(page);
 
-    expect([...(await problemsOnScreens(page, name)), ...complaints]).toEqual([]);
+    expect([...(await problemsOnAllScreens(page, name)), ...browserErrors]).toEqual([]);
     expect(await page.title()).not.toContain('broken');
     await page.context().close();
   },
 );
 
-it('a region shows what each observer sees, and says when they are too few', async () => {
+it('a region shows the verdict of each observer, and reports a missing quorum', async () => {
   const { page } = await openPage(shown.browser, `${clusters['odd']?.url}`, { ...SIZES[0], theme: 'light' });
 
   const text = await page.locator('.place:has(.observers)').textContent();
 
-  expect(text).toContain('1 of 3 observers count, 2 must agree. No failover starts by itself.');
-  expect(text).toMatch(/this cluster.*sees it Unreachable.*us-east.*is cut off.*cannot be read/);
+  expect(text).toContain('1 of 3 observers can vote, and 2 must agree. Automatic failover is blocked.');
+  expect(text).toMatch(/this cluster.*reports Unreachable.*us-east.*is cut off.*cannot be read/);
   await page.context().close();
 });

@@ -1,8 +1,8 @@
-/** Executions of the sample cluster: one that runs, one that passed and one that failed. */
+/** Sample executions: one running, one succeeded and one failed. */
 import type { z } from 'zod';
 import type { KubeObject } from '../../src/api/object.ts';
 import { drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
-import { ago, ODD, object } from './sample-object.ts';
+import { ago, HOSTILE_TEXT, object } from './sample-object.ts';
 
 type Step = z.input<typeof drExecutionStatus>['steps'] extends infer Steps | undefined
   ? Steps extends readonly (infer One)[]
@@ -57,7 +57,7 @@ const units = (start: number): Step[] => [
 
 export const runningFailover = execution(
   'billing-auto-1',
-  { scenario: 'billing', kind: 'Failover', reason: `region eu-west was judged Failed: ${ODD}` },
+  { scenario: 'billing', kind: 'Failover', reason: `region eu-west was judged Failed: ${HOSTILE_TEXT}` },
   {
     phase: 'Running',
     progress: '3/6',
@@ -89,7 +89,7 @@ export const passedTest = execution(
   {
     phase: 'Succeeded',
     progress: '6/6',
-    message: 'restored and found at work',
+    message: 'restored, and all checks passed',
     startedAt: ago(86_460),
     finishedAt: ago(86_400),
     plan: plan(86_460),
@@ -105,7 +105,7 @@ export const passedTest = execution(
       lost: '16s, 1 claim',
       took: '20s',
       objectsRestored: 53,
-      warnings: [ODD, 'thumbnails came back empty: replication.volumes excludes it'],
+      warnings: [HOSTILE_TEXT, 'thumbnails came back empty: replication.volumes excludes it'],
       claims: [
         {
           claim: 'PersistentVolumeClaim/shop/thumbnails',
@@ -143,7 +143,7 @@ export const failedTest = execution(
       {
         ...step('check/a query finds something', 'Check', 7180, 7150),
         phase: 'Failed',
-        message: `GET /search?q=shoe: 503 after 30s: ${ODD}`,
+        message: `GET /search?q=shoe: 503 after 30s: ${HOSTILE_TEXT}`,
       },
       step('cleanup', 'Cleanup', 7150, 7120),
     ],

@@ -1,11 +1,11 @@
-/** Graphs of scenarios as the operator publishes them: a small one, and one of any size with names that nobody wishes for. */
+/** Sample graphs as the operator publishes them: a small one, and one of any size with hostile names. */
 import { gzipSync } from 'node:zlib';
 import type { KubeObject } from '../../src/api/object.ts';
 import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
 import { GRAPH_KEY, graphConfigMapName } from '../../src/api/v1alpha1/graph-config-map.ts';
 import type { GraphRecord } from '../../src/domain/graph/render/record.ts';
 import { shopRecord } from '../support/graph/render/shop.ts';
-import { ODD } from './sample-object.ts';
+import { HOSTILE_TEXT } from './sample-object.ts';
 
 export function graphOf(scenario: string, record: GraphRecord): KubeObject {
   return {
@@ -16,7 +16,7 @@ export function graphOf(scenario: string, record: GraphRecord): KubeObject {
   };
 }
 
-/** What the status of its scenario says of it. */
+/** The `status.graph` of a scenario that has this graph. */
 export const graphStatusOf = (record: GraphRecord): NonNullable<DRScenarioStatus['graph']> => ({
   objects: record.objects.length,
   units: record.units.length,
@@ -27,7 +27,7 @@ export const graphStatusOf = (record: GraphRecord): NonNullable<DRScenarioStatus
 
 export const shopGraph = shopRecord;
 
-/** Each namespace has a database, which its services need in a chain, and settings that nothing else needs. */
+/** Each namespace has a database, a chain of services that depend on it, and ConfigMaps without dependents. */
 export function largeGraph(namespaces: number, services: number): GraphRecord {
   const units: { id: string; objects: string[] }[] = [];
   const edges: GraphRecord['edges'] = [];
@@ -52,7 +52,7 @@ export function largeGraph(namespaces: number, services: number): GraphRecord {
           ? add(`Deployment.apps/${name}/service-${n}`, namespace, database, last)
           : (add(`ConfigMap/${name}/settings-${n}-${'w'.repeat(60)}`, namespace), last);
   }
-  add(`Secret/team-0/${ODD}`, 'Namespace/team-0');
+  add(`Secret/team-0/${HOSTILE_TEXT}`, 'Namespace/team-0');
   return {
     ...shopRecord,
     objects: units.flatMap(({ objects }) => objects.map((key) => ({ key, bytes: 1000 }))),

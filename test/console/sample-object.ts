@@ -1,13 +1,13 @@
-/** What all sample objects are made with. */
+/** Helpers for building sample objects. */
 import type { KubeObject } from '../../src/api/object.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 
 const NOW = Date.now();
-/** So many seconds ago. */
+/** The timestamp that many seconds ago. */
 export const ago = (seconds: number): string => new Date(NOW - seconds * 1000).toISOString();
 
-/** Text that would break a page which took it for more than text, or that had no place for it. */
-export const ODD = `<img src=x onerror="document.title='broken'">"'&amp; \u202Eesrever\u202C ${'W'.repeat(60)}`;
+/** Hostile text: it breaks a page that interprets it as markup, or that cannot wrap it. */
+export const HOSTILE_TEXT = `<img src=x onerror="document.title='broken'">"'&amp; \u202Eesrever\u202C ${'W'.repeat(60)}`;
 
 export const object = (
   kind: string,

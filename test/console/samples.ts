@@ -1,4 +1,4 @@
-/** Objects of a cluster that looks after some scenarios, as the schemas have them, on a quiet day or with a region lost. */
+/** Schema-valid sample objects for a cluster with several scenarios, in normal operation and during an outage. */
 import type { z } from 'zod';
 import type { KubeObject } from '../../src/api/object.ts';
 import type { Condition } from '../../src/api/v1alpha1/common.ts';
@@ -6,7 +6,7 @@ import { drScenarioSpec, drScenarioStatus } from '../../src/api/v1alpha1/dr-scen
 import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
 import { failedTest, passedTest, runningFailover } from './sample-executions.ts';
 import { graphOf, graphStatusOf, shopGraph } from './sample-graph.ts';
-import { ago, ODD, object } from './sample-object.ts';
+import { ago, HOSTILE_TEXT, object } from './sample-object.ts';
 
 const condition = (
   type: string,
@@ -121,7 +121,9 @@ export const scenarios: readonly KubeObject[] = [
   }),
   scenario('media', {
     status: { volumes: [excluded], data: '0/1' },
-    conditions: [condition('VolumeDataProtected', 'False', 'VolumeDataNotCopied', `thumbnails: ${ODD}`)],
+    conditions: [
+      condition('VolumeDataProtected', 'False', 'VolumeDataNotCopied', `thumbnails: ${HOSTILE_TEXT}`),
+    ],
   }),
   scenario('search', {
     status: { recoveryPoint: point(900, 0), phase: 'AtRisk' },

@@ -1,6 +1,6 @@
 /**
- * Serves the console's pages and, under /api, what a cluster would answer: lists, watches and
- * what is created. It keeps objects as an API server does, and no more of its rules.
+ * Serves the console's pages, and a fake API server under /api that supports list, watch, create, patch and delete.
+ * It stores objects, but does no validation or admission.
  */
 import { readFile } from 'node:fs/promises';
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
@@ -14,12 +14,12 @@ import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 export interface ServedCluster {
   readonly url: string;
   readonly put: (plural: string, object: KubeObject) => void;
-  /** Of requests that create something. */
+  /** The create requests received. */
   readonly created: { readonly path: string; readonly object: KubeObject }[];
-  /** Paths of what was changed, with how, and of what was removed. */
+  /** The patch and delete requests received. `patch` is undefined for a delete. */
   readonly changed: { readonly path: string; readonly patch: unknown }[];
-  /** How it behaves from now on. */
-  readonly manner: { isCut: boolean; mayCreate: boolean; onWrite: (object: KubeObject) => void };
+  /** Switches that a test can change at any time. */
+  readonly behavior: { isOffline: boolean; isAllowed: boolean; onWrite: (object: KubeObject) => void };
   readonly close: () => void;
 }
 
@@ -33,19 +33,19 @@ export async function serveCluster(
   pages: string,
   objects: Readonly<Record<string, readonly KubeObject[]>>,
 ): Promise<ServedCluster> {
-  const kept = keep(objects);
+  const store = createStore(objects);
   const created: ServedCluster['created'] = [];
   const changed: ServedCluster['changed'] = [];
-  const manner: ServedCluster['manner'] = { isCut: false, mayCreate: true, onWrite: () => undefined };
+  const behavior: ServedCluster['behavior'] = { isOffline: false, isAllowed: true, onWrite: () => undefined };
   const server = createServer((request, response) => {
     const url = new URL(request.url ?? '/', 'http://localhost');
     const answer = !url.pathname.startsWith('/api/')
       ? page(pages, url.pathname, response)
-      : request.method === 'GET' || manner.isCut
-        ? read(response, url, kept, manner.isCut)
+      : request.method === 'GET' || behavior.isOffline
+        ? read(response, url, store, behavior.isOffline)
         : request.method === 'POST'
-          ? create(request, response, url.pathname, { kept, created, manner })
-          : change(request, response, url.pathname, { kept, changed, manner });
+          ? create(request, response, url.pathname, { kept: store, created, behavior })
+          : change(request, response, url.pathname, { kept: store, changed, behavior });
     answer.catch((error: unknown) => response.destroy(error instanceof Error ? error : undefined));
   });
   await new Promise<void>((resolve) => server.listen(0, '127.0.0.1', resolve));
@@ -56,19 +56,19 @@ export async function serveCluster(
   };
   return {
     url: `http://127.0.0.1:${port}/`,
-    put: (plural, object) => kept.put(plural, object),
+    put: (plural, object) => store.put(plural, object),
     created,
     changed,
-    manner,
+    behavior,
     close,
   };
 }
 
-/** The objects by plural, and who watches them. */
-function keep(objects: Readonly<Record<string, readonly KubeObject[]>>) {
+/** An object store keyed by plural resource name, with its watchers. */
+function createStore(objects: Readonly<Record<string, readonly KubeObject[]>>) {
   const all = new Map(Object.entries(objects));
   const watchers = new Map<ServerResponse, string>();
-  // In the order of their versions: a watch begins with what has changed since the one that it names.
+  // In resourceVersion order. A watch first replays the changes since the version that it names.
   const changes: { readonly plural: string; readonly line: string }[] = [];
   const isSame = (a: KubeObject, b: KubeObject): boolean =>
     a.metadata.name === b.metadata.name && a.metadata.namespace === b.metadata.namespace;
@@ -94,74 +94,87 @@ function keep(objects: Readonly<Record<string, readonly KubeObject[]>>) {
     },
   };
 }
-type Kept = ReturnType<typeof keep>;
+type ObjectStore = ReturnType<typeof createStore>;
 
-function say(response: ServerResponse, code: number, body: object): void {
+function respond(response: ServerResponse, code: number, body: object): void {
   response.writeHead(code, { 'content-type': 'application/json' });
   response.end(JSON.stringify(body));
 }
 
-async function read(response: ServerResponse, url: URL, kept: Kept, isCut: boolean): Promise<void> {
-  if (isCut) return say(response, 502, { message: 'the API server does not answer' });
+async function read(
+  response: ServerResponse,
+  url: URL,
+  store: ObjectStore,
+  isOffline: boolean,
+): Promise<void> {
+  if (isOffline) return respond(response, 502, { message: 'the API server does not answer' });
   if (url.pathname === '/api/session')
-    return say(response, 200, { cluster: 'eu-central', context: 'dr-admin@eu-central', namespace: 'dr' });
+    return respond(response, 200, { cluster: 'eu-central', context: 'dr-admin@eu-central', namespace: 'dr' });
   const [, namespace = '', name] = CONFIG_MAP.exec(url.pathname) ?? [];
   if (name !== undefined) {
-    const found = kept.get('configmaps', namespace, name);
-    return say(response, found ? 200 : 404, found ?? { message: `configmaps "${name}" not found` });
+    const found = store.get('configmaps', namespace, name);
+    return respond(response, found ? 200 : 404, found ?? { message: `configmaps "${name}" not found` });
   }
   const plural = url.pathname.slice(API.length);
-  if (!url.searchParams.has('watch')) return say(response, 200, kept.list(plural));
+  if (!url.searchParams.has('watch')) return respond(response, 200, store.list(plural));
   response.writeHead(200, { 'content-type': 'application/json' });
   response.flushHeaders();
-  kept.watch(plural, Number(url.searchParams.get('resourceVersion')), response);
+  store.watch(plural, Number(url.searchParams.get('resourceVersion')), response);
 }
 
 async function create(
   request: IncomingMessage,
   response: ServerResponse,
   path: string,
-  { kept, created, manner }: Pick<ServedCluster, 'created' | 'manner'> & { readonly kept: Kept },
+  {
+    kept: store,
+    created,
+    behavior,
+  }: Pick<ServedCluster, 'created' | 'behavior'> & { readonly kept: ObjectStore },
 ): Promise<void> {
   const object = (await json(request)) as KubeObject;
   if (request.headers['x-antipode'] !== 'console')
-    return say(response, 403, { message: 'x-antipode is missing' });
+    return respond(response, 403, { message: 'x-antipode is missing' });
   if (path.endsWith('selfsubjectaccessreviews'))
-    return say(response, 201, { ...object, status: { allowed: manner.mayCreate } });
+    return respond(response, 201, { ...object, status: { allowed: behavior.isAllowed } });
   if (path.endsWith('selfsubjectreviews'))
-    return say(response, 201, { ...object, status: { userInfo: { username: 'ada' } } });
+    return respond(response, 201, { ...object, status: { userInfo: { username: 'ada' } } });
   created.push({ path, object });
   const name = object.metadata.name ?? `${String(object.metadata['generateName'])}x7k2p`;
   const creationTimestamp = new Date().toISOString();
-  const made = { ...object, metadata: { ...object.metadata, name, creationTimestamp, generation: 1 } };
-  kept.put(path.split('/').at(-1) ?? '', made);
-  manner.onWrite(made);
-  return say(response, 201, made);
+  const stored = { ...object, metadata: { ...object.metadata, name, creationTimestamp, generation: 1 } };
+  store.put(path.split('/').at(-1) ?? '', stored);
+  behavior.onWrite(stored);
+  return respond(response, 201, stored);
 }
 
 async function change(
   request: IncomingMessage,
   response: ServerResponse,
   path: string,
-  { kept, changed, manner }: Pick<ServedCluster, 'changed' | 'manner'> & { readonly kept: Kept },
+  {
+    kept: store,
+    changed,
+    behavior,
+  }: Pick<ServedCluster, 'changed' | 'behavior'> & { readonly kept: ObjectStore },
 ): Promise<void> {
   if (request.headers['x-antipode'] !== 'console')
-    return say(response, 403, { message: 'x-antipode is missing' });
+    return respond(response, 403, { message: 'x-antipode is missing' });
   const [plural = '', name = ''] = path.split('/').slice(-2);
   const namespace = path.split('/').at(-3) ?? '';
-  const known = kept.get(plural, namespace, name);
-  if (known === undefined) return say(response, 404, { message: `${plural} "${name}" not found` });
+  const known = store.get(plural, namespace, name);
+  if (known === undefined) return respond(response, 404, { message: `${plural} "${name}" not found` });
   const patch: unknown = request.method === 'PATCH' ? await json(request) : undefined;
   changed.push({ path, patch });
-  if (patch === undefined) return say(response, 200, {});
+  if (patch === undefined) return respond(response, 200, {});
   const metadata = { ...known.metadata, generation: (known.metadata.generation ?? 1) + 1 };
   const object = { ...known, ...merged(known, patch), metadata };
-  kept.put(plural, object);
-  manner.onWrite(object);
-  return say(response, 200, object);
+  store.put(plural, object);
+  behavior.onWrite(object);
+  return respond(response, 200, object);
 }
 
-/** As API servers merge a patch: null takes a field away (RFC 7386). */
+/** Applies a JSON merge patch (RFC 7386), in which null removes a field. */
 function merged(target: unknown, patch: unknown): Fields {
   const fields = isFields(target) ? { ...target } : {};
   for (const [name, value] of Object.entries(isFields(patch) ? patch : {}))

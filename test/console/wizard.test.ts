@@ -1,8 +1,8 @@
-/** Protection is set up and changed in the console; the part of the operator is played by the test. */
+/** Tests creating and editing a scenario in the wizard. The test plays the part of the operator. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
 import { arrayAt } from '../../src/api/fields.ts';
 import type { KubeObject } from '../../src/api/object.ts';
-import { openPage, problemsOnScreens, SIZES } from './browser.ts';
+import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { graphOf, graphStatusOf, shopGraph } from './sample-graph.ts';
 import { quiet, region } from './samples.ts';
@@ -14,11 +14,11 @@ let cluster: ServedCluster;
 
 beforeEach(async () => {
   cluster = await serveCluster(shown.pages, { ...quiet, regionhealths: [...quiet.regionhealths, objective] });
-  cluster.manner.onWrite = (object) => lookAt(object);
+  cluster.behavior.onWrite = (object) => lookAt(object);
 });
 afterEach(() => cluster.close());
 
-/** As the operator does: of a draft it says which namespaces there are, or what is in those that are chosen. */
+/** Like the operator, publishes a draft's preview: the list of namespaces, or the content of the selected ones. */
 function lookAt(draft: KubeObject): void {
   const { name, generation } = draft.metadata;
   if (!name.startsWith('antipode-draft-')) return;
@@ -35,15 +35,15 @@ function lookAt(draft: KubeObject): void {
 const open = async (hash: string) =>
   (await openPage(shown.browser, `${cluster.url}${hash}`, { ...SIZES[0], theme: 'light' })).page;
 
-it('protects something new, in three steps, by keyboard, and leaves no draft', async () => {
+it('creates a scenario, in three steps, by keyboard, and leaves no draft', async () => {
   const page = await open('#/new');
   const next = () => page.keyboard.press('Enter');
-  // Once it is known that this reader may.
+  // Wait until the permission check has enabled the button.
   await page.locator('button[aria-disabled=false]:text-is("Next")').focus();
   await next();
-  await page.getByText('Choose the region where it runs.').waitFor();
+  await page.getByText('Choose the region where the application runs.').waitFor();
   expect(await page.evaluate('document.activeElement.id')).toBe('source');
-  expect(await problemsOnScreens(page, 'wizard-1')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'wizard-1')).toEqual([]);
 
   expect(await page.getByLabel('Recovery region').locator('option').allTextContents()).not.toContain(
     'us-east',
@@ -57,12 +57,12 @@ it('protects something new, in three steps, by keyboard, and leaves no draft', a
   await page.getByRole('checkbox', { name: 'shop', exact: true }).focus();
   await page.keyboard.press('Space');
   await page.getByRole('checkbox', { name: /^web Deployment/ }).waitFor();
-  expect(await problemsOnScreens(page, 'wizard-2')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'wizard-2')).toEqual([]);
 
   await page.getByRole('button', { name: 'Next' }).focus();
   await next();
-  await page.getByText('Back within').waitFor();
-  expect(await problemsOnScreens(page, 'wizard-3')).toEqual([]);
+  await page.getByText('Expected recovery time').waitFor();
+  expect(await problemsOnAllScreens(page, 'wizard-3')).toEqual([]);
   await page.getByLabel('Name').fill('new-shop');
   await next();
   await page.waitForURL('**/#/scenario/dr/new-shop');
@@ -82,14 +82,14 @@ it('protects something new, in three steps, by keyboard, and leaves no draft', a
     });
 });
 
-it('changes a scenario, and says first what that does', async () => {
+it('edits a scenario, and previews the changes first', async () => {
   const page = await open('#/change/dr/shop');
   await page.getByLabel('RTO', { exact: true }).fill('20');
   await page.getByRole('button', { name: 'Next' }).click();
   await page.getByRole('checkbox', { name: /^web Deployment/ }).uncheck();
   await page.getByRole('button', { name: 'Next' }).click();
   await page.getByText('10m → 20m').waitFor();
-  expect(await problemsOnScreens(page, 'change')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'change')).toEqual([]);
   await page.getByRole('button', { name: 'Save' }).click();
   await page.waitForURL('**/#/scenario/dr/shop');
 
@@ -106,13 +106,13 @@ it('changes a scenario, and says first what that does', async () => {
   });
 });
 
-it('says who may not set up protection which right is missing', async () => {
-  cluster.manner.mayCreate = false;
+it('names the missing permission for creating a scenario', async () => {
+  cluster.behavior.isAllowed = false;
   const page = await open('#/new');
-  await page.getByText('You may not create DRScenarios in namespace dr.').waitFor();
+  await page.getByText('You do not have permission to create DRScenarios in namespace dr.').waitFor();
   await page.getByRole('button', { name: 'Next' }).focus();
   await page.keyboard.press('Enter');
 
-  expect(await page.getByText('Choose the region where it runs.').count()).toBe(0);
+  expect(await page.getByText('Choose the region where the application runs.').count()).toBe(0);
   expect(cluster.created).toEqual([]);
 });

@@ -1,9 +1,9 @@
-/** What a test asked of the application, and what it answered. */
+/** The checks that a DR test ran against the application, and their results. */
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import { spanOf } from '../../../src/domain/execution/step-span.ts';
 import { elapsed } from '../../../src/domain/time.ts';
-import { span } from '../../parts/span.ts';
+import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 
@@ -18,9 +18,9 @@ export const STEP_MARKS: Readonly<Record<StepStatus['phase'], Mark>> = {
 export function Checks({ steps }: { steps: readonly StepStatus[] }) {
   const checks = steps.filter(({ kind }) => kind === 'Check');
   if (checks.length === 0)
-    return <p class="empty">The scenario names no checks: that all is ready was the check.</p>;
+    return <p class="empty">The scenario defines no checks, so the test only verified readiness.</p>;
   return (
-    <Table label="Checks" class="compact" head={['Check', 'Result', 'Took', 'Answer']}>
+    <Table label="Checks" class="compact" head={['Check', 'Result', 'Duration', 'Response']}>
       <Body>
         {checks.map((step) => (
           <Row key={step.id}>
@@ -30,7 +30,7 @@ export function Checks({ steps }: { steps: readonly StepStatus[] }) {
             <Cell label="Result">
               <State mark={STEP_MARKS[step.phase]}>{step.phase}</State>
             </Cell>
-            <Cell label="Took">{tookOf(step)}</Cell>
+            <Cell label="Duration">{durationOf(step)}</Cell>
             <Cell class="wide">
               <bdi>{step.message ?? ''}</bdi>
             </Cell>
@@ -41,7 +41,7 @@ export function Checks({ steps }: { steps: readonly StepStatus[] }) {
   );
 }
 
-function tookOf(step: StepStatus): string {
-  const worked = spanOf(step);
-  return worked === undefined ? '–' : span(elapsed(worked.from, worked.to));
+function durationOf(step: StepStatus): string {
+  const interval = spanOf(step);
+  return interval === undefined ? '–' : span(elapsed(interval.from, interval.to));
 }

@@ -1,21 +1,21 @@
-/** One execution: as it runs, what it waits for; afterwards what came of it. */
+/** The execution page: progress while the execution runs, and the report afterwards. */
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import { moves } from '../../../src/domain/execution/move-kinds.ts';
 import { isGoingBack } from '../../../src/domain/execution/went-back.ts';
 import { fromRfc3339, type Instant } from '../../../src/domain/time.ts';
-import type { ExecutionNow } from '../../live/executions.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
-import { exact } from '../../parts/moment.ts';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Section, Title } from '../../parts/section.tsx';
+import { exact } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
 import { Missing } from '../missing.tsx';
 import { Checks } from './checks.tsx';
+import { Controls } from './controls.tsx';
 import { Progress } from './progress.tsx';
 import { Report } from './report.tsx';
-import { Steering } from './steering.tsx';
 import { Steps } from './steps.tsx';
 
 export function Execution({ namespace, name }: { namespace: string; name: string }) {
@@ -30,22 +30,24 @@ export function Execution({ namespace, name }: { namespace: string; name: string
       <Head execution={execution} now={now} />
       {spec.kind === 'Test' && !hasEnded(execution) && (
         <Notice mark="ok">
-          <p>It runs in namespaces of its own. What is at work is not touched, and copies go on.</p>
+          <p>
+            This DR test runs in isolated namespaces. Production is not affected, and replication continues.
+          </p>
         </Notice>
       )}
       {phase === 'Running' && isGoingBack(status) && (
         <Notice mark="warn">
-          <p>The move is given up: the application goes back to {status.plan?.sourceRegion}.</p>
+          <p>The move was aborted. The application is rolling back to {status.plan?.sourceRegion}.</p>
         </Notice>
       )}
       {phase === 'Pending' && (
         <Notice mark="wait">
           <p>
-            Not started yet. <bdi>{withStop(status.message ?? '')}</bdi>
+            Not started yet. <bdi>{formatMessage(status.message ?? '')}</bdi>
           </p>
         </Notice>
       )}
-      {!hasEnded(execution) && <Steering execution={execution} />}
+      {!hasEnded(execution) && <Controls execution={execution} />}
       {phase === 'Running' && (
         <Progress
           status={status}
@@ -64,7 +66,7 @@ export function Execution({ namespace, name }: { namespace: string; name: string
   );
 }
 
-function Head({ execution, now }: { execution: ExecutionNow; now: Instant }) {
+function Head({ execution, now }: { execution: ConsoleExecution; now: Instant }) {
   const { namespace, spec, status } = execution;
   const startedAt = fromRfc3339(status.startedAt ?? '');
   const target = moves(spec.kind) && status.plan ? ` to ${status.plan.recoveryRegion}` : '';
@@ -79,7 +81,7 @@ function Head({ execution, now }: { execution: ExecutionNow; now: Instant }) {
       </Title>
       <p>
         {startedAt !== undefined && `Started at ${exact(startedAt, now)} UTC: `}
-        <bdi>{withStop(spec.reason)}</bdi>
+        <bdi>{formatMessage(spec.reason)}</bdi>
       </p>
     </header>
   );

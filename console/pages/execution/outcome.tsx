@@ -1,12 +1,12 @@
-/** What came of an execution, in a word with its mark, and its figures against the objectives of its day. */
+/** The outcome of an execution, and its measured results against the objectives recorded in its plan. */
 
 import { wentBack } from '../../../src/domain/execution/went-back.ts';
 import { millis, parseDuration } from '../../../src/domain/time.ts';
-import type { ExecutionNow } from '../../live/executions.ts';
-import { Against } from '../../parts/figures.tsx';
+import type { ConsoleExecution } from '../../live/executions.ts';
+import { DurationVsTarget } from '../../parts/figures.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 
-type Phase = NonNullable<ExecutionNow['status']['phase']>;
+type Phase = NonNullable<ConsoleExecution['status']['phase']>;
 
 const MARKS: Readonly<Record<Phase, Mark>> = {
   Pending: 'wait',
@@ -16,9 +16,9 @@ const MARKS: Readonly<Record<Phase, Mark>> = {
   Refused: 'skip',
 };
 
-export const Outcome = ({ execution: { spec, status } }: { execution: ExecutionNow }) => {
+export const Outcome = ({ execution: { spec, status } }: { execution: ConsoleExecution }) => {
   const { phase = 'Pending' } = status;
-  if (wentBack(status)) return <State mark="warn">{spec.kind} given up</State>;
+  if (wentBack(status)) return <State mark="warn">{spec.kind} rolled back</State>;
   return (
     <State mark={MARKS[phase]}>
       {spec.kind} {phase.toLowerCase()}
@@ -29,17 +29,23 @@ export const Outcome = ({ execution: { spec, status } }: { execution: ExecutionN
 const known = (value: number | undefined) => (value === undefined ? undefined : millis(value));
 
 interface Props {
-  readonly status: ExecutionNow['status'];
+  readonly status: ConsoleExecution['status'];
 }
 export const Lost = ({ status: { report, plan } }: Props) =>
   report === undefined ? (
     <span class="quiet">–</span>
   ) : (
-    <Against value={known(report.achievedRpoMillis)} target={parseDuration(plan?.objectives?.rpo ?? '')} />
+    <DurationVsTarget
+      value={known(report.achievedRpoMillis)}
+      target={parseDuration(plan?.objectives?.rpo ?? '')}
+    />
   );
-export const Took = ({ status: { report, plan } }: Props) =>
+export const RecoveryTime = ({ status: { report, plan } }: Props) =>
   report === undefined ? (
     <span class="quiet">–</span>
   ) : (
-    <Against value={known(report.achievedRtoMillis)} target={parseDuration(plan?.objectives?.rto ?? '')} />
+    <DurationVsTarget
+      value={known(report.achievedRtoMillis)}
+      target={parseDuration(plan?.objectives?.rto ?? '')}
+    />
   );

@@ -5,13 +5,13 @@ import { remaining } from './remaining.ts';
 const predicted = { predictedP50Millis: 40_000, predictedP95Millis: 95_000 };
 
 it.each([
-  [10, 'about 30 s, and hardly more than 1 min 25 s'],
-  [60, 'hardly more than 35 s'],
-  [95, 'it takes longer than was expected, which were 1 min 35 s at most'],
+  [10, 'about 30 s, probably at most 1 min 25 s'],
+  [60, 'probably at most 35 s'],
+  [95, 'unknown: the predicted 1 min 35 s has passed'],
 ])('%i seconds after the start: %s', (took, words) => {
   expect(remaining(predicted, seconds(took))).toBe(words);
 });
 
-it('nothing is said without a prediction', () => {
+it('returns nothing without a prediction', () => {
   expect(remaining({}, seconds(1))).toBeUndefined();
 });

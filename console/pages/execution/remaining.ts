@@ -1,15 +1,15 @@
-/** How long an execution still takes, by what was predicted for its scenario. Pure. */
+/** Estimates the remaining time of an execution from the scenario's forecast. Pure. */
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { type Millis, millis } from '../../../src/domain/time.ts';
-import { span } from '../../parts/span.ts';
+import { span } from '../../parts/duration.ts';
 
-/** @param took since the verdict or the start; undefined when nothing was predicted */
+/** @param took the time since the verdict or the start @returns undefined without a forecast */
 export function remaining(rto: DRScenarioStatus['rto'], took: Millis): string | undefined {
-  const { predictedP50Millis: usual, predictedP95Millis: longest } = rto ?? {};
-  if (usual === undefined || longest === undefined) return undefined;
+  const { predictedP50Millis: median, predictedP95Millis: p95 } = rto ?? {};
+  if (median === undefined || p95 === undefined) return undefined;
   const left = (until: number): string => span(millis(until - took));
-  if (took < usual) return `about ${left(usual)}, and hardly more than ${left(longest)}`;
-  return took < longest
-    ? `hardly more than ${left(longest)}`
-    : `it takes longer than was expected, which were ${span(millis(longest))} at most`;
+  if (took < median) return `about ${left(median)}, probably at most ${left(p95)}`;
+  return took < p95
+    ? `probably at most ${left(p95)}`
+    : `unknown: the predicted ${span(millis(p95))} has passed`;
 }

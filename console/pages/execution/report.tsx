@@ -1,15 +1,15 @@
-/** What came of an execution: against its objectives, with what people should look at, and the data of each claim. */
+/** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { ClaimState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
-import type { ExecutionNow } from '../../live/executions.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { partsOf, withStop } from '../../parts/names.ts';
+import { formatMessage, partsOf } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
-import { Lost, Outcome, Took } from './outcome.tsx';
+import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
 
-export function Report({ execution }: { execution: ExecutionNow }) {
+export function Report({ execution }: { execution: ConsoleExecution }) {
   const { spec, status } = execution;
   const { report, message = '', evidence } = status;
   return (
@@ -18,29 +18,29 @@ export function Report({ execution }: { execution: ExecutionNow }) {
         <p class="verdict">
           <Outcome execution={execution} />
           {message !== '' && ': '}
-          <bdi>{withStop(message)}</bdi>
+          <bdi>{formatMessage(message)}</bdi>
         </p>
         {report !== undefined && (
           <Facts>
             <Fact
-              term={spec.kind === 'Test' ? 'Would have been lost' : 'Lost'}
+              term={spec.kind === 'Test' ? 'Data loss in a real failover' : 'Data loss'}
               note={<bdi>{report.lost}</bdi>}
             >
               <Lost status={status} />
             </Fact>
-            <Fact term="Took, until all was ready">
-              <Took status={status} />
+            <Fact term="Recovery time">
+              <RecoveryTime status={status} />
             </Fact>
             <Fact term="Objects restored">{report.objectsRestored}</Fact>
             {report.serving !== undefined && (
-              <Fact term="Serves users">
+              <Fact term="Serving traffic">
                 <bdi>{report.serving}</bdi>
               </Fact>
             )}
           </Facts>
         )}
         <Warnings warnings={report?.warnings ?? []} />
-        <Claims claims={report?.claims ?? []} />
+        <RestoredPvcs claims={report?.claims ?? []} />
         {evidence !== undefined && <Evidence evidence={evidence} />}
       </div>
     </Section>
@@ -50,12 +50,12 @@ export function Report({ execution }: { execution: ExecutionNow }) {
 const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
   warnings.length === 0 ? null : (
     <div>
-      <h3>Look at this</h3>
+      <h3>Warnings</h3>
       <ul class="warnings">
         {warnings.map((text) => (
           <li key={text}>
             <State mark="warn">
-              <bdi>{withStop(text)}</bdi>
+              <bdi>{formatMessage(text)}</bdi>
             </State>
           </li>
         ))}
@@ -63,16 +63,16 @@ const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
     </div>
   );
 
-const CLAIM_MARKS: Readonly<Record<ClaimState['state'], readonly [Mark, string]>> = {
-  HasData: ['ok', 'Has its data'],
-  Empty: ['warn', 'Came back empty'],
-  Waiting: ['wait', 'Waits'],
-  Wrong: ['fail', 'Has what is not its own'],
+const PVC_STATES: Readonly<Record<ClaimState['state'], readonly [Mark, string]>> = {
+  HasData: ['ok', 'Restored with data'],
+  Empty: ['warn', 'Restored empty'],
+  Waiting: ['wait', 'Waiting'],
+  Wrong: ['fail', 'Has the wrong data'],
 };
 
-const Claims = ({ claims }: { claims: readonly ClaimState[] }) =>
+const RestoredPvcs = ({ claims }: { claims: readonly ClaimState[] }) =>
   claims.length === 0 ? null : (
-    <Table label="Volume claims after it" class="compact" head={['Claim', 'Data', 'Lost', 'Why so']}>
+    <Table label="Restored PVCs" class="compact" head={['PVC', 'Data', 'Data loss', 'Details']}>
       <Body>
         {claims.map(({ claim, state, lost, message }) => (
           <Row key={claim}>
@@ -80,11 +80,11 @@ const Claims = ({ claims }: { claims: readonly ClaimState[] }) =>
               <b>{partsOf(claim).name}</b> <span class="quiet">{partsOf(claim).namespace}</span>
             </RowName>
             <Cell label="Data">
-              <State mark={CLAIM_MARKS[state][0]}>{CLAIM_MARKS[state][1]}</State>
+              <State mark={PVC_STATES[state][0]}>{PVC_STATES[state][1]}</State>
             </Cell>
-            <Cell label="Lost">{lost ?? '–'}</Cell>
+            <Cell label="Data loss">{lost ?? '–'}</Cell>
             <Cell class="wide">
-              <bdi>{withStop(message)}</bdi>
+              <bdi>{formatMessage(message)}</bdi>
             </Cell>
           </Row>
         ))}
@@ -96,6 +96,6 @@ const Claims = ({ claims }: { claims: readonly ClaimState[] }) =>
 const Evidence = ({ evidence }: { evidence: NonNullable<DRExecutionStatus['evidence']> }) => (
   <p class="quiet">
     {evidence.state === 'Written' ? 'Its signed report is in the store: ' : 'No signed report yet: '}
-    <bdi>{withStop(evidence.html ?? evidence.json ?? evidence.message ?? 'it is to be written')}</bdi>
+    <bdi>{formatMessage(evidence.html ?? evidence.json ?? evidence.message ?? 'it is to be written')}</bdi>
   </p>
 );

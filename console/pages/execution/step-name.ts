@@ -1,25 +1,25 @@
-/** Steps as people call them. Pure. */
+/** Display names of execution steps. Pure. */
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import { partsOf, shortName } from '../../parts/names.ts';
 
 const NAMES: Readonly<Record<StepStatus['kind'], (subject: string) => string>> = {
   Prepare: () => 'Prepare the recovery region',
-  Close: () => 'Close the region that is left',
-  Capture: () => 'Make the last copy',
-  Clear: () => 'Clear what is left from before',
-  Open: () => 'Open the region that takes over',
-  Withdraw: () => 'Go back: close the other region',
-  Reopen: () => 'Go back: open where it ran',
+  Close: () => 'Fence the source region',
+  Capture: () => 'Take the final capture',
+  Clear: () => 'Remove leftover objects',
+  Open: () => 'Unfence the target region',
+  Withdraw: () => 'Roll back: fence the target region',
+  Reopen: () => 'Roll back: unfence the source region',
   Restore: shortName,
-  DNS: (hostname) => `Move ${hostname}`,
+  DNS: (hostname) => `Switch DNS for ${hostname}`,
   Check: (name) => `Check: ${name}`,
-  Cleanup: () => 'Remove the test',
+  Cleanup: () => 'Clean up the DR test',
   Report: () => 'Write the report',
 };
 
 export const stepName = (step: StepStatus): string => NAMES[step.kind](subjectOf(step));
 
-/** The namespace of what it restores; '' of all else. */
+/** The namespace of the unit that a Restore step restores. Empty for other steps. */
 export const placeOf = (step: StepStatus): string =>
   step.kind === 'Restore' ? partsOf(subjectOf(step)).namespace : '';

@@ -1,26 +1,26 @@
-/** Steps as bars on their time axis; what the rest waited for is underlined. Of many, those that matter. */
+/** A Gantt chart of the steps, with the critical path underlined. Long lists start with only the notable steps. */
 import { useState } from 'preact/hooks';
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { elapsed, type Instant, instant, type Millis } from '../../../src/domain/time.ts';
-import { count, withStop } from '../../parts/names.ts';
+import { span } from '../../parts/duration.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
-import { span } from '../../parts/span.ts';
 import { State } from '../../parts/state.tsx';
 import { STEP_MARKS } from './checks.tsx';
 import { placeOf, stepName } from './step-name.ts';
 import { type Bar, type Timeline, ticks, timelineOf } from './timeline.ts';
 
-/** More than these are folded at first. */
-const FEW = 30;
+/** With more steps than this, only the notable ones are shown at first. */
+const MAX_STEPS_SHOWN = 30;
 
 export function Steps({ status, now }: { status: DRExecutionStatus; now: Instant }) {
   const line = timelineOf(status, now);
-  const [isAll, setAll] = useState(line.bars.length <= FEW);
-  const shown = isAll ? line.bars : line.bars.filter(matters);
+  const [isAll, setAll] = useState(line.bars.length <= MAX_STEPS_SHOWN);
+  const shown = isAll ? line.bars : line.bars.filter(isNotable);
   const choice = (
     <div class="choice" role="group" aria-label="Steps shown">
       <button type="button" aria-pressed={!isAll} onClick={() => setAll(false)}>
-        What matters
+        Notable
       </button>
       <button type="button" aria-pressed={isAll} onClick={() => setAll(true)}>
         All {line.bars.length}
@@ -31,33 +31,31 @@ export function Steps({ status, now }: { status: DRExecutionStatus; now: Instant
     <Section id="steps" title="Steps" aside={choice}>
       <p class="legend" aria-hidden="true">
         <i class="bar applying" /> applying <i class="bar" /> until ready <i class="bar critical" /> critical
-        path: what delays this delays all
+        path
       </p>
-      <div class="gantt" role="table" aria-label="Steps in the order of their start">
+      <div class="gantt" role="table" aria-label="Steps by start time">
         <Axis line={line} />
         {shown.map((bar) => (
           <StepRow key={bar.step.id} bar={bar} line={line} />
         ))}
         {line.limit !== undefined && (
-          <i class="limit-line" style={{ '--p': placeIn(line, line.limit) }} aria-hidden="true">
+          <i class="limit-line" style={{ '--p': positionOn(line, line.limit) }} aria-hidden="true">
             <span>RTO</span>
           </i>
         )}
       </div>
       {shown.length < line.bars.length && (
-        <p class="quiet">
-          {count(line.bars.length - shown.length, 'step')} that went well or wait: not shown.
-        </p>
+        <p class="quiet">Not shown: {count(line.bars.length - shown.length, 'other step')}.</p>
       )}
     </Section>
   );
 }
 
-const matters = ({ step, isCritical }: Bar): boolean =>
+const isNotable = ({ step, isCritical }: Bar): boolean =>
   isCritical || step.phase === 'Running' || step.phase === 'Failed' || (step.notes?.length ?? 0) > 0;
 
-/** In percent of the axis. */
-const placeIn = ({ from, to }: Timeline, at: Instant): number =>
+/** The position on the axis, in percent. */
+const positionOn = ({ from, to }: Timeline, at: Instant): number =>
   Math.min(100, Math.max(0, (elapsed(from, at) / elapsed(from, to)) * 100));
 
 const Axis = ({ line }: { line: Timeline }) => (
@@ -66,15 +64,15 @@ const Axis = ({ line }: { line: Timeline }) => (
     <span role="columnheader" class="scale">
       <span class="hidden">Time since the start</span>
       {ticks(elapsed(line.from, line.to)).map((at) => (
-        <span key={at} style={{ left: `${placeIn(line, instant(line.from + at))}%` }}>
-          {onAxis(at)}
+        <span key={at} style={{ left: `${positionOn(line, instant(line.from + at))}%` }}>
+          {axisLabel(at)}
         </span>
       ))}
     </span>
   </div>
 );
 
-const onAxis = (at: Millis): string => {
+const axisLabel = (at: Millis): string => {
   const seconds = Math.round(at / 1000);
   return seconds < 60
     ? `${seconds} s`
@@ -83,7 +81,7 @@ const onAxis = (at: Millis): string => {
 
 function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
   const { step, isCritical } = bar;
-  const remarks = [...(step.phase === 'Failed' ? [step.message ?? 'it failed'] : []), ...(step.notes ?? [])];
+  const remarks = [...(step.phase === 'Failed' ? [step.message ?? 'failed'] : []), ...(step.notes ?? [])];
   return (
     <>
       <div role="row" class={`step is-${step.phase.toLowerCase()} ${isCritical ? 'critical' : ''}`}>
@@ -100,7 +98,7 @@ function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
       {remarks.map((text) => (
         <div key={text} role="row" class="remark">
           <span role="cell">
-            <bdi>{withStop(text)}</bdi>
+            <bdi>{formatMessage(text)}</bdi>
           </span>
         </div>
       ))}
@@ -110,7 +108,7 @@ function StepRow({ bar, line }: { bar: Bar; line: Timeline }) {
 
 function Track({ bar: { step, span: lasted, isCritical }, line }: { bar: Bar; line: Timeline }) {
   if (lasted === undefined) return <span class="hidden">not started</span>;
-  const [left, right] = [placeIn(line, lasted.from), placeIn(line, lasted.to)];
+  const [left, right] = [positionOn(line, lasted.from), positionOn(line, lasted.to)];
   const applied = Date.parse(step.appliedAt ?? '');
   const took = span(elapsed(lasted.from, lasted.to));
   return (
@@ -119,7 +117,7 @@ function Track({ bar: { step, span: lasted, isCritical }, line }: { bar: Bar; li
       {!Number.isNaN(applied) && (
         <i
           class="bar applying"
-          style={{ left: `${left}%`, width: `${placeIn(line, instant(applied)) - left}%` }}
+          style={{ left: `${left}%`, width: `${positionOn(line, instant(applied)) - left}%` }}
         />
       )}
       <span class="took" style={{ left: `${right}%` }}>

@@ -32,7 +32,7 @@ const running: DRExecutionStatus = {
 };
 const now = instant(START + 30_000);
 
-it('sorts steps by their start, those that wait last, and marks what all the rest waits for', () => {
+it('sorts steps by their start, pending steps last, and marks the critical path', () => {
   const { bars } = timelineOf(running, now);
 
   expect(bars.map(({ step, isCritical }) => `${step.id}${isCritical ? '!' : ''}`)).toEqual([
@@ -49,13 +49,13 @@ it('sorts steps by their start, those that wait last, and marks what all the res
 it.each([
   ['near', '50s', START + 50_000, START + 50_000],
   ['far away', '1h', now, undefined],
-])('shows an RTO that is %s where it does not squeeze the steps', (_, rto, to, limit) => {
+])('includes an RTO that is %s only if it does not compress the steps', (_, rto, to, limit) => {
   const plan = { objectives: { rpo: '5m', rto } } as DRExecutionStatus['plan'];
 
   expect(timelineOf({ ...running, plan }, now)).toMatchObject({ to, limit });
 });
 
-it('has ten marks at most, at round times', () => {
+it('has at most ten ticks, at round times', () => {
   expect(ticks(millis(30_000))).toEqual([0, 5000, 10_000, 15_000, 20_000, 25_000]);
   expect(ticks(millis(90_000_000)).length).toBeLessThanOrEqual(11);
 });

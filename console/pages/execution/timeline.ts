@@ -1,4 +1,4 @@
-/** The steps of an execution on its time axis, with those that decide how long it takes. Pure. */
+/** Places the steps of an execution on a time axis and marks the critical path. Pure. */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { criticalPath } from '../../../src/domain/execution/critical-path.ts';
 import {
@@ -22,11 +22,11 @@ export interface Timeline {
   readonly bars: readonly Bar[];
   readonly from: Instant;
   readonly to: Instant;
-  /** When the RTO is over, where that is on the axis. */
+  /** The RTO deadline, if it falls on the axis. */
   readonly limit: Instant | undefined;
 }
 
-/** @param now until when those that run have lasted */
+/** @param now the end time to use for running steps */
 export function timelineOf({ steps = [], plan, startedAt }: DRExecutionStatus, now: Instant): Timeline {
   const soFar = steps.map((step) =>
     step.phase === 'Running' ? { ...step, finishedAt: toRfc3339(now) } : step,
@@ -43,7 +43,7 @@ export function timelineOf({ steps = [], plan, startedAt }: DRExecutionStatus, n
   const from = fromRfc3339(startedAt ?? '') ?? now;
   const last = instant(Math.max(from + 1000, ...ends));
   const limit = limitOf(plan, from);
-  // The RTO is shown where it does not squeeze the steps.
+  // Show the RTO only if that does not compress the steps too much.
   const isNear = limit !== undefined && elapsed(from, limit) < 2 * elapsed(from, last);
   return {
     bars: bars.toSorted((a, b) => (a.span?.from ?? Infinity) - (b.span?.from ?? Infinity)),
@@ -63,10 +63,10 @@ function limitOf(plan: DRExecutionStatus['plan'], startedAt: Instant): Instant |
   return rto === undefined ? undefined : instant((fromRfc3339(plan?.verdictAt ?? '') ?? startedAt) + rto);
 }
 
-const STEPS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600].map((seconds) => seconds * 1000);
+const TICK_INTERVALS = [1, 2, 5, 10, 15, 30, 60, 120, 300, 600, 1800, 3600].map((seconds) => seconds * 1000);
 
-/** Where an axis of this length has its marks: at round times, ten at most. */
+/** At most ten tick positions, at round times, for an axis of this length. */
 export function ticks(length: Millis): readonly Millis[] {
-  const step = STEPS.find((one) => length / one <= 10) ?? length / 10;
+  const step = TICK_INTERVALS.find((interval) => length / interval <= 10) ?? length / 10;
   return Array.from({ length: Math.floor((length * 0.96) / step) + 1 }, (_, i) => millis(i * step));
 }

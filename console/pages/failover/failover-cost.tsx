@@ -1,4 +1,4 @@
-/** What a failover from a recovery point loses: seconds, claims without data; and that the source may go on serving. */
+/** The consequences of a failover: data loss, PVCs restored empty, and the risk that the source keeps serving. */
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject, Surveyed } from '../../../src/domain/overview/facts.ts';
@@ -7,14 +7,14 @@ import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
 import { unverifiedData } from '../../../src/domain/overview/volume-lines.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { fromRfc3339, instant, millis, parseDuration } from '../../../src/domain/time.ts';
-import { exact } from '../../parts/moment.ts';
-import { count, withStop } from '../../parts/names.ts';
+import { span } from '../../parts/duration.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
-import { span } from '../../parts/span.ts';
+import { exact } from '../../parts/timestamp.ts';
 
 interface Props {
   readonly facts: Surveyed;
-  /** Its name, or `latest`. */
+  /** The name of a recovery point, or `latest`. */
   readonly point: string;
   readonly onPoint: (name: string) => void;
 }
@@ -30,36 +30,33 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
       {denied?.reason === 'FailoverDenied' && (
         <Notice mark="warn">
           <p>
-            It did not start by itself: <bdi>{withStop(denied.message)}</bdi> By hand it is your decision.
+            Automatic failover was blocked: <bdi>{formatMessage(denied.message)}</bdi> You can still fail over
+            manually.
           </p>
         </Notice>
       )}
       <label class="field">
         <span>Recovery point</span>
         <select value={point} onChange={(event) => onPoint(event.currentTarget.value)}>
-          <option value="latest">The newest that is verified</option>
-          {newestFirst(status.recoveryPoints ?? []).map((one) => (
-            <option key={one.name} value={one.name}>
-              {inWords(one, facts)}
+          <option value="latest">Latest verified</option>
+          {newestFirst(status.recoveryPoints ?? []).map((candidate) => (
+            <option key={candidate.name} value={candidate.name}>
+              {describePoint(candidate, facts)}
             </option>
           ))}
         </select>
       </label>
-      <WithoutData preview={preview} scenario={facts.scenario} />
-      <BackWithin scenario={facts.scenario} />
+      <EmptyPvcs preview={preview} scenario={facts.scenario} />
+      <ExpectedRecoveryTime scenario={facts.scenario} />
     </>
   );
 }
 
-function inWords(point: PointStatus, facts: Surveyed): string {
+function describePoint(point: PointStatus, facts: Surveyed): string {
   const loss = lossWith(point, facts);
   const at = exact(fromRfc3339(point.capturedAt) ?? facts.now, facts.now);
-  const proof = point.provenAt
-    ? ', proven by a test'
-    : point.verifiedAt
-      ? ''
-      : ', not compared with the source';
-  return `${at}: ${loss === undefined ? 'an unknown time' : span(loss)} lost${proof}`;
+  const verification = point.provenAt ? ', tested' : point.verifiedAt ? '' : ', not verified';
+  return `${at}: ${loss === undefined ? 'unknown data loss' : `${span(loss)} of data loss`}${verification}`;
 }
 
 interface PartProps {
@@ -71,29 +68,33 @@ function Loss({ preview: { noPoint, lossMillis }, facts }: PartProps) {
   if (noPoint !== undefined)
     return (
       <p class="loss">
-        <bdi>{withStop(noPoint)}</bdi>
+        <bdi>{formatMessage(noPoint)}</bdi>
       </p>
     );
   if (lossMillis === undefined)
-    return <p class="loss">What is lost is not known: the clock that dated the point was ahead.</p>;
+    return (
+      <p class="loss">
+        The data loss is unknown: the recovery point has a timestamp in the future (clock skew).
+      </p>
+    );
   const until = lossEnds(facts);
   return (
     <p class="loss">
-      <b>{span(lossMillis)}</b> of changes are lost: what was written between{' '}
+      <b>{span(lossMillis)}</b> of changes will be lost: everything written between{' '}
       {exact(instant(until - lossMillis), facts.now)} and {exact(until, facts.now)} UTC.
     </p>
   );
 }
 
-/** What the source serves beside the recovery region is lost, or has to be merged by hand. */
+/** Writes that the source accepts alongside the recovery region are lost, or must be merged manually. */
 function Source({ preview: { from, to, source, closes }, facts: { active } }: PartProps) {
-  const beside = `beside ${to} until ${closes === true ? 'Antipode has closed it' : 'you stop it there'}`;
-  // The dialog says so, and lets nothing be started.
+  const overlap = `alongside ${to} until ${closes === true ? 'Antipode has fenced it' : 'you stop the application there'} (split-brain risk)`;
+  // In this case the dialog disables its button and explains why.
   if (source === 'Left') return null;
   if (source === 'Lost')
     return (
       <p>
-        If {from} comes back, it serves {beside}.
+        If {from} comes back, it will serve traffic {overlap}.
       </p>
     );
   const { verdict = 'Unknown', message = '' } = active?.status ?? {};
@@ -101,15 +102,19 @@ function Source({ preview: { from, to, source, closes }, facts: { active } }: Pa
   return (
     <Notice mark="bad">
       <p>
-        <b>{isKnown ? `${from} still serves.` : `${from} may still serve: it is ${verdict}.`}</b>{' '}
-        {closes === true ? 'It' : 'Nothing stops it: it'} would serve {beside}.{' '}
-        {!isKnown && <bdi>{withStop(message)}</bdi>}
+        <b>
+          {isKnown
+            ? `${from} is still serving traffic.`
+            : `${from} may still be serving traffic: it is ${verdict}.`}
+        </b>{' '}
+        {closes === true ? 'It' : 'Antipode will not fence it, so it'} would keep serving {overlap}.{' '}
+        {!isKnown && <bdi>{formatMessage(message)}</bdi>}
       </p>
     </Notice>
   );
 }
 
-function WithoutData({
+function EmptyPvcs({
   preview: { noPoint, emptyClaims, emptyClaimNames },
   scenario,
 }: Pick<PartProps, 'preview'> & { readonly scenario: ScenarioObject }) {
@@ -120,15 +125,15 @@ function WithoutData({
   if (emptyClaims === 0)
     return claims.length === 0
       ? null
-      : (warning ?? <p>All volume claims whose data is to be copied come back with it.</p>);
+      : (warning ?? <p>All replicated PVCs will be restored with their data.</p>);
   const reasons = new Map(claims.map(({ claim, reason }) => [claim, reason]));
   return (
     <div>
-      <h3>{count(emptyClaims, 'claim comes back empty', 'claims come back empty')}</h3>
+      <h3>{count(emptyClaims, 'PVC will be restored empty', 'PVCs will be restored empty')}</h3>
       <ul>
         {emptyClaimNames.map((name) => (
           <li key={name}>
-            <b>{name}</b>: <bdi>{withStop(reasons.get(`PersistentVolumeClaim/${name}`) ?? '')}</bdi>
+            <b>{name}</b>: <bdi>{formatMessage(reasons.get(`PersistentVolumeClaim/${name}`) ?? '')}</bdi>
           </li>
         ))}
       </ul>
@@ -137,14 +142,14 @@ function WithoutData({
   );
 }
 
-function BackWithin({ scenario: { spec, status } }: { scenario: ScenarioObject }) {
+function ExpectedRecoveryTime({ scenario: { spec, status } }: { scenario: ScenarioObject }) {
   const { predictedP95Millis, basis } = status.rto ?? {};
   if (predictedP95Millis === undefined) return null;
   const rto = parseDuration(spec.objectives.rto);
   return (
     <p class="quiet">
-      Back within {span(millis(predictedP95Millis))} in 19 of 20 cases,{' '}
-      {basis === 'measured' ? 'by what earlier runs took' : 'as is estimated'}
+      Expected recovery time: up to {span(millis(predictedP95Millis))} (95th percentile,{' '}
+      {basis === 'measured' ? 'measured in earlier executions' : 'estimated'})
       {rto !== undefined && `; the RTO is ${span(rto)}`}.
     </p>
   );

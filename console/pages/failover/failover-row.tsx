@@ -1,9 +1,9 @@
-/** One scenario among those that are to be failed over: its tick, what it loses, what speaks against it, and what became of it. */
+/** One row of the bulk failover dialog: the checkbox, the expected data loss, any concern and the result. */
 import { firstFew } from '../../../src/domain/first-few.ts';
 import { millis } from '../../../src/domain/time.ts';
 import { Button } from '../../parts/button.tsx';
-import { count, withStop } from '../../parts/names.ts';
-import { span } from '../../parts/span.ts';
+import { span } from '../../parts/duration.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { State } from '../../parts/state.tsx';
 import { Cell, Row, RowName } from '../../parts/table.tsx';
 import { executionHref } from '../../route.ts';
@@ -11,26 +11,26 @@ import type { FailoverLine } from './use-failovers.ts';
 
 interface Props {
   readonly line: FailoverLine;
-  readonly onTick: (isTicked: boolean) => void;
-  /** Why no other try can be made now. */
-  readonly notAgain: string | undefined;
-  readonly onAgain: () => void;
+  readonly onSelect: (isSelected: boolean) => void;
+  /** Why a retry is not possible now. */
+  readonly retryBlocker: string | undefined;
+  readonly onRetry: () => void;
 }
 
-export function FailoverRow({ line, onTick, notAgain, onAgain }: Props) {
-  const { due, against, fate, isTicked } = line;
+export function FailoverRow({ line, onSelect, retryBlocker, onRetry }: Props) {
+  const { due, against, result, isSelected } = line;
   const { preview, scenario } = due;
   const { name } = due.line;
-  const back = scenario.status.rto?.predictedP95Millis;
+  const predicted = scenario.status.rto?.predictedP95Millis;
   return (
     <Row>
       <RowName>
-        {fate === undefined ? (
+        {result === undefined ? (
           <label class="pick">
             <input
               type="checkbox"
-              checked={isTicked}
-              onChange={(event) => onTick(event.currentTarget.checked)}
+              checked={isSelected}
+              onChange={(event) => onSelect(event.currentTarget.checked)}
             />
             <bdi>{name}</bdi>
           </label>
@@ -39,54 +39,55 @@ export function FailoverRow({ line, onTick, notAgain, onAgain }: Props) {
         )}
         <span class="route">to {preview.to}</span>
       </RowName>
-      <Cell label="Lost">
+      <Cell label="Data loss">
         {preview.lossMillis === undefined ? (
-          <span class="quiet">not known</span>
+          <span class="quiet">unknown</span>
         ) : (
           <b>{span(preview.lossMillis)}</b>
         )}
       </Cell>
-      <Cell label="Back within">
-        {back === undefined ? <span class="quiet">not known</span> : span(millis(back))}
+      <Cell label="Recovery time">
+        {predicted === undefined ? <span class="quiet">unknown</span> : span(millis(predicted))}
       </Cell>
       <Cell class="wide">
-        {fate === undefined && against !== undefined && (
+        {result === undefined && against !== undefined && (
           <State mark="warn">
-            <bdi>{withStop(against)}</bdi>
+            <bdi>{formatMessage(against)}</bdi>
           </State>
         )}
         {preview.emptyClaims > 0 && (
           <span class="reason">
-            {count(preview.emptyClaims, 'claim comes back empty', 'claims come back empty')}
+            {count(preview.emptyClaims, 'PVC will be restored empty', 'PVCs will be restored empty')}
             {preview.emptyClaimNames.length > 0 && `: ${firstFew(preview.emptyClaimNames, 3)}`}.
           </span>
         )}
-        <Became line={line} not={notAgain} onAgain={onAgain} />
+        <StartOutcome line={line} disabledReason={retryBlocker} onRetry={onRetry} />
       </Cell>
     </Row>
   );
 }
 
-interface BecameProps {
+interface StartOutcomeProps {
   readonly line: FailoverLine;
-  readonly not: string | undefined;
-  readonly onAgain: () => void;
+  readonly disabledReason: string | undefined;
+  readonly onRetry: () => void;
 }
 
-const Became = ({ line: { due, fate }, not, onAgain }: BecameProps) => (
+const StartOutcome = ({ line: { due, result }, disabledReason, onRetry }: StartOutcomeProps) => (
   <>
-    {fate?.kind === 'Starting' && <State mark="busy">Being started…</State>}
-    {fate?.kind === 'Started' && (
+    {result?.kind === 'Starting' && <State mark="busy">Starting…</State>}
+    {result?.kind === 'Started' && (
       <State mark="ok">
-        Started: <a href={executionHref({ namespace: due.line.namespace, name: fate.name })}>{fate.name}</a>
+        Started:{' '}
+        <a href={executionHref({ namespace: due.line.namespace, name: result.name })}>{result.name}</a>
       </State>
     )}
-    {fate?.kind === 'Refused' && (
+    {result?.kind === 'Refused' && (
       <>
         <State mark="fail">
-          <bdi>{withStop(fate.why)}</bdi>
+          <bdi>{formatMessage(result.why)}</bdi>
         </State>
-        <Button not={not} onClick={onAgain} aria-label={`Try again: ${due.line.name}`}>
+        <Button disabledReason={disabledReason} onClick={onRetry} aria-label={`Try again: ${due.line.name}`}>
           Try again
         </Button>
       </>

@@ -1,4 +1,4 @@
-/** Says what a failover costs before it is confirmed, and starts it once its name is typed and a reason given. */
+/** The failover dialog. It shows the consequences, and requires the scenario's name and a reason. */
 import { useState } from 'preact/hooks';
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import {
@@ -18,8 +18,8 @@ import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Confirmation, missing } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { clock } from '../../parts/moment.ts';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
+import { clock } from '../../parts/timestamp.ts';
 import { scenarioHref } from '../../route.ts';
 import { FailoverCost } from './failover-cost.tsx';
 
@@ -28,22 +28,22 @@ interface Props {
   readonly world: World;
 }
 
-/** The newest verified point, whichever that is when the failover starts. */
+/** Selects the newest verified recovery point at the time the failover starts. */
 const LATEST = 'latest';
 
 export function Failover({ scenario, world }: Props) {
   const { name, namespace } = scenario;
-  // As when it was opened: what was typed for one direction is no consent to the other.
+  // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
   const [{ from, to }] = useState(() => directionOf(scenario));
   const { start, isStarting, refusal } = useStart(namespace);
   const [point, setPoint] = useState(LATEST);
   const [typed, setTyped] = useState('');
   const facts = survey(scenario, world);
-  const [reason, setReason] = useState(() => reasonOf(facts));
-  const not =
-    useWhyNot(scenario, world) ?? (isStarting ? 'It is being started.' : missing(name, typed, reason));
+  const [reason, setReason] = useState(() => defaultReason(facts));
+  const disabledReason =
+    useFailoverBlocker(scenario, world) ?? (isStarting ? 'Starting…' : missing(name, typed, reason));
   const confirm = (): void => {
-    if (not === undefined)
+    if (disabledReason === undefined)
       start({ scenario: name, kind: 'Failover', from, recoveryPoint: point, reason: reason.trim() });
   };
   const leave = (): void => location.assign(scenarioHref(scenario));
@@ -59,29 +59,29 @@ export function Failover({ scenario, world }: Props) {
       />
       {refusal !== undefined && (
         <p class="error" role="alert">
-          <bdi>{withStop(refusal)}</bdi>
+          <bdi>{formatMessage(refusal)}</bdi>
         </p>
       )}
       <footer>
-        <Button type="submit" look="danger" not={not}>{`Fail over ${name}`}</Button>
+        <Button type="submit" variant="danger" disabledReason={disabledReason}>{`Fail over ${name}`}</Button>
         <Button onClick={leave}>Cancel</Button>
       </footer>
     </Dialog>
   );
 }
 
-/** Why there can be no failover now, whatever is typed. */
-function useWhyNot(scenario: ScenarioObject, { executions }: World): string | undefined {
-  const { whyNot } = useLive();
+/** Why a failover is not possible now, regardless of the input. */
+function useFailoverBlocker(scenario: ScenarioObject, { executions }: World): string | undefined {
+  const { whyDisabled } = useLive();
   const { namespace } = scenario;
-  // A test that runs gives way.
+  // A running DR test does not count, because a failover preempts it.
   const running = executionsOf(scenario, executions).find(
-    (one) => !hasEnded(one) && one.spec.kind !== 'Test',
+    (execution) => !hasEnded(execution) && execution.spec.kind !== 'Test',
   );
-  if (running !== undefined) return `${running.name} runs already.`;
-  if (isMoved(scenario)) return `It runs in ${activeRegionOf(scenario)} already.`;
-  return whyNot(namespace);
+  if (running !== undefined) return `${running.name} is already running.`;
+  if (isMoved(scenario)) return `The application already runs in ${activeRegionOf(scenario)}.`;
+  return whyDisabled(namespace);
 }
 
-const reasonOf = (facts: Surveyed): string =>
-  isLost(facts.active) ? `${facts.active?.name} is lost since ${clock(lossEnds(facts))} UTC` : '';
+const defaultReason = (facts: Surveyed): string =>
+  isLost(facts.active) ? `${facts.active?.name} has been down since ${clock(lossEnds(facts))} UTC` : '';

@@ -1,21 +1,21 @@
-/** One question for all scenarios that are down and wait for a person: which to fail over, and why. */
+/** The bulk failover dialog, for all scenarios that are down and need a manual failover. */
 import { useState } from 'preact/hooks';
 import { isLost } from '../../../src/domain/overview/facts.ts';
 import type { FailoverDue } from '../../../src/domain/overview/failovers-due.ts';
 import { fromRfc3339 } from '../../../src/domain/time.ts';
-import type { Fate } from '../../live/starts.ts';
+import type { StartResult } from '../../live/starts.ts';
 import type { World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Confirmation } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { clock } from '../../parts/moment.ts';
+import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
-import { span } from '../../parts/span.ts';
 import { Body, Table } from '../../parts/table.tsx';
+import { clock } from '../../parts/timestamp.ts';
 import { FailoverRow } from './failover-row.tsx';
 import { type Failovers as Choice, type FailoverLine, useFailovers } from './use-failovers.ts';
 
-const HEAD = ['Scenario', 'Lost', 'Back within', 'To know'];
+const HEAD = ['Scenario', 'Data loss', 'Recovery time', 'Notes'];
 
 interface Props {
   readonly due: readonly FailoverDue[];
@@ -24,29 +24,29 @@ interface Props {
 
 export function Failovers({ due, world }: Props) {
   const { lines, tick, begin } = useFailovers(due, world);
-  const [reason, setReason] = useState(() => reasonOf(world));
+  const [reason, setReason] = useState(() => defaultReason(world));
   const [typed, setTyped] = useState('');
-  const chosen = lines.filter(({ fate, isTicked }) => isTicked && fate === undefined);
+  const chosen = lines.filter(({ result, isSelected }) => isSelected && result === undefined);
   const title = chosen.length === 0 ? 'Fail over' : `Fail over ${count(chosen.length, 'scenario')}`;
-  const notNow = whyNot(world, reason);
-  const not = missing(chosen.length, typed) ?? notNow;
+  const blocker = findBlocker(world, reason);
+  const disabledReason = confirmationError(chosen.length, typed) ?? blocker;
   const start = (some: readonly FailoverLine[]): void => begin(some, reason.trim());
   const confirm = (): void => {
-    if (not !== undefined) return;
+    if (disabledReason !== undefined) return;
     start(chosen);
-    // What is ticked next is confirmed by itself.
+    // The next selection needs its own confirmation.
     setTyped('');
   };
   const leave = (): void => location.assign('#/');
   return (
     <Dialog
-      title={lines.length === 0 ? 'No scenario waits for a failover' : title}
+      title={lines.length === 0 ? 'No scenario needs a failover' : title}
       isWide
       onLeave={leave}
       onConfirm={confirm}
     >
-      <Worst lines={chosen} />
-      {lines.length > 0 && <Lines lines={lines} onTick={tick} notAgain={notNow} onAgain={start} />}
+      <LargestLoss lines={chosen} />
+      {lines.length > 0 && <Lines lines={lines} onSelect={tick} retryBlocker={blocker} onRetry={start} />}
       {lines.length > 0 && (
         <Confirmation
           reason={reason}
@@ -60,63 +60,73 @@ export function Failovers({ due, world }: Props) {
           onTyped={setTyped}
         />
       )}
-      <p role="status">{became(lines)}</p>
+      <p role="status">{summarizeResults(lines)}</p>
       <footer>
         {lines.length > 0 && (
-          <Button type="submit" look="danger" not={not}>
+          <Button type="submit" variant="danger" disabledReason={disabledReason}>
             {title}
           </Button>
         )}
-        <AllAgain lines={lines} notAgain={notNow} onAgain={start} />
-        <Button onClick={leave}>{lines.some(({ fate }) => fate !== undefined) ? 'Close' : 'Cancel'}</Button>
+        <RetryAll lines={lines} retryBlocker={blocker} onRetry={start} />
+        <Button onClick={leave}>
+          {lines.some(({ result }) => result !== undefined) ? 'Close' : 'Cancel'}
+        </Button>
       </footer>
     </Dialog>
   );
 }
 
-interface AgainProps {
+interface RetryProps {
   readonly lines: readonly FailoverLine[];
-  readonly notAgain: string | undefined;
-  readonly onAgain: (lines: readonly FailoverLine[]) => void;
+  readonly retryBlocker: string | undefined;
+  readonly onRetry: (lines: readonly FailoverLine[]) => void;
 }
 
-const Lines = ({ lines, onTick, notAgain, onAgain }: AgainProps & { readonly onTick: Choice['tick'] }) => (
-  <Table label="What is lost, by scenario" class="compact failovers" head={HEAD}>
+const Lines = ({
+  lines,
+  onSelect,
+  retryBlocker,
+  onRetry,
+}: RetryProps & { readonly onSelect: Choice['tick'] }) => (
+  <Table label="Data loss by scenario" class="compact failovers" head={HEAD}>
     <Body>
       {lines.map((line) => (
         <FailoverRow
           key={line.key}
           line={line}
-          onTick={(isTicked) => onTick(line, isTicked)}
-          notAgain={notAgain}
-          onAgain={() => onAgain([line])}
+          onSelect={(isSelected) => onSelect(line, isSelected)}
+          retryBlocker={retryBlocker}
+          onRetry={() => onRetry([line])}
         />
       ))}
     </Body>
   </Table>
 );
 
-/** What refuses one may have refused many. */
-function AllAgain({ lines, notAgain, onAgain }: AgainProps) {
-  const refused = lines.filter(({ fate }) => fate?.kind === 'Refused');
+/** One cause may have made many requests fail, so they can be retried together. */
+function RetryAll({ lines, retryBlocker, onRetry }: RetryProps) {
+  const refused = lines.filter(({ result }) => result?.kind === 'Refused');
   return refused.length < 2 ? null : (
-    <Button not={notAgain} onClick={() => onAgain(refused)}>{`Try all ${refused.length} again`}</Button>
+    <Button
+      disabledReason={retryBlocker}
+      onClick={() => onRetry(refused)}
+    >{`Try all ${refused.length} again`}</Button>
   );
 }
 
-/** Why none can be started now. */
-function whyNot({ cut }: World, reason: string): string | undefined {
-  if (cut !== undefined) return 'There is no contact with the cluster.';
-  return reason.trim() === '' ? 'Give a reason first.' : undefined;
+/** Why no failover can be started now. */
+function findBlocker({ connectionError }: World, reason: string): string | undefined {
+  if (connectionError !== undefined) return 'There is no connection to the cluster.';
+  return reason.trim() === '' ? 'Enter a reason first.' : undefined;
 }
 
-/** The number says how much is about to happen; and one more that comes to be due is not agreed to unseen. */
-function missing(chosen: number, typed: string): string | undefined {
-  if (chosen === 0) return 'None is ticked.';
+/** Typing the count confirms the scope, and invalidates the confirmation if another scenario becomes due. */
+function confirmationError(chosen: number, typed: string): string | undefined {
+  if (chosen === 0) return 'Select at least one scenario.';
   return typed.trim() === `${chosen}` ? undefined : `Type ${chosen} first.`;
 }
 
-function Worst({ lines }: { lines: readonly FailoverLine[] }) {
+function LargestLoss({ lines }: { lines: readonly FailoverLine[] }) {
   const [worst] = lines
     .flatMap(({ due: { line, preview } }) =>
       preview.lossMillis === undefined ? [] : [{ name: line.name, loss: preview.lossMillis }],
@@ -125,27 +135,28 @@ function Worst({ lines }: { lines: readonly FailoverLine[] }) {
   if (worst === undefined) return null;
   return (
     <p class="loss">
-      At most <b>{span(worst.loss)}</b> of changes are lost, by {worst.name}. Each comes back from its newest
-      verified point.
+      The largest data loss is <b>{span(worst.loss)}</b> ({worst.name}). Each scenario is restored from its
+      latest verified recovery point.
     </p>
   );
 }
 
-/** Each line says more; this is said aloud. */
-function became(lines: readonly FailoverLine[]): string {
-  const of = (kind: Fate['kind']): number => lines.filter(({ fate }) => fate?.kind === kind).length;
-  const said = [
-    [of('Starting'), 'being started'],
-    [of('Started'), 'started'],
-    [of('Refused'), 'refused: see why, and try again'],
+/** A summary for screen readers. The rows have the details. */
+function summarizeResults(lines: readonly FailoverLine[]): string {
+  const countOf = (kind: StartResult['kind']): number =>
+    lines.filter(({ result }) => result?.kind === kind).length;
+  const counts = [
+    [countOf('Starting'), 'starting'],
+    [countOf('Started'), 'started'],
+    [countOf('Refused'), 'refused: check the errors and try again'],
   ] as const;
-  return said.flatMap(([n, what]) => (n === 0 ? [] : `${n} ${what}.`)).join(' ');
+  return counts.flatMap(([n, what]) => (n === 0 ? [] : `${n} ${what}.`)).join(' ');
 }
 
-function reasonOf({ regions }: World): string {
+function defaultReason({ regions }: World): string {
   const lost = regions.filter(isLost).map(({ name, status: { failingSince, verdictSince = '' } }) => {
     const since = fromRfc3339(failingSince ?? verdictSince);
-    return since === undefined ? `${name} is lost` : `${name} is lost since ${clock(since)} UTC`;
+    return since === undefined ? `${name} is down` : `${name} has been down since ${clock(since)} UTC`;
   });
   return lost.join(', ');
 }

@@ -1,4 +1,4 @@
-/** What there is to say of one unit of a graph: what it waits for, what needs it, and what it consists of. Pure. */
+/** Collects the details of one unit: its dependencies, its dependents and its objects. Pure. */
 import type { Evidence, GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { wavesOf } from '../../../src/domain/graph/render/waves.ts';
 
@@ -6,9 +6,9 @@ export interface AboutUnit {
   readonly needs: GraphRecord['edges'];
   readonly neededBy: readonly string[];
   readonly objects: readonly string[];
-  /** What its objects refer to, and the source has not. */
+  /** References from the unit's objects to objects that do not exist in the source region. */
   readonly lacks: readonly Evidence[];
-  /** Of every unit, from 1: the earliest it can be in. */
+  /** The earliest wave of every unit, starting at 1. */
   readonly waves: ReadonlyMap<string, number>;
 }
 

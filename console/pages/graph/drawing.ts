@@ -1,4 +1,4 @@
-/** What a picture of a graph consists of, in pixels. Apart from the layout, which is loaded only when there is a picture. Pure. */
+/** The geometry of a graph diagram, in pixels. Separate from the layout code, which is loaded on demand. Pure. */
 import type { Box } from './sketch.ts';
 
 export interface Spot {
@@ -12,7 +12,7 @@ export interface Area extends Spot {
   readonly height: number;
 }
 export interface Placed extends Box, Area {
-  /** That of the frame which it shares with others, else its own: where lines of others end. */
+  /** The area of the box's frame, or of the box itself if it has none. Edges end here. */
   readonly outer: Area;
 }
 export interface Drawing extends Pick<Area, 'width' | 'height'> {
@@ -21,10 +21,10 @@ export interface Drawing extends Pick<Area, 'width' | 'height'> {
   readonly lines: readonly { readonly path: string; readonly isOnLongestPath: boolean }[];
 }
 
-/** One unit, or a folded namespace. The styles say the same. */
+/** The size of a unit or a collapsed namespace. It must match graph.css. */
 export const BOX = { width: 176, height: 42 } as const;
 
-/** From the middle of the right side to that of the left one. @param past how it gets past what stands between */
+/** An SVG path from the right side of `from` to the left side of `to`. @param past waypoints around other boxes */
 export const link = (from: Area, to: Area, past: readonly Spot[] = []): string =>
   curve([
     { x: from.x + from.width, y: from.y + from.height / 2 },
@@ -32,7 +32,7 @@ export const link = (from: Area, to: Area, past: readonly Spot[] = []): string =
     { x: to.x, y: to.y + to.height / 2 },
   ]);
 
-/** Level at each spot, so that it has no corner and ends as it begins. */
+/** The curve is horizontal at each point, so it has no corners. */
 const curve = ([first, ...rest]: readonly Spot[]): string =>
   first === undefined
     ? ''

@@ -13,6 +13,6 @@ it.each([
   expect([...(find(text) ?? [])]).toEqual(units);
 });
 
-it('finds nothing in particular when nothing is asked', () => {
+it('does not filter for an empty search', () => {
   expect(find('  ')).toBeUndefined();
 });

@@ -1,7 +1,7 @@
-/** Finds units by any part of the names of their objects, in whatever order the words are. Pure. */
+/** Searches units by any part of their object names, with the words in any order. Pure. */
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 
-/** @returns for a text, the ids of the units that have all its words; undefined for an empty one */
+/** @returns a function that gives the IDs of the units matching all words, or undefined for an empty search */
 export function unitFinder({ units }: GraphRecord): (text: string) => ReadonlySet<string> | undefined {
   const texts = units.map(({ id, objects }) => ({ id, text: [id, ...objects].join('\n').toLowerCase() }));
   return (search) => {

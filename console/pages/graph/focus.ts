@@ -1,8 +1,8 @@
-/** Moves the focus to a unit that was chosen elsewhere, as soon as it is shown. */
+/** Moves the focus to a selected unit as soon as it is rendered. */
 import type { RefObject } from 'preact';
 import { useEffect, useRef } from 'preact/hooks';
 
-/** What shows units has them as `data-unit`. @param wanted the unit; emptied when it has the focus */
+/** Units must have a `data-unit` attribute. @param wanted the unit to focus; cleared once it has the focus */
 export function useFocusOn(wanted: { current: string | undefined }): RefObject<HTMLDivElement | null> {
   const root = useRef<HTMLDivElement>(null);
   useEffect(() => {

@@ -1,4 +1,4 @@
-/** A graph to be looked through: as a picture or as a list, with a search; the chosen unit says what it waits for, and why. */
+/** The dependency graph as a searchable diagram or list, with the dependencies of the selected unit. */
 
 import { useMemo, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
@@ -12,7 +12,7 @@ import { namespaceOf, namespaceText } from './sketch.ts';
 import { type Choice, useChoice } from './use-choice.ts';
 import { Waves } from './waves.tsx';
 
-/** As in the styles: where tables turn into cards. */
+/** The breakpoint at which the styles turn tables into cards. */
 const NARROW = '(max-width: 760px)';
 
 export function Graph({ record }: { record: GraphRecord }) {
@@ -25,16 +25,20 @@ export function Graph({ record }: { record: GraphRecord }) {
     <div class="graph">
       <div class="buttons">
         <Search label="Find a unit" hint="Find a unit" value={search} onValue={setSearch} />
-        <div class="choice" role="group" aria-label="Shown as">
+        <div class="choice" role="group" aria-label="View">
           <button type="button" aria-pressed={!isList} onClick={() => setList(false)}>
-            Picture
+            Diagram
           </button>
           <button type="button" aria-pressed={isList} onClick={() => setList(true)}>
             List
           </button>
         </div>
         <span class="quiet" role="status">
-          {matches === undefined ? (isList ? LIST : PICTURE) : `${count(matches.size, 'unit')} found`}
+          {matches === undefined
+            ? isList
+              ? LIST_HINT
+              : DIAGRAM_HINT
+            : `${count(matches.size, 'unit')} found`}
         </span>
       </div>
       {isList ? (
@@ -42,11 +46,11 @@ export function Graph({ record }: { record: GraphRecord }) {
       ) : (
         <div class="beside">
           <Picture record={record} matches={matches} choice={choice} />
-          <section class="panel" aria-label="The chosen unit">
-            <Unfolded choice={choice} />
-            {matches !== undefined && <Found units={[...matches]} choice={choice} />}
+          <section class="panel" aria-label="Selected unit">
+            <CollapseButtons choice={choice} />
+            {matches !== undefined && <SearchResults units={[...matches]} choice={choice} />}
             {choice.unit === undefined ? (
-              <p class="quiet">Choose a unit to see what it waits for, and why.</p>
+              <p class="quiet">Select a unit to see its dependencies and the reasons for them.</p>
             ) : (
               <Reasons record={record} unit={choice.unit} onChoose={choice.choose} />
             )}
@@ -57,43 +61,44 @@ export function Graph({ record }: { record: GraphRecord }) {
   );
 }
 
-const PICTURE =
-  'Left starts first. Bold is the longest path. Lines that follow from others are left out until a unit is chosen.';
-const LIST = 'A unit starts as soon as what it needs is ready; its wave is the earliest it can be in.';
+const DIAGRAM_HINT =
+  'Units on the left start first. Transitive dependencies are hidden until you select a unit.';
+const LIST_HINT =
+  'A unit starts as soon as its dependencies are ready. It is listed in its earliest possible wave.';
 
-/** The way back from namespaces that were opened. */
-function Unfolded({ choice: { open, fold } }: { choice: Choice }) {
+/** Buttons that collapse the expanded namespaces again. */
+function CollapseButtons({ choice: { open, fold } }: { choice: Choice }) {
   const namespaces = [...(open ?? [])];
   if (namespaces.length === 0) return null;
   return (
     <div class="buttons">
-      {namespaces.map((one) => (
-        <Button key={one} look="plain" onClick={() => fold([one])}>
-          Fold {namespaceText(one)}
+      {namespaces.map((namespace) => (
+        <Button key={namespace} variant="plain" onClick={() => fold([namespace])}>
+          Collapse {namespaceText(namespace)}
         </Button>
       ))}
       {namespaces.length > 1 && (
-        <Button look="plain" onClick={() => fold(namespaces)}>
-          Fold all
+        <Button variant="plain" onClick={() => fold(namespaces)}>
+          Collapse all
         </Button>
       )}
     </div>
   );
 }
 
-const FOUND = 12;
+const MAX_SEARCH_RESULTS = 12;
 
-/** In a picture, what was found may be folded or far away. */
-const Found = ({ units, choice }: { units: readonly string[]; choice: Choice }) => (
+/** Lists the search results, because in the diagram they may be collapsed or out of view. */
+const SearchResults = ({ units, choice }: { units: readonly string[]; choice: Choice }) => (
   <ul>
-    {units.slice(0, FOUND).map((id) => (
+    {units.slice(0, MAX_SEARCH_RESULTS).map((id) => (
       <li key={id}>
-        <Button look="plain" onClick={() => choice.choose(id)}>
+        <Button variant="plain" onClick={() => choice.choose(id)}>
           {shortName(id)}
         </Button>{' '}
         <span class="quiet">{namespaceText(namespaceOf(id))}</span>
       </li>
     ))}
-    {units.length > FOUND && <li class="quiet">and {units.length - FOUND} more</li>}
+    {units.length > MAX_SEARCH_RESULTS && <li class="quiet">and {units.length - MAX_SEARCH_RESULTS} more</li>}
   </ul>
 );

@@ -20,7 +20,7 @@ function reachedFrom(start: string, needs: Needs): readonly string[] {
   return [...found].toSorted();
 }
 
-it('leaves out what is met on the way to another need', () => {
+it('removes transitive dependencies', () => {
   const needs = new Map([
     ['web', ['api', 'db', 'namespace']],
     ['api', ['db', 'namespace']],
@@ -34,7 +34,7 @@ it('leaves out what is met on the way to another need', () => {
   ]);
 });
 
-it('changes nothing of what is reached, in cycles too', () =>
+it('preserves reachability, also with cycles', () =>
   fc.assert(
     fc.property(anyNeeds, (needs) => {
       const fewer = withoutImplied(NODES, needs);

@@ -1,14 +1,14 @@
-/** Which lines of a graph follow from others: who needs a web server needs the database of that too, and everybody knows. Pure. */
+/** Computes the transitive reduction of a graph, so that the diagram omits implied edges. Pure. */
 import { components, type Needs } from '../../../src/domain/graph/topology.ts';
 
-/** Needs without those that are met on the way to another one. What is reached from a node stays the same. */
+/** Removes the dependencies that are reachable through another one. Reachability does not change. */
 export function withoutImplied(nodes: readonly string[], needs: Needs): Needs {
-  // Folded namespaces may need each other, so whole cycles are what is in an order.
+  // Collapsed namespaces may depend on each other, so order the strongly connected components.
   const order = components(nodes, needs);
   const at = new Map(order.flatMap((members, i) => members.map((node) => [node, i] as const)));
   const placeOf = (node: string): number => at.get(node) ?? 0;
   const bits = order.map((_, i) => 1n << BigInt(i));
-  /** The places that are reached from each place, itself included, one bit each. */
+  /** For each component, a bit set of the components reachable from it, including itself. */
   const reached: bigint[] = [];
   for (const [i, members] of order.entries())
     reached.push(

@@ -1,4 +1,4 @@
-/** Draws one graph beside the page, which stays at hand meanwhile. A bundle of its own: see hack/bundle.ts. */
+/** Lays out a graph in a web worker, so the page stays responsive. hack/bundle.ts bundles it separately. */
 import { draw } from './layout.ts';
 import { sketchOf, type ToDraw } from './sketch.ts';
 

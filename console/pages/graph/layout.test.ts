@@ -14,7 +14,7 @@ const record = {
   edges: [...shopRecord.edges, ...settings.map((from) => ({ from, to: 'Namespace/shop', because: [] }))],
 };
 
-it('puts what starts first on the left, and nothing onto anything else', () => {
+it('places the first units on the left, without overlaps', () => {
   const { boxes, frames, width, height } = draw(sketchOf({ record, open: undefined }));
   const leftOf = new Map(boxes.map(({ units, x }) => [units[0], x]));
 
@@ -28,7 +28,7 @@ it('puts what starts first on the left, and nothing onto anything else', () => {
   }
 });
 
-it('draws namespaces that need each other', () => {
+it('draws namespaces that depend on each other', () => {
   const both = {
     units: ['Service/a/x', 'Service/a/y', 'Service/b/x', 'Service/b/y'].map((id) => ({ id, objects: [] })),
     edges: [

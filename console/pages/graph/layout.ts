@@ -1,4 +1,4 @@
-/** Where everything of a sketch goes: in layers, what starts first on the left. Pure; slow for hundreds of groups. */
+/** Lays out a sketch in layers, with the first units on the left. Pure, and slow for hundreds of groups. */
 import { type EdgeLabel, Graph, type GraphLabel, layout, type NodeLabel } from '@dagrejs/dagre';
 import { type Area, BOX, type Drawing, link, type Placed } from './drawing.ts';
 import type { Group, Sketch } from './sketch.ts';
@@ -23,7 +23,7 @@ export function draw({ groups, lines }: Sketch): Drawing {
     boxes: groups.flatMap((group) => placed(group, areaOf(group.id))),
     frames: groups
       .filter(({ boxes }) => boxes.length > 1)
-      .map(({ id, boxes }) => ({ ...areaOf(id), title: `${boxes.length} that need the same` })),
+      .map(({ id, boxes }) => ({ ...areaOf(id), title: `${boxes.length} with the same dependencies` })),
     lines: lines.map(({ from, to, isOnLongestPath }) => {
       const { points = [] } = graph.edge(keyOf(from), keyOf(to));
       const past = points.slice(1, -1);
@@ -32,10 +32,10 @@ export function draw({ groups, lines }: Sketch): Drawing {
   };
 }
 
-/** The library keeps its nodes in an object, which has some names already. */
+/** dagre stores nodes in a plain object, so the prefix avoids keys such as `constructor`. */
 const keyOf = (id: string): string => `#${id}`;
 
-/** Somewhat wider than high, as screens are. */
+/** Makes a group somewhat wider than tall, like a screen. */
 const columnsOf = ({ boxes }: Group): number => Math.max(1, Math.round(Math.sqrt(boxes.length * 0.43)));
 
 function sizeOf(group: Group): Pick<Area, 'width' | 'height'> {

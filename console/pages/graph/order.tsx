@@ -2,14 +2,14 @@
 import { useMemo } from 'preact/hooks';
 import { omissionText } from '../../../src/domain/graph/render/record.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
-import { count, withStop } from '../../parts/names.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
 import { Graph } from './graph.tsx';
 import { useGraph } from './use-graph.ts';
 
-export function Order({ scenario, isCut }: { scenario: ScenarioObject; isCut: boolean }) {
-  const answer = useGraph(scenario, isCut);
+export function Order({ scenario, isOffline }: { scenario: ScenarioObject; isOffline: boolean }) {
+  const answer = useGraph(scenario, isOffline);
   const { graph } = scenario.status;
   const record = answer?.kind === 'graph' ? answer.record : undefined;
   // The page is made anew each second: a large graph only when it is another one.
@@ -32,7 +32,7 @@ export function Order({ scenario, isCut }: { scenario: ScenarioObject; isCut: bo
         <Notice mark="warn">
           {notes.map((text) => (
             <p key={text}>
-              <bdi>{withStop(text)}</bdi>
+              <bdi>{formatMessage(text)}</bdi>
             </p>
           ))}
         </Notice>

@@ -1,4 +1,4 @@
-/** The graph as a picture in layers, what starts first on the left. */
+/** The graph as a layered diagram, with the first units on the left. */
 import type { TargetedKeyboardEvent } from 'preact';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { type Drawing, link } from './drawing.ts';
@@ -19,9 +19,9 @@ export function Picture({ record, matches, choice }: Props) {
   return (
     <div class="picture" ref={root}>
       {drawing === undefined ? (
-        <p class="quiet">Drawing… The list has the same content at once.</p>
+        <p class="quiet">Drawing… The list view is available now.</p>
       ) : drawing === 'failed' ? (
-        <p>The picture could not be drawn. The list has the same content.</p>
+        <p>The diagram could not be drawn. The list view has the same content.</p>
       ) : (
         <Sheet drawing={drawing} record={record} matches={matches} choice={choice} />
       )}
@@ -36,7 +36,7 @@ function Sheet({ drawing, record, matches, choice }: Props & { readonly drawing:
       class="sheet"
       style={{ width: `${width}px`, height: `${height}px` }}
       role="group"
-      aria-label="Units in the order of recovery; arrow keys move between them"
+      aria-label="Units in recovery order; arrow keys move between them"
     >
       <svg width={width} height={height} aria-hidden="true">
         {frames.map((frame) => (
@@ -59,7 +59,7 @@ function Sheet({ drawing, record, matches, choice }: Props & { readonly drawing:
   );
 }
 
-/** All of a chosen unit, those too that are left out otherwise. */
+/** All edges of the selected unit, including the transitive ones that are otherwise hidden. */
 function linesOf(unit: string | undefined, { edges }: GraphRecord, { boxes }: Drawing): readonly string[] {
   if (unit === undefined) return [];
   const boxOf = new Map(boxes.flatMap((box) => box.units.map((id) => [id, box] as const)));
@@ -76,7 +76,7 @@ function linesOf(unit: string | undefined, { edges }: GraphRecord, { boxes }: Dr
 type BoxesProps = Pick<Props, 'matches' | 'choice'> & { readonly drawing: Drawing };
 
 function Boxes({ drawing: { boxes }, matches, choice }: BoxesProps) {
-  // The Tab key stops here once; from there on, arrows lead to the nearest box in their direction.
+  // A roving tabindex: Tab stops here once, and the arrow keys move to the nearest box.
   const stop = boxes.find(({ units }) => units.includes(choice.unit ?? '')) ?? boxes[0];
   const move = (event: TargetedKeyboardEvent<HTMLButtonElement>, i: number): void => {
     const next = nearest(boxes, i, event.key);

@@ -1,4 +1,4 @@
-/** Of one unit: what it waits for and why, what needs it, and what it consists of; in the words of `antipode graph`. */
+/** The details of the selected unit: dependencies with their reasons, dependents and objects, as in `antipode graph`. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/namespace-rule.ts';
@@ -19,7 +19,7 @@ export function Reasons({ record, unit, onChoose }: Props) {
   const { needs, neededBy, objects, lacks, waves } = useMemo(() => aboutUnit(record, unit), [record, unit]);
   const link = (id: string) => (
     <>
-      <Button look="plain" onClick={() => onChoose(id)}>
+      <Button variant="plain" onClick={() => onChoose(id)}>
         {short(id)}
       </Button>{' '}
       <span class="quiet">(wave {waves.get(id) ?? '?'})</span>
@@ -28,34 +28,34 @@ export function Reasons({ record, unit, onChoose }: Props) {
   return (
     <div class="reasons">
       <h3>{short(unit)}</h3>
-      <p class="quiet">Wave {waves.get(unit)}: it starts as soon as what it needs is ready.</p>
-      <Few title="Needs" none="Nothing: it can start at once." key={`needs ${unit}`}>
+      <p class="quiet">Wave {waves.get(unit)}: it starts as soon as its dependencies are ready.</p>
+      <ShortList title="Depends on" none="Nothing: it can start immediately." key={`needs ${unit}`}>
         {needs.map(({ to, because }) => (
           <li key={to}>
             {link(to)}
             <Because unit={unit} evidence={because} short={short} />
           </li>
         ))}
-      </Few>
-      <Few title="Needed by" none="Nothing." key={`needed ${unit}`}>
+      </ShortList>
+      <ShortList title="Required by" none="Nothing." key={`needed ${unit}`}>
         {neededBy.map((id) => (
           <li key={id}>{link(id)}</li>
         ))}
-      </Few>
-      <Few title="Objects" none="" key={`objects ${unit}`}>
+      </ShortList>
+      <ShortList title="Objects" none="" key={`objects ${unit}`}>
         {objects.map((key) => (
           <li key={key}>{short(key)}</li>
         ))}
-      </Few>
+      </ShortList>
       {lacks.length > 0 && (
-        <Few title="Referred to, but not in the source" none="" key={`lacks ${unit}`}>
-          {lacks.map((one) => (
-            <li key={`${one.to} ${one.field}`}>
-              {short(one.to)}
-              <Because unit={unit} evidence={[one]} short={short} />
+        <ShortList title="Referenced, but missing in the source region" none="" key={`lacks ${unit}`}>
+          {lacks.map((reference) => (
+            <li key={`${reference.to} ${reference.field}`}>
+              {short(reference.to)}
+              <Because unit={unit} evidence={[reference]} short={short} />
             </li>
           ))}
-        </Few>
+        </ShortList>
       )}
     </div>
   );
@@ -68,39 +68,39 @@ interface BecauseProps {
 }
 
 function Because({ unit, evidence, short }: BecauseProps) {
-  // What every object of a namespace has is said in few words.
+  // Every namespaced object depends on its Namespace, so that reason is abbreviated.
   const reasons = evidence.filter(({ rule }) => rule !== NAMESPACE_RULE);
-  if (reasons.length === 0) return evidence.length === 0 ? null : <span class="evidence">being in it</span>;
+  if (reasons.length === 0) return evidence.length === 0 ? null : <span class="evidence">its namespace</span>;
   return (
     <>
-      {reasons.map((one) => (
-        <span class="evidence" key={`${one.from} ${one.field} ${one.rule}`}>
-          {one.from !== unit && <bdi>{short(one.from)}</bdi>} <code>{one.field}</code>{' '}
-          <bdi>{ruleText(one)}</bdi>
+      {reasons.map((reference) => (
+        <span class="evidence" key={`${reference.from} ${reference.field} ${reference.rule}`}>
+          {reference.from !== unit && <bdi>{short(reference.from)}</bdi>} <code>{reference.field}</code>{' '}
+          <bdi>{ruleText(reference)}</bdi>
         </span>
       ))}
     </>
   );
 }
 
-const FIRST = 8;
+const INITIAL_ITEMS = 8;
 
-interface FewProps {
+interface ShortListProps {
   readonly title: string;
-  /** Said when there is nothing. */
+  /** The text for an empty list. */
   readonly none: string;
   readonly children: readonly ComponentChildren[];
 }
 
-/** The first of a list, and the others when they are asked for. */
-function Few({ title, none, children }: FewProps) {
+/** Shows the first items of a list, and the rest on request. */
+function ShortList({ title, none, children }: ShortListProps) {
   const [isAll, setAll] = useState(false);
   return (
     <>
       <h4>{title}</h4>
-      {children.length === 0 ? <p>{none}</p> : <ul>{isAll ? children : children.slice(0, FIRST)}</ul>}
-      {!isAll && children.length > FIRST && (
-        <Button look="plain" onClick={() => setAll(true)}>{`Show all ${children.length}`}</Button>
+      {children.length === 0 ? <p>{none}</p> : <ul>{isAll ? children : children.slice(0, INITIAL_ITEMS)}</ul>}
+      {!isAll && children.length > INITIAL_ITEMS && (
+        <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${children.length}`}</Button>
       )}
     </>
   );

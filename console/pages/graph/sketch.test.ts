@@ -3,7 +3,7 @@ import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { shopRecord } from '../../../test/support/graph/render/shop.ts';
 import { type Sketch, sketchOf } from './sketch.ts';
 
-/** `from` needs all of `to`. */
+/** Builds a graph in which each key depends on all of its values. */
 const graph = (needs: Readonly<Record<string, readonly string[]>>): GraphRecord => ({
   ...shopRecord,
   units: Object.keys(needs).map((id) => ({ id, objects: [id] })),
@@ -13,7 +13,7 @@ const graph = (needs: Readonly<Record<string, readonly string[]>>): GraphRecord 
 const titles = ({ groups }: Sketch) => groups.map(({ boxes }) => boxes.map(({ title }) => title).join('+'));
 const lines = ({ lines: all }: Sketch) => all.map(({ from, to }) => `${from} → ${to}`);
 
-it('draws a line from what starts first, and none that follows from others', () => {
+it('draws edges from dependency to dependent, and omits transitive edges', () => {
   const sketch = sketchOf({ record: shopRecord, open: undefined });
 
   expect(titles(sketch)).toEqual(['shop', 'db-credentials', 'db', 'cart', 'web', 'shop']);
@@ -25,7 +25,7 @@ it('draws a line from what starts first, and none that follows from others', () 
   expect(lines(sketch)).not.toContain('Namespace/shop → Deployment.apps/shop/web');
 });
 
-it('folds all namespaces but those that are open, and what belongs to none', () => {
+it('collapses cluster-scoped units and all namespaces that are not expanded', () => {
   const record = graph({
     'ClusterRole/reader': [],
     'Namespace/a': [],
@@ -43,7 +43,7 @@ it('folds all namespaces but those that are open, and what belongs to none', () 
   expect(lines(sketch)).toContain('Service/b/db → in a');
 });
 
-it('puts four and more that need the same into one group, which has one line', () => {
+it('groups four or more units with the same dependencies behind one edge', () => {
   const settings = Object.fromEntries([1, 2, 3, 4].map((n) => [`ConfigMap/a/s${n}`, ['Namespace/a']]));
 
   const sketch = sketchOf({ record: graph({ 'Namespace/a': [], ...settings }), open: undefined });
@@ -52,7 +52,7 @@ it('puts four and more that need the same into one group, which has one line', (
   expect(lines(sketch)).toEqual(['Namespace/a → ConfigMap/a/s1']);
 });
 
-it('keeps what is not there, or named as nobody should, from breaking it', () => {
+it('tolerates missing units and names such as "constructor"', () => {
   const record = graph({ constructor: ['Secret/a/gone'], __proto__x: ['constructor'] });
 
   expect(lines(sketchOf({ record, open: undefined }))).toEqual(['constructor → __proto__x']);

@@ -1,6 +1,6 @@
 /**
- * What the picture of a graph shows: units as boxes, or whole namespaces folded into one, and the lines between
- * them. Pure. Where all of it goes is for the layout.
+ * Decides the content of a graph diagram: a box for each unit or collapsed namespace, and the edges between them.
+ * layout.ts computes the positions. Pure.
  */
 import { grouped } from '../../../src/domain/graph/grouped.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
@@ -10,21 +10,21 @@ import { withoutImplied } from './implied.ts';
 
 export interface Box {
   readonly title: string;
-  /** Its kind, or how much is folded into it. */
+  /** The unit's kind, or the number of units in a collapsed namespace. */
   readonly about: string;
   readonly units: readonly string[];
-  /** The namespace that is folded into it; undefined when it is one unit. */
+  /** The collapsed namespace. Undefined if the box is a single unit. */
   readonly folded: string | undefined;
   readonly isOnLongestPath: boolean;
 }
 
-/** Boxes that need the same and are needed by the same stand together, and share their lines. */
+/** Boxes with the same dependencies and dependents. They are drawn together and share their edges. */
 export interface Group {
   readonly id: string;
   readonly boxes: readonly Box[];
 }
 
-/** Between groups; `from` starts first. */
+/** An edge between groups. `from` starts first. */
 export interface Line {
   readonly from: string;
   readonly to: string;
@@ -36,10 +36,10 @@ export interface Sketch {
   readonly lines: readonly Line[];
 }
 
-/** Fewer than these are no trouble to read one by one. */
-const ALIKE = 4;
+/** Fewer boxes than this are easy to read separately. */
+const MIN_GROUP_SIZE = 4;
 
-/** Where a unit belongs; a Namespace to itself, and the text is empty for what belongs to the whole cluster. */
+/** The namespace of a unit. A Namespace belongs to itself, and a cluster-scoped unit has an empty namespace. */
 export function namespaceOf(unit: string): string {
   const { kind, namespace, name } = partsOf(unit);
   return kind === 'Namespace' && namespace === '' ? name : namespace;
@@ -49,14 +49,14 @@ export const namespaceText = (namespace: string): string => (namespace === '' ? 
 
 export interface ToDraw {
   readonly record: Pick<GraphRecord, 'units' | 'edges' | 'longestPath'>;
-  /** All other namespaces are folded; undefined when none is. */
+  /** The expanded namespaces; all others are collapsed. Undefined if nothing is collapsed. */
   readonly open: ReadonlySet<string> | undefined;
 }
 
-/** Lines that follow from others are left out. */
+/** Transitive edges are omitted. */
 export function sketchOf({ record, open }: ToDraw): Sketch {
   const isFolded = (namespace: string): boolean => open !== undefined && !open.has(namespace);
-  // No unit has a blank in its name.
+  // Unit IDs contain no spaces, so this cannot collide with one.
   const boxOf = (unit: string): string => (isFolded(namespaceOf(unit)) ? `in ${namespaceOf(unit)}` : unit);
   const members = grouped(
     record.units.map(({ id }) => id),
@@ -64,7 +64,7 @@ export function sketchOf({ record, open }: ToDraw): Sketch {
   );
   const boxNeeds = needsBetween(record.edges, (unit) => (members.has(boxOf(unit)) ? boxOf(unit) : undefined));
   const together = [...grouped(members.keys(), neighboursIn(boxNeeds)).values()]
-    .flatMap((alike) => (alike.length < ALIKE ? alike.map((one) => [one]) : [alike]))
+    .flatMap((alike) => (alike.length < MIN_GROUP_SIZE ? alike.map((one) => [one]) : [alike]))
     .map((boxes) => ({ id: boxes[0] ?? '', boxes }));
   const groups = new Map(together.flatMap(({ id, boxes }) => boxes.map((box) => [box, id] as const)));
   const groupOf = (unit: string): string | undefined => groups.get(boxOf(unit));
@@ -103,7 +103,7 @@ function boxWith(
   };
 }
 
-/** @param placeOf where a unit is shown; undefined when it is not */
+/** @param placeOf the box or group that shows a unit, or undefined if it is not shown */
 function needsBetween(edges: GraphRecord['edges'], placeOf: (unit: string) => string | undefined): Needs {
   const needs = new Map<string, Set<string>>();
   for (const edge of edges) {
@@ -114,7 +114,7 @@ function needsBetween(edges: GraphRecord['edges'], placeOf: (unit: string) => st
   return new Map([...needs].map(([from, all]) => [from, [...all]]));
 }
 
-/** Of each box, a text that is the same for all with the same neighbours. */
+/** Returns a key that is equal for boxes with the same neighbours. */
 function neighboursIn(needs: Needs): (box: string) => string {
   const pairs = [...needs].flatMap(([from, all]) => all.map((to) => ({ from, to })));
   const neededBy = grouped(pairs, ({ to }) => to);

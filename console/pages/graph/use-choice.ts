@@ -1,4 +1,4 @@
-/** Which unit of a graph is chosen, and which namespaces stand open in the picture so that it can be seen. */
+/** Tracks the selected unit of a graph, and the namespaces that are expanded to show it. */
 import { useMemo, useRef, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { namespaceOf } from './sketch.ts';
@@ -6,27 +6,29 @@ import { namespaceOf } from './sketch.ts';
 export interface Choice {
   readonly unit: string | undefined;
   readonly choose: (id: string | undefined) => void;
-  /** Namespaces that were folded at first; undefined when none was. */
+  /** The expanded namespaces. Undefined if the graph is small enough that nothing is collapsed. */
   readonly open: ReadonlySet<string> | undefined;
-  /** @param first its unit that the focus goes to */
+  /** @param first the unit that receives the focus */
   readonly unfold: (namespace: string, first: string | undefined) => void;
   readonly fold: (namespaces: readonly string[]) => void;
-  /** The unit that the focus is to go to, once it is shown. */
+  /** The unit to focus once it is rendered. */
   readonly wanted: { current: string | undefined };
 }
 
-/** With more units than this, a picture begins with whole namespaces. */
-const FEW = 40;
+/** With more units than this, the diagram starts with its namespaces collapsed. */
+const MAX_EXPANDED_UNITS = 40;
 
 export function useChoice(record: GraphRecord): Choice {
   const [chosen, setUnit] = useState<string>();
   const [open, setOpen] = useState<ReadonlySet<string>>(new Set());
   const wanted = useRef<string | undefined>(undefined);
   const isLarge = useMemo(
-    () => record.units.length > FEW && new Set(record.units.map(({ id }) => namespaceOf(id))).size > 1,
+    () =>
+      record.units.length > MAX_EXPANDED_UNITS &&
+      new Set(record.units.map(({ id }) => namespaceOf(id))).size > 1,
     [record],
   );
-  // Another graph may lack it.
+  // A newer graph may no longer contain the selected unit.
   const unit = record.units.find(({ id }) => id === chosen)?.id;
   const unfold = (namespace: string, first: string | undefined): void => {
     wanted.current = first;

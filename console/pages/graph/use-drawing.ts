@@ -1,11 +1,11 @@
-/** Has a graph drawn. What does that is loaded when the first picture is shown. */
+/** Runs the graph layout in a web worker, which is loaded when the first diagram is shown. */
 import { useEffect, useState } from 'preact/hooks';
 import type { Drawing } from './drawing.ts';
 import type { ToDraw } from './sketch.ts';
 
 declare global {
   interface Window {
-    /** Not in all browsers, and not in TypeScript's own definitions. */
+    /** Not available in all browsers, and missing from TypeScript's DOM types. */
     readonly trustedTypes?: {
       createPolicy: (
         name: string,
@@ -16,16 +16,16 @@ declare global {
 }
 
 const SCRIPT = 'graph-layout.js';
-/** Where a page may start only scripts that it vouches for, this is the one. */
-const vouched = window.trustedTypes
+/** Under a Trusted Types policy, this is the only script URL that the page may start. */
+const trustedScriptUrl = window.trustedTypes
   ?.createPolicy('antipode-graph', { createScriptURL: () => SCRIPT })
   .createScriptURL(SCRIPT);
 
-/** @returns the last one while another is being made; `failed` when that cannot be */
+/** @returns the previous drawing while a new one is computed, or `failed` if the worker fails */
 export function useDrawing({ record, open }: ToDraw): Drawing | 'failed' | undefined {
   const [drawing, setDrawing] = useState<Drawing | 'failed'>();
   useEffect(() => {
-    const worker = new Worker(vouched ?? SCRIPT, { type: 'module' });
+    const worker = new Worker(trustedScriptUrl ?? SCRIPT, { type: 'module' });
     worker.addEventListener('message', ({ data }: MessageEvent<Drawing>) => setDrawing(data));
     worker.addEventListener('error', () => setDrawing('failed'));
     const { units, edges, longestPath } = record;

@@ -1,4 +1,4 @@
-/** Keeps the graph of a scenario as it was last published. It can be large, so it is asked for only when it may be another one. */
+/** Loads the published graph of a scenario. It can be large, so it is fetched again only if it may have changed. */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
@@ -6,12 +6,12 @@ import type { GraphAnswer } from '../../live/graph-record.ts';
 import { useLive } from '../../live/use-live.ts';
 
 /** The operator writes the status first, and the graph right after it. */
-const UNTIL_WRITTEN = 3000;
+const PUBLISH_DELAY = 3000;
 
-/** @returns undefined until there is an answer */
+/** @returns undefined until the first response */
 export function useGraph(
   { namespace, name, status }: ScenarioObject,
-  isCut: boolean,
+  isOffline: boolean,
 ): GraphAnswer | undefined {
   const live = useLive();
   const [answer, setAnswer] = useState<GraphAnswer>();
@@ -19,23 +19,23 @@ export function useGraph(
   const { graph, recoveryPoints = [] } = status;
   const version = graph && JSON.stringify([graph, newestFirst(recoveryPoints)[0]?.name]);
   useEffect(() => {
-    const pause = isFirst.current ? 0 : UNTIL_WRITTEN;
+    const pause = isFirst.current ? 0 : PUBLISH_DELAY;
     isFirst.current = false;
-    if (version === undefined || isCut) return;
-    let isOver = false;
+    if (version === undefined || isOffline) return;
+    let isCancelled = false;
     const read = async (): Promise<void> => {
-      const found = await live.graphOf({ namespace, name });
-      if (!isOver) setAnswer((last) => (isNews(found, last) ? found : last));
+      const latest = await live.graphOf({ namespace, name });
+      if (!isCancelled) setAnswer((last) => (shouldReplace(latest, last) ? latest : last));
     };
     const timer = setTimeout(() => void read(), pause);
     return () => {
-      isOver = true;
+      isCancelled = true;
       clearTimeout(timer);
     };
-  }, [live, namespace, name, version, isCut]);
+  }, [live, namespace, name, version, isOffline]);
   return answer;
 }
 
-/** What is shown stays while there is nothing better: somebody may be reading it. */
-const isNews = (found: GraphAnswer, last: GraphAnswer | undefined): boolean =>
-  last?.kind !== 'graph' || (found.kind === 'graph' && found.record.point !== last.record.point);
+/** Keeps the current graph unless a newer one has arrived, because the user may be reading it. */
+const shouldReplace = (latest: GraphAnswer, last: GraphAnswer | undefined): boolean =>
+  last?.kind !== 'graph' || (latest.kind === 'graph' && latest.record.point !== last.record.point);

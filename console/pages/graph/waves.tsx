@@ -1,4 +1,4 @@
-/** The graph as a list: units by the wave that they can start in. Says the same as the picture, and fits narrow screens. */
+/** The graph as a list of units by wave. It has the same content as the diagram, and fits narrow screens. */
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
@@ -8,8 +8,8 @@ import { useFocusOn } from './focus.ts';
 import { Reasons } from './reasons.tsx';
 import type { Choice } from './use-choice.ts';
 
-/** More units than these are folded into their waves until somebody opens one. */
-const FEW = 60;
+/** With more units than this, the waves start collapsed. */
+const MAX_EXPANDED_UNITS = 60;
 
 interface Props {
   readonly record: GraphRecord;
@@ -21,7 +21,7 @@ export function Waves({ record, matches, choice }: Props) {
   const waves = useMemo(() => byWave(record), [record]);
   const path = useMemo(() => new Set(record.longestPath), [record]);
   const root = useFocusOn(choice.wanted);
-  const areFew = (matches?.size ?? record.units.length) <= FEW;
+  const areFew = (matches?.size ?? record.units.length) <= MAX_EXPANDED_UNITS;
   return (
     <div class="waves" ref={root}>
       {waves.map((all, i) => {
@@ -49,7 +49,7 @@ interface WaveProps {
   readonly title: string;
   readonly isOpenAtFirst: boolean;
   readonly hasChosen: boolean;
-  /** Made only when they can be seen. */
+  /** Rendered only while the wave is expanded. */
   readonly children: () => ComponentChildren;
 }
 
@@ -84,7 +84,7 @@ function Unit({ id, isOnPath, record, choice }: UnitProps) {
         onClick={() => choice.choose(isChosen ? undefined : id)}
       >
         <b>{name}</b> <span>{kind}</span>
-        {isOnPath && <span class="hidden">, on the longest path</span>}
+        {isOnPath && <span class="hidden">, on the slowest path</span>}
       </button>
       {isChosen && <Reasons record={record} unit={id} onChoose={choice.choose} />}
     </li>

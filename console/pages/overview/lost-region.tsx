@@ -1,21 +1,21 @@
-/** The first thing read at night: what is lost, what recovers by itself, what waits for a person. */
+/** The outage banner: the failed region, and how many scenarios need action, are recovering or have recovered. */
 import type { Urgency } from '../../../src/domain/overview/assessment.ts';
 import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import type { Judged } from '../../../src/domain/overview/overview.ts';
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/time.ts';
-import { exact } from '../../parts/moment.ts';
-import { withStop } from '../../parts/names.ts';
-import { span } from '../../parts/span.ts';
+import { span } from '../../parts/duration.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
+import { exact } from '../../parts/timestamp.ts';
 import { FAILOVERS } from '../../route.ts';
 
 interface Props {
   readonly region: RegionObject;
   readonly lines: readonly Judged[];
   readonly now: Instant;
-  /** Of several, only one is the title of the page, and has what is to be done. */
+  /** If several regions are down, only the first banner has the page title and the action button. */
   readonly isFirst: boolean;
-  /** So many scenarios, of all lost regions, are to be failed over by a person. */
+  /** The number of scenarios, in all failed regions, that need a manual failover. */
   readonly due: number;
 }
 
@@ -28,16 +28,16 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
         <Icon mark="fail" />
         <div>
           <Heading id={`lost-${name}`} tabIndex={-1}>
-            {name} is lost
+            {name} is down
           </Heading>
           <p>
             since {exact(since, now)} UTC, {span(elapsed(since, now))} ago.{' '}
-            <bdi>{withStop(status.message ?? '')}</bdi>
+            <bdi>{formatMessage(status.message ?? '')}</bdi>
           </p>
         </div>
       </div>
       <Tally region={name} lines={lines} />
-      {/* A single one has its button in the list. */}
+      {/* A single scenario has its button in the list. */}
       {isFirst && due > 1 && (
         <a class="button danger" href={FAILOVERS}>
           Fail over {due} scenarios…
@@ -48,26 +48,28 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
 }
 
 function Tally({ region, lines }: { region: string; lines: readonly Judged[] }) {
-  const hit = lines.filter(
+  const affected = lines.filter(
     ({ scenario, line }) => directionOf(scenario).from === region || line.region === region,
   );
-  const of = (urgency: Urgency) => hit.filter(({ line }) => line.urgency === urgency).length;
-  const [waiting, running, back] = [of('Act'), of('Busy'), of('Moved')];
-  const bare = lines.filter((one) => !hit.includes(one) && one.line.recovery === region).length;
+  const countOf = (urgency: Urgency) => affected.filter(({ line }) => line.urgency === urgency).length;
+  const [waiting, running, failedOver] = [countOf('Act'), countOf('Busy'), countOf('Moved')];
+  const withoutRecoveryRegion = lines.filter(
+    (one) => !affected.includes(one) && one.line.recovery === region,
+  ).length;
   return (
     <ul class="tally">
       <li class={waiting > 0 ? 'act' : ''}>
-        <b>{waiting}</b> {waiting === 1 ? 'waits' : 'wait'} for you
+        <b>{waiting}</b> {waiting === 1 ? 'needs' : 'need'} action
       </li>
       <li>
-        <b>{running}</b> {running === 1 ? 'recovers by itself' : 'recover by themselves'}
+        <b>{running}</b> recovering
       </li>
       <li>
-        <b>{back}</b> {back === 1 ? 'is' : 'are'} back
+        <b>{failedOver}</b> failed over
       </li>
       <li>
-        <b>{lines.length - hit.length}</b> {lines.length - hit.length === 1 ? 'runs' : 'run'} elsewhere
-        {bare > 0 && `, ${bare} of them without a recovery region`}
+        <b>{lines.length - affected.length}</b> running in other regions
+        {withoutRecoveryRegion > 0 && `, ${withoutRecoveryRegion} of them without a recovery region`}
       </li>
     </ul>
   );

@@ -1,4 +1,4 @@
-/** What is protected and how well; when a region is lost, what that means and who must do what. */
+/** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
 import { isLost } from '../../../src/domain/overview/facts.ts';
 import { failoversDue } from '../../../src/domain/overview/failovers-due.ts';
 import { isRecoverable } from '../../../src/domain/overview/if-lost.ts';
@@ -11,17 +11,17 @@ import { LostRegion } from './lost-region.tsx';
 import { Regions } from './regions.tsx';
 import { Scenarios } from './scenarios.tsx';
 
-/** @param isAsked whether the question is open which scenarios to fail over */
-export function Overview({ isAsked }: { isAsked: boolean }) {
+/** @param isDialogOpen whether the bulk failover dialog is open */
+export function Overview({ isDialogOpen }: { isDialogOpen: boolean }) {
   const world = useWorld();
   const lines = judgeAll(world);
   const lost = world.regions.filter(isLost);
   const due = failoversDue(lines, world);
-  // While a region is lost, what to do about it comes before how the others are.
+  // During an outage, the scenarios come before the regions.
   const regions = <Regions key="regions" world={world} />;
   return (
     <>
-      {lost.length === 0 && <Quiet lines={lines} />}
+      {lost.length === 0 && <Summary lines={lines} />}
       {lost.map((region, i) => (
         <LostRegion
           key={region.name}
@@ -35,32 +35,33 @@ export function Overview({ isAsked }: { isAsked: boolean }) {
       {lost.length === 0 && regions}
       <Scenarios lines={lines} now={world.now} isLost={lost.length > 0} />
       {lost.length > 0 && regions}
-      {isAsked && <Failovers due={due} world={world} />}
+      {isDialogOpen && <Failovers due={due} world={world} />}
     </>
   );
 }
 
-function Quiet({ lines }: { lines: readonly Judged[] }) {
-  const well = lines.filter(({ scenario }) => isRecoverable(scenario)).length;
-  const [act, broken] = (['Act', 'Broken'] as const).map(
+function Summary({ lines }: { lines: readonly Judged[] }) {
+  const recoverable = lines.filter(({ scenario }) => isRecoverable(scenario)).length;
+  const [act, broken, moved] = (['Act', 'Broken', 'Moved'] as const).map(
     (urgency) => lines.filter(({ line }) => line.urgency === urgency).length,
   );
   return (
     <header class="page-head">
-      <Title>{titleOf(lines.length, act ?? 0, broken ?? 0)}</Title>
+      <Title>{titleOf(lines.length, act ?? 0, broken ?? 0, moved ?? 0)}</Title>
       {lines.length > 0 && (
         <p>
-          {well} of {lines.length} could be recovered now, whole, and within their RPO and RTO.
+          {recoverable} of {lines.length} could be recovered now with all data, within the RPO and RTO.
         </p>
       )}
     </header>
   );
 }
 
-function titleOf(all: number, act: number, broken: number): string {
+function titleOf(all: number, act: number, broken: number, moved: number): string {
   if (all === 0) return 'Nothing is protected yet';
-  if (act > 0) return `${count(act, 'scenario waits', 'scenarios wait')} for you`;
+  if (act > 0) return `${count(act, 'scenario needs', 'scenarios need')} action`;
   if (broken > 0)
-    return `${count(broken, 'scenario would not hold its', 'scenarios would not hold their')} objectives`;
+    return `${count(broken, 'scenario would miss its', 'scenarios would miss their')} objectives`;
+  if (moved > 0) return `${count(moved, 'scenario is', 'scenarios are')} not protected`;
   return 'All scenarios meet their objectives';
 }

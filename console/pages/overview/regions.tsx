@@ -1,4 +1,4 @@
-/** Each region with its verdict, its zones and why, and what its loss would mean now. */
+/** A card for each region: its verdict, its zones and the impact that its failure would have now. */
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
@@ -6,9 +6,9 @@ import { STANDING_WORDS } from '../../../src/domain/health/explain-quorum.ts';
 import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
 import { type IfLost, ifLost } from '../../../src/domain/overview/if-lost.ts';
 import type { World } from '../../live/world.ts';
-import { count, withStop } from '../../parts/names.ts';
+import { span } from '../../parts/duration.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
-import { span } from '../../parts/span.ts';
 import { type Mark, State } from '../../parts/state.tsx';
 
 type Verdict = NonNullable<RegionHealthStatus['verdict']>;
@@ -24,7 +24,7 @@ const MARKS: Readonly<Record<Verdict, Mark>> = {
 
 export const Regions = ({ world }: { world: World }) => (
   <Section id="regions" title="Regions">
-    {world.regions.length === 0 && <p class="empty">No RegionHealth tells of a region yet.</p>}
+    {world.regions.length === 0 && <p class="empty">No RegionHealth exists yet.</p>}
     <div class="places">
       {world.regions.map((region) => (
         <Region key={region.name} region={region} world={world} />
@@ -35,9 +35,9 @@ export const Regions = ({ world }: { world: World }) => (
 
 function Region({ region: { name, status }, world }: { region: RegionObject; world: World }) {
   const { verdict = 'Unknown', zones = [], zonesHealthy, message } = status;
-  // All scenarios are judged for it, so once a second is enough.
-  const loss = useMemo(() => inWords(ifLost(name, world)), [name, world.now]);
-  const spare = world.scenarios.filter((one) => directionOf(one).to === name).length;
+  // This assesses every scenario, so it is recomputed only once a second.
+  const loss = useMemo(() => describeImpact(ifLost(name, world)), [name, world.now]);
+  const recoveredHere = world.scenarios.filter((scenario) => directionOf(scenario).to === name).length;
   return (
     <article class={`place is-${verdict.toLowerCase()}`} aria-label={`Region ${name}`}>
       <header>
@@ -57,12 +57,14 @@ function Region({ region: { name, status }, world }: { region: RegionObject; wor
       {status.quorum !== undefined && <Observers region={name} quorum={status.quorum} />}
       {verdict !== 'Healthy' && message !== undefined && (
         <p class="would">
-          <bdi>{withStop(message)}</bdi>
+          <bdi>{formatMessage(message)}</bdi>
         </p>
       )}
       <p class="would">
         {verdict !== 'Failed' && loss}
-        {spare > 0 && verdict !== 'Failed' && ` ${count(spare, 'scenario')} would be recovered here.`}
+        {recoveredHere > 0 &&
+          verdict !== 'Failed' &&
+          ` ${count(recoveredHere, 'scenario')} would be recovered here.`}
       </p>
     </article>
   );
@@ -72,14 +74,12 @@ const ZoneLine = ({ zone }: { zone: Zone }) => (
   <li>
     <State mark={MARKS[zone.state]}>{zone.name}</State>
     <span>
-      {zone.nodesReady === undefined
-        ? 'nodes not known'
-        : `${zone.nodesReady}/${zone.nodesTotal ?? '?'} nodes`}
+      {zone.nodesReady === undefined ? 'nodes unknown' : `${zone.nodesReady}/${zone.nodesTotal ?? '?'} nodes`}
     </span>
     <span>{zone.latencyMillis === undefined ? '' : `${zone.latencyMillis} ms`}</span>
     {zone.state !== 'Healthy' && (
       <span class="zone-why">
-        <bdi>{withStop(zone.message)}</bdi>
+        <bdi>{formatMessage(zone.message)}</bdi>
       </span>
     )}
   </li>
@@ -90,17 +90,17 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
   return (
     <div class="would">
       <p>
-        {available} of {views.length} observers count, {required} must agree.
-        {available < required && <strong> No failover starts by itself.</strong>}
+        {available} of {views.length} observers can vote, and {required} must agree.
+        {available < required && <strong> Automatic failover is blocked.</strong>}
       </p>
       <ul class="zones observers" aria-label={`Observers of ${region}`}>
         {views.map(({ name, standing, verdict = 'Unknown', message }) => (
           <li key={name}>
             <State mark={standing === 'Counts' ? MARKS[verdict] : 'none'}>{name}</State>
-            <span>{standing === 'Counts' ? `sees it ${verdict}` : STANDING_WORDS[standing]}</span>
+            <span>{standing === 'Counts' ? `reports ${verdict}` : STANDING_WORDS[standing]}</span>
             {(standing !== 'Counts' || verdict === 'Degraded') && (
               <span class="zone-why">
-                <bdi>{withStop(message)}</bdi>
+                <bdi>{formatMessage(message)}</bdi>
               </span>
             )}
           </li>
@@ -110,13 +110,13 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
   );
 }
 
-function inWords({ scenarios, waiting, forGood, worst }: IfLost): string {
-  if (scenarios === 0) return 'Nothing that is protected runs here.';
+function describeImpact({ scenarios, waiting, forGood, worst }: IfLost): string {
+  if (scenarios === 0) return 'No protected application runs here.';
   const parts = [
     `${count(scenarios, 'scenario')} down`,
-    waiting > 0 && `${waiting} ${waiting === 1 ? 'waits' : 'wait'} for a person`,
-    forGood > 0 && `${forGood} of them without a way back`,
-    worst && `at most ${span(worst.lossMillis)} lost (${worst.name})`,
+    waiting > 0 && `${waiting} ${waiting === 1 ? 'needs' : 'need'} manual action`,
+    forGood > 0 && `${forGood} not recoverable`,
+    worst && `up to ${span(worst.lossMillis)} of data lost (${worst.name})`,
   ];
-  return `If lost now: ${parts.filter(Boolean).join(', ')}.`;
+  return `If this region failed now: ${parts.filter(Boolean).join(', ')}.`;
 }

@@ -1,9 +1,9 @@
-/** One scenario in the list: its state, RPO and RTO against their objectives, the last proof and the next step. */
+/** One row of the scenario list: state, data loss, recovery time, last DR test and next action. */
 import { useMemo } from 'preact/hooks';
 import { directionOf } from '../../../src/domain/overview/facts.ts';
 import type { Judged, ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
-import { Against, Ago } from '../../parts/figures.tsx';
+import { Ago, DurationVsTarget } from '../../parts/figures.tsx';
 import { State } from '../../parts/state.tsx';
 import { Cell, Row, RowName } from '../../parts/table.tsx';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
@@ -14,7 +14,7 @@ interface Props {
   readonly now: Instant;
 }
 
-/** Drawn anew only when it was judged anew: of many, few change between two seconds. */
+/** Memoized, because few of many scenarios change from one second to the next. */
 export const ScenarioRow = ({ one, now }: Props) =>
   useMemo(() => <Columns one={one} now={now} />, [one, now]);
 
@@ -29,15 +29,15 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
     <Cell class="what">
       <State mark={URGENCY_MARKS[line.urgency]}>{line.state}</State>
       {line.why !== undefined && <Reason text={line.why} />}
-      {line.urgency === 'Act' && line.next !== undefined && <Reason text={`To do: ${line.next}`} />}
+      {line.urgency === 'Act' && line.next !== undefined && <Reason text={`Next: ${line.next}`} />}
     </Cell>
-    <Cell label="Lost (RPO)" class="figure">
-      <Against value={line.lossMillis} target={line.rpoMillis} />
+    <Cell label="Data at risk" class="figure">
+      <DurationVsTarget value={line.lossMillis} target={line.rpoMillis} />
     </Cell>
-    <Cell label="Back (RTO)" class="figure">
-      <Against value={line.recoveryMillis} target={line.rtoMillis} />
+    <Cell label="Recovery time" class="figure">
+      <DurationVsTarget value={line.recoveryMillis} target={line.rtoMillis} />
     </Cell>
-    <Cell label="Proven" class="figure">
+    <Cell label="Last DR test" class="figure">
       <Ago at={line.provenAt} now={now} />
     </Cell>
     <Cell class="do">
@@ -53,9 +53,9 @@ const Reason = ({ text }: { text: string }) => (
 );
 
 function Next({ line }: { line: ScenarioLine }) {
-  const found = nextOf(line);
-  if (found === undefined) return null;
-  const [label, href] = found;
+  const action = nextActionOf(line);
+  if (action === undefined) return null;
+  const [label, href] = action;
   return (
     <a
       class={line.urgency === 'Act' ? 'button careful' : ''}
@@ -67,10 +67,10 @@ function Next({ line }: { line: ScenarioLine }) {
   );
 }
 
-function nextOf(line: ScenarioLine): readonly [label: string, href: string] | undefined {
+function nextActionOf(line: ScenarioLine): readonly [label: string, href: string] | undefined {
   const { namespace, remedy, execution, next } = line;
   if (remedy === 'Failover') return ['Fail over…', failoverHref(line)];
-  if (execution !== undefined) return ['Follow', executionHref({ namespace, name: execution })];
-  if (remedy === 'Test') return ['Test it', scenarioHref(line)];
-  return next === undefined ? undefined : ['See what to do', scenarioHref(line)];
+  if (execution !== undefined) return ['View execution', executionHref({ namespace, name: execution })];
+  if (remedy === 'Test') return ['Run a DR test', scenarioHref(line)];
+  return next === undefined ? undefined : ['View details', scenarioHref(line)];
 }

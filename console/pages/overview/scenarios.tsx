@@ -1,4 +1,4 @@
-/** All scenarios, the most urgent first, in groups of which the quiet ones are folded. */
+/** The scenario list, grouped by urgency. The less urgent groups are shortened. */
 import { useState } from 'preact/hooks';
 import { URGENCIES, type Urgency } from '../../../src/domain/overview/assessment.ts';
 import type { Judged } from '../../../src/domain/overview/overview.ts';
@@ -12,14 +12,14 @@ import { URGENCY_MARKS } from '../../parts/urgency.ts';
 import { ScenarioRow } from './scenario-row.tsx';
 
 const TITLES: Readonly<Record<Urgency, { readonly quiet: string; readonly lost?: string }>> = {
-  Act: { quiet: 'Wait for you' },
-  Broken: { quiet: 'Would not hold their objectives' },
-  Busy: { quiet: 'Under way' },
-  Moved: { quiet: 'Failed over' },
-  Look: { quiet: 'Worth a look', lost: 'Run elsewhere, worth a look' },
-  Fine: { quiet: 'Protected', lost: 'Run elsewhere, protected' },
+  Act: { quiet: 'Action required' },
+  Broken: { quiet: 'Would miss their objectives' },
+  Busy: { quiet: 'In progress' },
+  Moved: { quiet: 'Moved, not protected' },
+  Look: { quiet: 'Warnings', lost: 'Running in other regions, with warnings' },
+  Fine: { quiet: 'Protected', lost: 'Running in other regions, protected' },
 };
-const HEAD = ['Scenario', 'State', 'Lost now (RPO)', 'Back after (RTO)', 'Last proven', 'Next'];
+const HEAD = ['Scenario', 'State', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
 
 interface Props {
   readonly lines: readonly Judged[];
@@ -29,8 +29,8 @@ interface Props {
 
 export function Scenarios({ lines, now, isLost }: Props) {
   const [search, setSearch] = useState('');
-  const wanted = search.trim().toLowerCase();
-  const shown = lines.filter((line) => fits(line, wanted));
+  const query = search.trim().toLowerCase();
+  const shown = lines.filter((line) => matchesQuery(line, query));
   const field = (
     <Search label="Search scenarios" hint="Name, region or namespace" value={search} onValue={setSearch} />
   );
@@ -38,9 +38,7 @@ export function Scenarios({ lines, now, isLost }: Props) {
     <Section id="scenarios" title="Scenarios" aside={field}>
       {shown.length === 0 ? (
         <p class="empty">
-          {lines.length === 0
-            ? 'No DRScenario is there yet.'
-            : 'None has this in its name, regions or namespaces.'}
+          {lines.length === 0 ? 'No DRScenario exists yet.' : 'No scenario matches the search.'}
         </p>
       ) : (
         <Table label="Scenarios by urgency" class="scenarios" head={HEAD}>
@@ -51,7 +49,7 @@ export function Scenarios({ lines, now, isLost }: Props) {
               lines={shown.filter(({ line }) => line.urgency === urgency)}
               now={now}
               isLost={isLost}
-              isSearched={wanted !== ''}
+              isSearched={query !== ''}
             />
           ))}
         </Table>
@@ -60,9 +58,9 @@ export function Scenarios({ lines, now, isLost }: Props) {
   );
 }
 
-const fits = ({ scenario: { namespace, name, spec } }: Judged, wanted: string): boolean =>
+const matchesQuery = ({ scenario: { namespace, name, spec } }: Judged, query: string): boolean =>
   [name, namespace, spec.source.region, spec.recovery.region, ...spec.resources.namespaces].some((text) =>
-    text.toLowerCase().includes(wanted),
+    text.toLowerCase().includes(query),
   );
 
 interface GroupProps extends Props {
@@ -73,10 +71,10 @@ interface GroupProps extends Props {
 function Group({ urgency, lines, now, isLost, isSearched }: GroupProps) {
   const [more, setMore] = useState(0);
   if (lines.length === 0) return null;
-  const first = isSearched ? FOUND_AT_FIRST : shownAtFirst(urgency, isLost);
-  // Two more need no more room than the button.
+  const first = isSearched ? INITIAL_SEARCH_RESULTS : initialRows(urgency, isLost);
+  // Two more rows take no more space than the button.
   const shown = lines.length <= first + more + 2 ? lines.length : first + more;
-  const next = Math.min(lines.length - shown, MORE);
+  const next = Math.min(lines.length - shown, ROWS_PER_BATCH);
   const { quiet, lost = quiet } = TITLES[urgency];
   return (
     <Body>
@@ -92,7 +90,7 @@ function Group({ urgency, lines, now, isLost, isSearched }: GroupProps) {
       {next > 0 && (
         <tr role="row" class="more">
           <td role="cell" colSpan={HEAD.length}>
-            <Button look="plain" onClick={() => setMore(more + MORE)}>
+            <Button variant="plain" onClick={() => setMore(more + ROWS_PER_BATCH)}>
               {shown === 0 ? `Show ${next}` : `Show ${next} more`}
             </Button>
           </td>
@@ -102,10 +100,10 @@ function Group({ urgency, lines, now, isLost, isSearched }: GroupProps) {
   );
 }
 
-/** A browser takes its time for thousands of rows, and nobody reads them. */
-const MORE = 200;
-const FOUND_AT_FIRST = 50;
+/** Thousands of rows render slowly, so they are added in batches. */
+const ROWS_PER_BATCH = 200;
+const INITIAL_SEARCH_RESULTS = 50;
 
-/** While a region is lost, only what that is about. */
-const shownAtFirst = (urgency: Urgency, isLost: boolean): number =>
+/** During an outage, the unaffected scenarios are mostly hidden. */
+const initialRows = (urgency: Urgency, isLost: boolean): number =>
   urgency === 'Fine' ? (isLost ? 0 : 8) : urgency === 'Look' && isLost ? 3 : 25;

@@ -3,7 +3,7 @@ import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import { isWell } from '../../../src/domain/overview/well.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
@@ -38,7 +38,7 @@ export function Conditions({ conditions, now }: { conditions: readonly Condition
                   <Ago at={condition.lastTransitionTime} now={now} />
                 </Cell>
                 <Cell class="wide">
-                  <bdi>{withStop(condition.message)}</bdi>
+                  <bdi>{formatMessage(condition.message)}</bdi>
                 </Cell>
               </Row>
             ))}

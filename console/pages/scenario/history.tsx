@@ -1,26 +1,26 @@
-/** Tests, failovers and restores of a scenario, the newest first. */
+/** The executions of a scenario, newest first. */
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/time.ts';
-import type { ExecutionNow } from '../../live/executions.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { Section } from '../../parts/section.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { executionHref } from '../../route.ts';
-import { Lost, Outcome, Took } from '../execution/outcome.tsx';
+import { Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
 
-const FIRST = 8;
-const HEAD = ['Execution', 'Result', 'Lost (RPO)', 'Took (RTO)', 'Reason'];
+const INITIAL_ROWS = 8;
+const HEAD = ['Execution', 'Result', 'Data loss (RPO)', 'Recovery time (RTO)', 'Reason'];
 
-export function History({ executions, now }: { executions: readonly ExecutionNow[]; now: Instant }) {
+export function History({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
   const [isAll, setAll] = useState(false);
-  const shown = isAll ? executions : executions.slice(0, FIRST);
+  const shown = isAll ? executions : executions.slice(0, INITIAL_ROWS);
   return (
-    <Section id="history" title="Tests and failovers">
+    <Section id="history" title="Executions">
       {shown.length === 0 ? (
         <p class="empty">None yet.</p>
       ) : (
-        <Table label="Tests and failovers" class="compact" head={HEAD}>
+        <Table label="Executions" class="compact" head={HEAD}>
           <Body>
             {shown.map((execution) => (
               <Execution key={execution.name} execution={execution} now={now} />
@@ -29,13 +29,13 @@ export function History({ executions, now }: { executions: readonly ExecutionNow
         </Table>
       )}
       {shown.length < executions.length && (
-        <Button look="plain" onClick={() => setAll(true)}>{`Show all ${executions.length}`}</Button>
+        <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${executions.length}`}</Button>
       )}
     </Section>
   );
 }
 
-const Execution = ({ execution, now }: { execution: ExecutionNow; now: Instant }) => (
+const Execution = ({ execution, now }: { execution: ConsoleExecution; now: Instant }) => (
   <Row>
     <RowName>
       <a href={executionHref(execution)}>{execution.name}</a>
@@ -46,11 +46,11 @@ const Execution = ({ execution, now }: { execution: ExecutionNow; now: Instant }
     <Cell label="Result">
       <Outcome execution={execution} />
     </Cell>
-    <Cell label="Lost">
+    <Cell label="Data loss">
       <Lost status={execution.status} />
     </Cell>
-    <Cell label="Took">
-      <Took status={execution.status} />
+    <Cell label="Recovery time">
+      <RecoveryTime status={execution.status} />
     </Cell>
     <Cell class="wide">
       <bdi>{execution.spec.reason}</bdi>

@@ -1,30 +1,30 @@
-/** The last test that came to an end: what it found, and what the application answered. */
+/** The outcome and the checks of the last finished DR test. */
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import type { Instant } from '../../../src/domain/time.ts';
-import type { ExecutionNow } from '../../live/executions.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { executionHref } from '../../route.ts';
 import { Checks } from '../execution/checks.tsx';
 import { Outcome } from '../execution/outcome.tsx';
 
-export function LastTest({ executions, now }: { executions: readonly ExecutionNow[]; now: Instant }) {
-  const last = executions.find((one) => one.spec.kind === 'Test' && hasEnded(one));
+export function LastTest({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
+  const last = executions.find((execution) => execution.spec.kind === 'Test' && hasEnded(execution));
   return (
-    <Section id="last-test" title="Last test">
+    <Section id="last-test" title="Last DR test">
       {last === undefined ? (
         <p class="empty">
-          None yet. A test restores the newest recovery point beside what is at work, asks the application,
-          and removes it.
+          No DR test has run yet. A DR test restores the latest recovery point into isolated namespaces, runs
+          the configured checks, then cleans up.
         </p>
       ) : (
         <>
           <p class="outcome">
             <Outcome execution={last} /> <Ago at={last.status.finishedAt} now={now} />{' '}
-            <a href={executionHref(last)}>See its report</a>{' '}
-            <bdi class="quiet">{withStop(last.status.message ?? '')}</bdi>
+            <a href={executionHref(last)}>View report</a>{' '}
+            <bdi class="quiet">{formatMessage(last.status.message ?? '')}</bdi>
           </p>
           {last.status.phase !== 'Refused' && <Checks steps={last.status.steps ?? []} />}
         </>

@@ -1,4 +1,4 @@
-/** Offers the planned move that leads away from where a scenario runs, and says what it does before it is confirmed. */
+/** The Switchover or Failback button, and its dialog, which lists the consequences before the confirmation. */
 import { useState } from 'preact/hooks';
 import type { ScenarioObject, Surveyed } from '../../../src/domain/overview/facts.ts';
 import { type MovePreview, previewMove } from '../../../src/domain/overview/move-preview.ts';
@@ -7,24 +7,32 @@ import { useStart } from '../../live/use-start.ts';
 import { Button } from '../../parts/button.tsx';
 import { Confirmation, missing } from '../../parts/confirmation.tsx';
 import { Dialog } from '../../parts/dialog.tsx';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 
 const VERBS = { Switchover: 'Switch over', Failback: 'Fail back' } as const;
 
 export function MoveButton({ facts }: { facts: Surveyed }) {
-  const { whyNot } = useLive();
-  // As when it was opened: what was typed for one direction is no consent to the other.
-  const [asked, setAsked] = useState<MovePreview>();
+  const { whyDisabled } = useLive();
+  // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
+  const [openPreview, setOpenPreview] = useState<MovePreview>();
   const preview = previewMove(facts);
-  const not =
+  const disabledReason =
     preview.against === undefined
-      ? whyNot(facts.scenario.namespace)
-      : withStop(`Not now: ${preview.against}`);
+      ? whyDisabled(facts.scenario.namespace)
+      : formatMessage(`${preview.kind} is not possible: ${preview.against}`);
   return (
     <>
-      <Button not={not} onClick={() => setAsked(preview)}>{`${VERBS[preview.kind]}…`}</Button>
-      {asked !== undefined && (
-        <Move scenario={facts.scenario} preview={asked} notNow={not} onLeave={() => setAsked(undefined)} />
+      <Button
+        disabledReason={disabledReason}
+        onClick={() => setOpenPreview(preview)}
+      >{`${VERBS[preview.kind]}…`}</Button>
+      {openPreview !== undefined && (
+        <MoveDialog
+          scenario={facts.scenario}
+          preview={openPreview}
+          notNow={disabledReason}
+          onLeave={() => setOpenPreview(undefined)}
+        />
       )}
     </>
   );
@@ -37,14 +45,14 @@ interface Props {
   readonly onLeave: () => void;
 }
 
-function Move({ scenario: { namespace, name }, preview, notNow, onLeave }: Props) {
+function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }: Props) {
   const { kind, from, to, course } = preview;
   const { start, isStarting, refusal } = useStart(namespace);
   const [typed, setTyped] = useState('');
   const [reason, setReason] = useState('');
-  const not = notNow ?? (isStarting ? 'It is being started.' : missing(name, typed, reason));
+  const disabledReason = notNow ?? (isStarting ? 'Starting…' : missing(name, typed, reason));
   const confirm = (): void => {
-    if (not === undefined) start({ scenario: name, kind, from, reason: reason.trim() });
+    if (disabledReason === undefined) start({ scenario: name, kind, from, reason: reason.trim() });
   };
   return (
     <Dialog title={`${VERBS[kind]} ${name} to ${to}`} onLeave={onLeave} onConfirm={confirm}>
@@ -53,7 +61,7 @@ function Move({ scenario: { namespace, name }, preview, notNow, onLeave }: Props
       </p>
       <ul>
         {course.map((text) => (
-          <li key={text}>{text}</li>
+          <li key={text}>{formatMessage(text)}</li>
         ))}
       </ul>
       <Confirmation
@@ -65,11 +73,15 @@ function Move({ scenario: { namespace, name }, preview, notNow, onLeave }: Props
       />
       {refusal !== undefined && (
         <p class="error" role="alert">
-          <bdi>{withStop(refusal)}</bdi>
+          <bdi>{formatMessage(refusal)}</bdi>
         </p>
       )}
       <footer>
-        <Button type="submit" look="danger" not={not}>{`${VERBS[kind]} ${name}`}</Button>
+        <Button
+          type="submit"
+          variant="danger"
+          disabledReason={disabledReason}
+        >{`${VERBS[kind]} ${name}`}</Button>
         <Button onClick={onLeave}>Cancel</Button>
       </footer>
     </Dialog>

@@ -1,10 +1,11 @@
-/** Recovery points on their time line. Each mark says what it is, and leads to its row in the table, which has the rest. */
+/** The timeline of recovery points. Each marker has a description, and links to its row in the table. */
 import type { RefObject, TargetedKeyboardEvent } from 'preact';
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import type { Instant, Millis } from '../../../src/domain/time.ts';
-import { span } from '../../parts/span.ts';
+import { span } from '../../parts/duration.ts';
 import {
+  describeMark,
   lacksData,
   type Mark,
   marksOf,
@@ -12,7 +13,6 @@ import {
   scaleTo,
   stateOf,
   ticksTo,
-  wordsOf,
 } from './point-marks.ts';
 
 interface Props {
@@ -24,18 +24,18 @@ interface Props {
   readonly onChoose: (names: readonly string[]) => void;
 }
 
-/** What a mark takes, in pixels, so that each can be hit. */
-const MARK = 26;
-/** What a word below the line takes. */
-const WORD = 56;
+/** The width of a marker in pixels, large enough to click. */
+const MARKER_WIDTH = 26;
+/** The width of an axis label in pixels. */
+const LABEL_WIDTH = 56;
 
 export function PointLine({ points, keepOf, rpo, now, onChoose }: Props) {
   const root = useRef<HTMLDivElement>(null);
   const width = useWidth(root);
-  // While somebody is at a mark, the line stands still.
+  // The timeline is frozen while a marker has the focus or the pointer.
   const [at, setAt] = useState<{ readonly name: string | undefined; readonly since: Instant }>();
   const moment = at?.since ?? now;
-  const marks = marksOf(points, moment, width / MARK);
+  const marks = marksOf(points, moment, width / MARKER_WIDTH);
   const oldest = oldestLoss(points, moment);
   const placeOf = scaleTo(oldest);
   const pointed = marks.find((mark) => nameOf(mark) === at?.name);
@@ -48,7 +48,7 @@ export function PointLine({ points, keepOf, rpo, now, onChoose }: Props) {
               RPO
             </span>
           )}
-          {ticksTo(oldest, width / WORD).map((tick) => (
+          {ticksTo(oldest, width / LABEL_WIDTH).map((tick) => (
             <span key={tick} class="tick" style={{ left: `${placeOf(tick)}%` }} aria-hidden="true">
               {span(tick)}
             </span>
@@ -61,9 +61,9 @@ export function PointLine({ points, keepOf, rpo, now, onChoose }: Props) {
               <button
                 type="button"
                 key={nameOf(mark)}
-                class={`point ${lookOf(mark, keepOf)}`}
+                class={`point ${classOf(mark, keepOf)}`}
                 style={{ left: `${mark.place}%` }}
-                aria-label={wordsOf(mark, keepOf, now)}
+                aria-label={describeMark(mark, keepOf, now)}
                 tabIndex={mark === (pointed ?? marks.at(-1)) ? 0 : -1}
                 onFocus={() => setAt({ name: nameOf(mark), since: moment })}
                 onBlur={() => setAt(undefined)}
@@ -78,12 +78,12 @@ export function PointLine({ points, keepOf, rpo, now, onChoose }: Props) {
           </div>
         </div>
       </div>
-      {/* The same as the name of the mark, for those who see it. */}
+      {/* Repeats the marker's accessible name for sighted users. */}
       <p class="point-words" aria-hidden="true">
         <bdi>
           {pointed === undefined
-            ? 'From the oldest to now, by what going back would lose. A mark leads to its row.'
-            : wordsOf(pointed, keepOf, now)}
+            ? 'Recovery points by age, oldest first. Select a marker to go to its row.'
+            : describeMark(pointed, keepOf, now)}
         </bdi>
       </p>
     </>
@@ -92,7 +92,7 @@ export function PointLine({ points, keepOf, rpo, now, onChoose }: Props) {
 
 const nameOf = ({ points }: Mark): string | undefined => points[0]?.name;
 
-function lookOf({ points }: Mark, keepOf: Props['keepOf']): string {
+function classOf({ points }: Mark, keepOf: Props['keepOf']): string {
   const [first] = points;
   const state = points.length > 1 || first === undefined ? 'several' : stateOf(first);
   const isKept = points.some(({ name }) => keepOf(name) !== undefined);
@@ -123,18 +123,18 @@ function useWidth(of: RefObject<HTMLElement | null>): number {
   return width;
 }
 
-const LOOKS = [
-  ['copied', 'not compared'],
+const LEGEND = [
+  ['copied', 'not verified'],
   ['verified', 'verified'],
-  ['proven', 'proven by a test'],
+  ['proven', 'tested'],
   ['verified kept', 'kept'],
   ['verified lacks-data', 'data missing'],
 ] as const;
 
-/** What the marks look like. */
+/** The legend of the marker shapes. */
 export const PointLegend = () => (
   <span class="legend quiet" aria-hidden="true">
-    {LOOKS.map(([look, words]) => (
+    {LEGEND.map(([look, words]) => (
       <span key={look}>
         <i class={`point ${look}`} /> {words}
       </span>

@@ -1,34 +1,34 @@
 /**
- * Recovery points on a line from now to the oldest, each where what would be lost by going back to it says. The newest
- * minutes matter as much as the oldest weeks, so the line is logarithmic. Pure.
+ * Positions recovery points on a timeline by the data loss that restoring each would cause. The scale is logarithmic,
+ * because the last minutes matter as much as the oldest weeks. Pure.
  */
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, type Instant, type Millis, millis } from '../../../src/domain/time.ts';
+import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
-import { span } from '../../parts/span.ts';
 
 export interface Mark {
-  /** In percent, from the oldest to now. */
+  /** The position in percent, from the oldest point to now. */
   readonly place: number;
-  /** Newest first; more than one where there is no room for each. */
+  /** Newest first. A marker has several points if there is no room to show them separately. */
   readonly points: readonly PointStatus[];
 }
 
-/** Less than this is as good as nothing. */
-const LEAST = 2000;
+/** Smaller losses are drawn as zero. */
+const MIN_LOSS = 2000;
 
 export const lossOf = (point: PointStatus, now: Instant): Millis =>
   millis(Math.max(0, elapsed(currentAsOf(point) ?? now, now)));
 
-/** @returns where on the line a loss is, in percent */
+/** @returns a function that gives the position of a loss, in percent */
 export function scaleTo(oldest: Millis): (loss: Millis) => number {
-  // A first point of some seconds ago is not at the far end.
-  const length = Math.log(Math.max(oldest, 60_000) / LEAST);
-  return (loss) => Math.max(0, 100 - (Math.log(Math.max(loss, LEAST) / LEAST) / length) * 100);
+  // The minimum length keeps a first point that is only seconds old away from the far end.
+  const length = Math.log(Math.max(oldest, 60_000) / MIN_LOSS);
+  return (loss) => Math.max(0, 100 - (Math.log(Math.max(loss, MIN_LOSS) / MIN_LOSS) / length) * 100);
 }
 
-/** @param points newest first @param room how many marks fit beside each other */
+/** @param points newest first @param room how many markers fit side by side */
 export function marksOf(points: readonly PointStatus[], now: Instant, room: number): readonly Mark[] {
   const placeOf = scaleTo(oldestLoss(points, now));
   const marks: { place: number; points: PointStatus[] }[] = [];
@@ -47,7 +47,7 @@ export const oldestLoss = (points: readonly PointStatus[], now: Instant): Millis
 const [MINUTE, HOUR, DAY] = [60_000, 3_600_000, 86_400_000];
 const TICKS = [10_000, MINUTE, 10 * MINUTE, HOUR, 6 * HOUR, DAY, 7 * DAY, 30 * DAY, 365 * DAY].map(millis);
 
-/** Losses that the line has a word for. @param room how many words fit beside each other */
+/** The losses that get an axis label. @param room how many labels fit side by side */
 export function ticksTo(oldest: Millis, room: number): readonly Millis[] {
   const placeOf = scaleTo(oldest);
   const shown: Millis[] = [];
@@ -69,13 +69,13 @@ export const lacksData = ({ claims = 0, claimsWithData = 0 }: PointStatus): bool
   claimsWithData < claims;
 
 const STATES: Readonly<Record<PointState, string>> = {
-  proven: 'proven by a test',
-  verified: 'verified: same as the source',
-  copied: 'not compared with the source',
+  proven: 'verified by a DR test',
+  verified: 'verified against the source',
+  copied: 'not verified',
 };
 
-/** What a mark stands for, and what going back to it would cost. @param keepOf why somebody keeps a point */
-export function wordsOf(
+/** Describes a marker and the data loss of restoring it. @param keepOf returns `spec.keep` of a recovery point */
+export function describeMark(
   { points }: Mark,
   keepOf: (name: string) => string | undefined,
   now: Instant,
@@ -86,19 +86,19 @@ export function wordsOf(
   if (others.length > 0) {
     const number = (what: (point: PointStatus) => boolean): number => points.filter(what).length;
     const parts = [
-      [number((point) => stateOf(point) === 'proven'), 'proven by a test'],
-      [number(({ name }) => keepOf(name) !== undefined), 'kept by somebody'],
-      [number(lacksData), 'without the data of some claims'],
+      [number((point) => stateOf(point) === 'proven'), 'tested'],
+      [number(({ name }) => keepOf(name) !== undefined), 'exempt from retention'],
+      [number(lacksData), 'with missing PVC data'],
     ] as const;
-    const said = parts.flatMap(([n, what]) => (n === 0 ? [] : [`, ${n} ${what}`])).join('');
-    return `${count(points.length, 'recovery point')}${said}. Going back to the newest of them loses the last ${lost}.`;
+    const details = parts.flatMap(([n, what]) => (n === 0 ? [] : [`, ${n} ${what}`])).join('');
+    return `${count(points.length, 'recovery point')}${details}. Restoring the newest of them loses the last ${lost}.`;
   }
   const { claims = 0, claimsWithData = 0, name } = newest;
   const keep = keepOf(name);
   return [
     `Recovery point, ${STATES[stateOf(newest)]}.`,
-    ...(lacksData(newest) ? [`It has the data of ${claimsWithData} of ${count(claims, 'claim')}.`] : []),
+    ...(lacksData(newest) ? [`It has the data of ${claimsWithData} of ${count(claims, 'PVC')}.`] : []),
     ...(keep === undefined ? [] : [`Kept: ${keep}.`]),
-    `Going back to it loses the last ${lost}.`,
+    `Restoring it loses the last ${lost}.`,
   ].join(' ');
 }

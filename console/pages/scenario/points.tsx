@@ -1,10 +1,11 @@
-/** What there is to recover from, newest first: how old, compared with the source or not, proven or not, with which data. */
+/** The recovery points of a scenario, newest first, with their age, verification state and PVC data. */
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
+import { firstFew } from '../../../src/domain/first-few.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { newestFirst } from '../../../src/domain/protection/point-order.ts';
 import { type Instant, parseDuration } from '../../../src/domain/time.ts';
-import type { PointNow, World } from '../../live/world.ts';
+import type { ConsolePoint, World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { count, size } from '../../parts/names.ts';
@@ -13,11 +14,11 @@ import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 import { PointLegend, PointLine } from './point-line.tsx';
 
-const FIRST = 6;
+const INITIAL_ROWS = 6;
 
 export function Points({ scenario, world }: { scenario: ScenarioObject; world: World }) {
   const [isAll, setAll] = useState(false);
-  /** Those of the mark that was pressed last. */
+  /** The points of the marker that was selected last. */
   const [chosen, setChosen] = useState<readonly string[]>([]);
   useEffect(() => document.getElementById(rowId(chosen[0] ?? ''))?.focus(), [chosen]);
   const { recoveryPoints = [], missingPoints = [] } = scenario.status;
@@ -28,7 +29,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
   const shown = isAll
     ? points
     : points.filter(
-        ({ name }, i) => i < FIRST || kept.get(name)?.keep !== undefined || chosen.includes(name),
+        ({ name }, i) => i < INITIAL_ROWS || kept.get(name)?.keep !== undefined || chosen.includes(name),
       );
   return (
     <Section id="points" title="Recovery points" aside={points.length > 0 && <PointLegend />}>
@@ -43,7 +44,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
             now={world.now}
             onChoose={setChosen}
           />
-          <Table label="Recovery points" class="compact" head={['Copy of', 'State', 'Data', 'Size', 'Kept']}>
+          <Table label="Recovery points" class="compact" head={['Captured', 'State', 'Data', 'Size', 'Kept']}>
             <Body>
               {shown.map((point) => (
                 <Point
@@ -59,16 +60,16 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         </>
       )}
       {shown.length < points.length && (
-        <Button look="plain" onClick={() => setAll(true)}>{`Show all ${points.length}`}</Button>
+        <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${points.length}`}</Button>
       )}
       {missingPoints.length > 0 && (
         <p class="over-text">
-          {count(missingPoints.length, 'point is', 'points are')} not whole in the store any more:{' '}
-          {missingPoints
-            .slice(0, 3)
-            .map(({ name }) => name)
-            .join(', ')}
-          {missingPoints.length > 3 && '…'}
+          {count(missingPoints.length, 'recovery point is', 'recovery points are')} missing or incomplete in
+          the store:{' '}
+          {firstFew(
+            missingPoints.map(({ name }) => name),
+            3,
+          )}
         </p>
       )}
     </Section>
@@ -79,7 +80,7 @@ const rowId = (point: string): string => `point-${point}`;
 
 interface PointProps {
   readonly point: PointStatus;
-  readonly known: PointNow | undefined;
+  readonly known: ConsolePoint | undefined;
   readonly isChosen: boolean;
   readonly now: Instant;
 }
@@ -95,37 +96,41 @@ function Point({ point, known, isChosen, now }: PointProps) {
         <span class="reason">{name}</span>
       </RowName>
       <Cell label="State">
-        <Proof point={point} now={now} />
+        <Verification point={point} now={now} />
       </Cell>
       <Cell label="Data">
         {claims === 0 ? (
-          <span class="quiet">no claims</span>
+          <span class="quiet">no PVCs</span>
         ) : (
           <State
             mark={claimsWithData < claims ? 'warn' : 'ok'}
-          >{`${claimsWithData} of ${claims} claims`}</State>
+          >{`${claimsWithData} of ${claims} PVCs`}</State>
         )}
       </Cell>
       <Cell label="Size">
         {size(bytes)}, {count(objects, 'object')}
       </Cell>
       <Cell label="Kept">
-        {known?.keep === undefined ? <span class="quiet">as retention says</span> : <bdi>{known.keep}</bdi>}
+        {known?.keep === undefined ? (
+          <span class="quiet">per retention policy</span>
+        ) : (
+          <bdi>{known.keep}</bdi>
+        )}
       </Cell>
     </Row>
   );
 }
 
-function Proof({ point: { provenAt, verifiedAt }, now }: { point: PointStatus; now: Instant }) {
+function Verification({ point: { provenAt, verifiedAt }, now }: { point: PointStatus; now: Instant }) {
   if (provenAt !== undefined)
     return (
       <State mark="ok">
-        Proven by a test <Ago at={provenAt} now={now} />
+        Tested <Ago at={provenAt} now={now} />
       </State>
     );
   return verifiedAt === undefined ? (
-    <State mark="none">Not compared with the source</State>
+    <State mark="none">Not verified</State>
   ) : (
-    <State mark="ok">Verified: same as the source</State>
+    <State mark="ok">Verified against the source</State>
   );
 }

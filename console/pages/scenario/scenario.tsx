@@ -4,10 +4,10 @@ import { oriented } from '../../../src/domain/fencing/reverse.ts';
 import { isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
-import { type ExecutionNow, executionsOf } from '../../live/executions.ts';
+import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { type World } from '../../live/world.ts';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
@@ -16,24 +16,24 @@ import { changeHref, executionHref, failoverHref } from '../../route.ts';
 import { Failover } from '../failover/failover.tsx';
 import { Order } from '../graph/order.tsx';
 import { Missing } from '../missing.tsx';
-import { Claims } from './claims.tsx';
 import { Conditions } from './conditions.tsx';
-import { Gates } from './gates.tsx';
+import { Fencing } from './fencing.tsx';
 import { History } from './history.tsx';
-import { IfLostNow } from './if-lost-now.tsx';
+import { IfLostNow } from './key-figures.tsx';
 import { LastTest } from './last-test.tsx';
 import { MoveButton } from './move-button.tsx';
 import { Points } from './points.tsx';
+import { Pvcs } from './pvcs.tsx';
 import { TestButton } from './test-button.tsx';
 
 interface Props {
   readonly namespace: string;
   readonly name: string;
   /** Whether it is to be failed over. */
-  readonly isAsked: boolean;
+  readonly isDialogOpen: boolean;
 }
 
-export function Scenario({ namespace, name, isAsked }: Props) {
+export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const world = useWorld();
   const scenario = world.scenarios.find((one) => one.namespace === namespace && one.name === name);
   if (scenario === undefined) return <Missing what="DRScenario" namespace={namespace} name={name} />;
@@ -42,13 +42,17 @@ export function Scenario({ namespace, name, isAsked }: Props) {
   return (
     <>
       <Head world={world} scenario={scenario} line={line} executions={executions} />
-      {isAsked && <Failover scenario={scenario} world={world} />}
+      {isDialogOpen && <Failover scenario={scenario} world={world} />}
       <Trouble scenario={scenario} line={line} />
       <IfLostNow scenario={scenario} world={world} />
-      <Gates scenario={scenario} now={world.now} />
+      <Fencing scenario={scenario} now={world.now} />
       <Points scenario={scenario} world={world} />
-      <Claims volumes={volumeLines(scenario)} now={world.now} />
-      <Order key={`${namespace}/${name}`} scenario={scenario} isCut={world.cut !== undefined} />
+      <Pvcs volumes={volumeLines(scenario)} now={world.now} />
+      <Order
+        key={`${namespace}/${name}`}
+        scenario={scenario}
+        isOffline={world.connectionError !== undefined}
+      />
       <LastTest executions={executions} now={world.now} />
       <History executions={executions} now={world.now} />
       <Conditions conditions={scenario.status.conditions ?? []} now={world.now} />
@@ -60,7 +64,7 @@ interface HeadProps {
   readonly world: World;
   readonly scenario: ScenarioObject;
   readonly line: ScenarioLine;
-  readonly executions: readonly ExecutionNow[];
+  readonly executions: readonly ConsoleExecution[];
 }
 
 function Head({ world, scenario, line, executions }: HeadProps) {
@@ -109,7 +113,7 @@ function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; lin
       {why !== undefined && (
         <Notice mark={URGENCY_MARKS[urgency]}>
           <p>
-            <bdi>{withStop(why)}</bdi>{' '}
+            <bdi>{formatMessage(why)}</bdi>{' '}
             {execution !== undefined && (
               <a href={executionHref({ namespace, name: execution })}>See its steps</a>
             )}
@@ -121,7 +125,7 @@ function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; lin
       {findings.map(({ object, message, remedy }) => (
         <Notice key={`${object} ${message}`} mark="bad">
           <p>
-            <bdi>{object}</bdi>: <bdi>{withStop(message)}</bdi>
+            <bdi>{object}</bdi>: <bdi>{formatMessage(message)}</bdi>
           </p>
           <ToDo text={remedy} />
         </Notice>
@@ -133,6 +137,6 @@ function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; lin
 const ToDo = ({ text }: { text: string | undefined }) =>
   text === undefined ? null : (
     <p>
-      <b>To do:</b> <bdi>{withStop(text)}</bdi>
+      <b>To do:</b> <bdi>{formatMessage(text)}</bdi>
     </p>
   );

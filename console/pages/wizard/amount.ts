@@ -1,4 +1,4 @@
-/** A length of time as people fill it in: a number and its unit. Pure. */
+/** A duration as entered in the form: a number and a unit. Pure. */
 import { formatDuration, type Millis, millis, parseDuration } from '../../../src/domain/time.ts';
 
 const SIZES = { seconds: 1000, minutes: 60_000, hours: 3_600_000, days: 86_400_000 } as const;
@@ -6,12 +6,12 @@ export type Unit = keyof typeof SIZES;
 export const UNITS: readonly Unit[] = ['seconds', 'minutes', 'hours', 'days'];
 
 export interface Amount {
-  /** As it was typed. */
+  /** The text as typed. */
   readonly number: string;
   readonly unit: Unit;
 }
 
-/** Undefined for what is no number above zero. A half may be written `0.5` or `0,5`. */
+/** Undefined unless the text is a number above zero. Accepts a decimal point or a decimal comma. */
 export function lengthOf({ number, unit }: Amount): Millis | undefined {
   const text = number.trim().replace(',', '.');
   if (!/^\d{1,6}(\.\d{1,3})?$/.test(text)) return undefined;
@@ -19,7 +19,7 @@ export function lengthOf({ number, unit }: Amount): Millis | undefined {
   return length === 0 ? undefined : millis(length);
 }
 
-/** As a scenario has it: `90s`, `5m`, `7d`. */
+/** Formats the duration for a DRScenario: `90s`, `5m`, `7d`. */
 export function textOf(amount: Amount): string | undefined {
   const length = lengthOf(amount);
   if (length === undefined) return undefined;
@@ -27,7 +27,7 @@ export function textOf(amount: Amount): string | undefined {
   return Number.isInteger(whole) ? `${whole}${amount.unit[0]}` : formatDuration(length);
 }
 
-/** In the largest unit that needs no fraction. */
+/** Parses a duration into the largest unit that needs no fraction. */
 export function amountOf(text: string): Amount {
   const length = parseDuration(text) ?? millis(0);
   const unit = UNITS.findLast((one) => length % SIZES[one] === 0) ?? 'seconds';

@@ -1,4 +1,4 @@
-/** The wizard on a scenario that there is. */
+/** Opens the wizard for an existing scenario. */
 import { useWorld } from '../../live/use-live.ts';
 import { Missing } from '../missing.tsx';
 import { Wizard } from './wizard.tsx';

@@ -1,36 +1,37 @@
-/** What a change of a scenario does, before it is made. */
+/** Previews the effect of editing a scenario. */
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { PlanDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import { specDiff } from '../../../src/domain/protection/spec-diff.ts';
 import { count } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 
-/** Of each list; the rest is counted. */
-const SHOWN = 20;
+/** The limit for each list. The remaining objects are only counted. */
+const MAX_LISTED_OBJECTS = 20;
 
 interface Props {
   readonly spec: DRScenarioSpec;
   readonly before: DRScenarioSpec;
   readonly effect: PlanDiff;
-  /** Whether it is known what is protected now. */
+  /** Whether the currently protected objects are known. */
   readonly isKnown: boolean;
 }
 
 export function Changes({ spec, before, effect: { added, dropped }, isKnown }: Props) {
   const fields = specDiff(before, spec);
   return (
-    <Section id="changes" title="What changes">
-      {fields.length === 0 && <p class="empty">Nothing yet.</p>}
+    <Section id="changes" title="Changes">
+      {fields.length === 0 && <p class="empty">No changes yet.</p>}
       <ul class="plain-list">
-        {fields.map((one) => (
-          <li key={one.field}>
-            <code>{one.field}</code>:{' '}
+        {fields.map((change) => (
+          <li key={change.field}>
+            <code>{change.field}</code>:{' '}
             <bdi>
-              {one.kind === 'value'
-                ? `${one.before ?? 'none'} → ${one.after ?? 'none'}`
-                : [...one.added.map((text) => `+ ${text}`), ...one.removed.map((text) => `− ${text}`)].join(
-                    ', ',
-                  )}
+              {change.kind === 'value'
+                ? `${change.before ?? 'none'} → ${change.after ?? 'none'}`
+                : [
+                    ...change.added.map((text) => `+ ${text}`),
+                    ...change.removed.map((text) => `− ${text}`),
+                  ].join(', ')}
             </bdi>
           </li>
         ))}
@@ -52,12 +53,12 @@ const Objects = ({ title, keys }: { title: string; keys: readonly string[] }) =>
         {count(keys.length, 'object')} {title}
       </summary>
       <ul class="plain-list">
-        {keys.slice(0, SHOWN).map((key) => (
+        {keys.slice(0, MAX_LISTED_OBJECTS).map((key) => (
           <li key={key}>
             <bdi>{key}</bdi>
           </li>
         ))}
-        {keys.length > SHOWN && <li>and {keys.length - SHOWN} more</li>}
+        {keys.length > MAX_LISTED_OBJECTS && <li>and {keys.length - MAX_LISTED_OBJECTS} more</li>}
       </ul>
     </details>
   );

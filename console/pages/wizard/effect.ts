@@ -1,4 +1,4 @@
-/** What comes of a scenario as it is filled in: its forecast, and what differs from the one that is in force. Pure. */
+/** Computes the forecast for the scenario in the form, and its differences from the current one. Pure. */
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { measuredDurations } from '../../../src/domain/feasibility/durations.ts';
 import { forecast } from '../../../src/domain/feasibility/forecast.ts';
@@ -9,10 +9,10 @@ import type { ExecutionObject } from '../../../src/domain/overview/facts.ts';
 interface Facts {
   readonly record: GraphRecord;
   readonly recovery: string;
-  /** Of the scenario that is changed. */
+  /** The executions of the scenario being edited. */
   readonly executions: readonly ExecutionObject[];
   readonly spec: DRScenarioSpec | undefined;
-  /** What is protected now; undefined when nothing is, or that is not known. */
+  /** The current graph. Undefined for a new scenario, or if it is not known. */
   readonly before: GraphRecord | undefined;
 }
 

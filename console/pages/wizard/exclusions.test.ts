@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { leftOut, withObjects } from './exclusions.ts';
 
-it('what was left out in the words of kubectl is known again', () => {
+it('recognises exclusions written in kubectl notation', () => {
   const isOut = leftOut(['secrets/shop/old', 'deploy/shop/web']);
 
   expect(isOut('Secret/shop/old')).toBe(true);
@@ -9,7 +9,7 @@ it('what was left out in the words of kubectl is known again', () => {
   expect(isOut('Secret/crm/old')).toBe(false);
 });
 
-it('objects are left out and taken in again, and nothing else changes', () => {
+it('adds and removes exclusions without changing other entries', () => {
   const web = ['Deployment.apps/shop/web', 'Service/shop/web'];
   const without = withObjects(['secrets/shop/old'], web, true);
 

@@ -1,17 +1,17 @@
-/** What is left out by name, as people and this page write it. Pure. */
+/** Reads and edits the `resources.exclude` list of a scenario. Pure. */
 import { parseRefKey } from '../../../src/api/object.ts';
 import { exclusion } from '../../../src/domain/graph/exclusion.ts';
 
-/** @param exclude of a scenario: `Secret/shop/old`, `secrets/shop/old` */
+/** @param exclude entries such as `Secret/shop/old` or `secrets/shop/old` */
 export function leftOut(exclude: readonly string[]): (key: string) => boolean {
-  const isMeant = exclusion({ exclude: [...exclude] });
+  const isExcluded = exclusion({ exclude: [...exclude] });
   return (key) => {
     const ref = parseRefKey(key);
-    return ref !== undefined && isMeant(ref);
+    return ref !== undefined && isExcluded(ref);
   };
 }
 
-/** With these objects left out too, or no longer, however that was written. */
+/** Adds the objects to the list, or removes them in whatever notation they were written. */
 export function withObjects(
   exclude: readonly string[],
   objects: readonly string[],

@@ -5,12 +5,12 @@ import {
   emptyForm,
   type Form,
   formOf,
+  formSpecOf,
   manifestOf,
   type Problems,
   patchOf,
   problemsOf,
   specOf,
-  wishOf,
 } from './form.ts';
 
 const filled: Form = {
@@ -30,7 +30,7 @@ it.each<[what: string, Partial<Form>, Problems]>([
   ],
   ['it would come back where it is lost', { recovery: 'west' }, { recovery: 'choose another region' }],
   ['an objective is no number', { rpo: { number: 'five', unit: 'minutes' } }, { rpo: 'above zero' }],
-  ['the name is that of another', { name: 'crm' }, { name: 'There is a scenario crm in dr already.' }],
+  ['the name is taken', { name: 'crm' }, { name: 'Scenario crm already exists in namespace dr.' }],
   ['the name has capitals', { name: 'Shop' }, { name: 'Lower-case' }],
   ['the name is long', { name: 'a'.repeat(53) }, { name: 'these are 53' }],
   [
@@ -46,7 +46,7 @@ it.each<[what: string, Partial<Form>, Problems]>([
     expect(found).toHaveProperty(field, expect.stringContaining(words));
 });
 
-it('a scenario that is opened and saved unchanged wishes the same', () => {
+it('a scenario that is opened and saved unchanged keeps its spec', () => {
   const spec = drScenarioSpec.parse({
     source: { region: 'west' },
     recovery: { region: 'north' },
@@ -54,11 +54,11 @@ it('a scenario that is opened and saved unchanged wishes the same', () => {
     resources: { namespaces: ['shop'], exclude: ['Secret/shop/old'] },
   });
 
-  expect(spec).toMatchObject(wishOf(formOf({ namespace: 'dr', name: 'shop', spec, status: {} })));
+  expect(spec).toMatchObject(formSpecOf(formOf({ namespace: 'dr', name: 'shop', spec, status: {} })));
 });
 
-it('a manifest has what differs from the defaults, and what is needed', () => {
-  const wish = wishOf(filled);
+it('a manifest has only the required fields and those that differ from the defaults', () => {
+  const wish = formSpecOf(filled);
   const more = { replication: { keep: 9, retention: { daily: 7 } }, failover: { mode: 'Automatic' } };
   const spec = specOf(wish, drScenarioSpec.parse({ ...wish, ...more }));
 
@@ -69,11 +69,11 @@ it('a manifest has what differs from the defaults, and what is needed', () => {
   expect(JSON.stringify(manifestOf(filled, spec))).not.toContain('dns');
 });
 
-it('only what was changed is written, and what is left out no more is taken away', () => {
-  const before = wishOf({ ...filled, exclude: ['Secret/shop/old'] });
+it('the patch has only the changed fields, and removes cleared exclusions', () => {
+  const before = formSpecOf({ ...filled, exclude: ['Secret/shop/old'] });
 
   expect(patchOf(before, before)).toEqual({ suspend: false });
-  expect(patchOf(before, wishOf(filled))).toEqual({
+  expect(patchOf(before, formSpecOf(filled))).toEqual({
     resources: { exclude: null, namespaces: ['shop'] },
     suspend: false,
   });

@@ -1,4 +1,4 @@
-/** What is filled in to protect something, and the scenario that it makes. Pure. */
+/** The wizard's form: its validation, and its conversion to a DRScenario. Pure. */
 import { type Fields, isFields } from '../../../src/api/fields.ts';
 import { API_VERSION, dnsLabel } from '../../../src/api/v1alpha1/common.ts';
 import {
@@ -10,16 +10,16 @@ import type { RegionObject, ScenarioObject } from '../../../src/domain/overview/
 import { type Amount, amountOf, lengthOf, textOf } from './amount.ts';
 
 export interface Form {
-  /** Of the scenario itself. */
+  /** The name and namespace of the DRScenario. */
   readonly name: string;
   readonly namespace: string;
   readonly rpo: Amount;
   readonly rto: Amount;
   readonly source: string;
   readonly recovery: string;
-  /** Of the source. */
+  /** The namespaces to protect in the source region. */
   readonly namespaces: readonly string[];
-  /** Objects of these that are left out. */
+  /** The objects to exclude from those namespaces. */
   readonly exclude: readonly string[];
 }
 export type Field = keyof Form;
@@ -46,16 +46,16 @@ export const formOf = ({ namespace, name, spec }: ScenarioObject): Form => ({
   exclude: spec.resources.exclude ?? [],
 });
 
-/** Where something can be protected or recovered: not where Antipode itself runs, which must outlive both. */
+/** The regions that can be a source or a target. The objective cluster's region cannot, as it must outlive both. */
 export const eligible = (regions: readonly RegionObject[]): readonly RegionObject[] =>
   regions.filter(({ status }) => status.objective !== true).toSorted((a, b) => a.name.localeCompare(b.name));
 
-/** Of the schema. */
-const [MOST_NAMESPACES, MOST_EXCLUDED, LONGEST_NAME] = [64, 256, 52];
+/** The limits of the CRD schema. */
+const [MAX_NAMESPACES, MAX_EXCLUDED, MAX_NAME_LENGTH] = [64, 256, 52];
 
 export type Problems = Readonly<Partial<Record<Field, string>>>;
 
-/** @param taken scenarios that there are; without the one that is changed */
+/** @param taken the existing scenarios, except the one being edited */
 export function problemsOf(
   form: Form,
   taken: readonly Pick<ScenarioObject, 'namespace' | 'name'>[],
@@ -64,98 +64,98 @@ export function problemsOf(
   const all: Readonly<Record<Field, string | undefined>> = {
     rpo: amountProblem(form.rpo),
     rto: amountProblem(form.rto),
-    source: source === '' ? 'Choose the region where it runs.' : undefined,
+    source: source === '' ? 'Choose the region where the application runs.' : undefined,
     recovery:
       recovery === ''
-        ? 'Choose the region where it is to come back.'
+        ? 'Choose the region to recover to.'
         : recovery === source
-          ? `It runs in ${source}: choose another region.`
+          ? `The application runs in ${source}: choose another region.`
           : undefined,
     namespace: nameProblem(namespace, 'team-a', 63),
     namespaces:
       namespaces.length === 0
         ? 'Choose at least one namespace.'
-        : namespaces.length > MOST_NAMESPACES
-          ? `At most ${MOST_NAMESPACES} namespaces: make several scenarios.`
+        : namespaces.length > MAX_NAMESPACES
+          ? `At most ${MAX_NAMESPACES} namespaces: create several scenarios.`
           : undefined,
     exclude:
-      exclude.length > MOST_EXCLUDED
-        ? `At most ${MOST_EXCLUDED} objects can be left out by name, and these are ${exclude.length}: leave out whole kinds with excludeKinds in the manifest.`
+      exclude.length > MAX_EXCLUDED
+        ? `At most ${MAX_EXCLUDED} objects can be excluded by name, and ${exclude.length} are selected: exclude whole kinds with excludeKinds in the manifest.`
         : undefined,
     name:
-      nameProblem(name, 'shop', LONGEST_NAME) ??
+      nameProblem(name, 'shop', MAX_NAME_LENGTH) ??
       (taken.some((one) => one.name === name && one.namespace === namespace)
-        ? `There is a scenario ${name} in ${namespace} already.`
+        ? `Scenario ${name} already exists in namespace ${namespace}.`
         : undefined),
   };
   return Object.fromEntries(Object.entries(all).filter(([, text]) => text !== undefined));
 }
 
 const amountProblem = (amount: Amount): string | undefined =>
-  lengthOf(amount) === undefined ? 'Write a number above zero, such as 5.' : undefined;
+  lengthOf(amount) === undefined ? 'Enter a number above zero, such as 5.' : undefined;
 
-function nameProblem(name: string, example: string, longest: number): string | undefined {
-  if (name === '') return `Write a name, such as ${example}.`;
-  if (name.length > longest) return `At most ${longest} characters; these are ${name.length}.`;
+function nameProblem(name: string, example: string, maxLength: number): string | undefined {
+  if (name === '') return `Enter a name, such as ${example}.`;
+  if (name.length > maxLength) return `At most ${maxLength} characters; this name has ${name.length}.`;
   return dnsLabel.safeParse(name).success
     ? undefined
     : `Lower-case letters, digits and -, such as ${example}.`;
 }
 
-/** What a scenario says of all this. */
-export interface Wish {
+/** The part of a DRScenario spec that the form sets. */
+export interface FormSpec {
   readonly source: { readonly region: string };
   readonly recovery: { readonly region: string };
   readonly objectives: { readonly rpo: string; readonly rto: string };
   readonly resources: { readonly namespaces: readonly string[]; readonly exclude?: readonly string[] };
 }
 
-export const wishOf = ({ source, recovery, rpo, rto, namespaces, exclude }: Form): Wish => ({
+export const formSpecOf = ({ source, recovery, rpo, rto, namespaces, exclude }: Form): FormSpec => ({
   source: { region: source },
   recovery: { region: recovery },
   objectives: { rpo: textOf(rpo) ?? '', rto: textOf(rto) ?? '' },
   resources: { namespaces, ...(exclude.length === 0 ? {} : { exclude }) },
 });
 
-/** The whole spec: what is not filled in here stays as it is. @param before undefined for a new scenario */
-export function specOf(wish: Wish, before: DRScenarioSpec | undefined): DRScenarioSpec {
-  if (before === undefined) return drScenarioSpec.parse(wish);
+/** The full spec. Fields that the form does not set are preserved. @param before undefined for a new scenario */
+export function specOf(formSpec: FormSpec, before: DRScenarioSpec | undefined): DRScenarioSpec {
+  if (before === undefined) return drScenarioSpec.parse(formSpec);
   const { exclude: _exclude, ...resources } = before.resources;
   return drScenarioSpec.parse({
     ...before,
-    ...wish,
-    resources: { ...resources, ...wish.resources },
+    ...formSpec,
+    resources: { ...resources, ...formSpec.resources },
     suspend: false,
   });
 }
 
-/** Of a draft: of all that a scenario says, what decides what is copied and how. It tells nobody, and moves no names. */
-export interface LookSpec extends Wish {
+/** The spec of a draft: only the fields that decide what is replicated and how, without notifications or DNS. */
+export interface DraftSpec extends FormSpec {
   readonly dependencies?: DRScenarioSpec['dependencies'];
   readonly replication?: DRScenarioSpec['replication'];
 }
 
-export function lookOf(wish: Wish, before: DRScenarioSpec | undefined): LookSpec {
-  if (before === undefined) return wish;
+export function draftSpecOf(formSpec: FormSpec, before: DRScenarioSpec | undefined): DraftSpec {
+  if (before === undefined) return formSpec;
   const { exclude: _exclude, ...resources } = before.resources;
   const { dependencies, replication } = before;
   return {
-    ...wish,
-    resources: { ...resources, ...wish.resources },
+    ...formSpec,
+    resources: { ...resources, ...formSpec.resources },
     dependencies,
     replication: { ...replication, hooks: [] },
   };
 }
 
-/** As a merge patch: fields that were not touched here may have been changed by others meanwhile. */
-export function patchOf(before: Wish, after: Wish): object {
+/** Builds a merge patch, because someone else may have changed other fields in the meantime. */
+export function patchOf(before: FormSpec, after: FormSpec): object {
   const known: Readonly<Record<string, unknown>> = { ...before };
   const changed = Object.entries(after).filter(
     ([field, value]) => JSON.stringify(known[field]) !== JSON.stringify(value),
   );
   return {
     ...Object.fromEntries(changed),
-    // What a merge does not name it leaves.
+    // A merge patch keeps the fields that it omits, so `exclude` must be removed explicitly.
     ...(changed.some(([field]) => field === 'resources')
       ? { resources: { exclude: null, ...after.resources } }
       : {}),
@@ -170,17 +170,17 @@ export const manifestOf = ({ name, namespace }: Form, spec: DRScenarioSpec): obj
   spec: withoutDefaults(spec),
 });
 
-/** Without what it would have anyhow: a manifest is for people to read. */
+/** Omits default values to keep the manifest readable. */
 function withoutDefaults(spec: DRScenarioSpec): object {
   const { source, recovery, objectives, resources } = spec;
   const needed = { source, recovery, objectives, resources };
   return { ...needed, ...differing(spec, drScenarioSpec.parse(needed)) };
 }
 
-/** Of the fields of a value, those that are not as usual. */
-function differing(value: Fields, usual: Fields): Fields {
+/** The fields of `value` that differ from the defaults. */
+function differing(value: Fields, defaults: Fields): Fields {
   const rest = Object.entries(value).flatMap(([name, one]): readonly (readonly [string, unknown])[] => {
-    const other = usual[name];
+    const other = defaults[name];
     if (JSON.stringify(one) === JSON.stringify(other)) return [];
     return [[name, isFields(one) && isFields(other) ? differing(one, other) : one]];
   });

@@ -1,4 +1,4 @@
-/** The scenario as a file, for those who keep it in Git: both ways make the same. */
+/** Shows the scenario as a YAML manifest, for users who keep it in Git. */
 
 import { dump } from 'js-yaml';
 import { useState } from 'preact/hooks';
@@ -24,10 +24,10 @@ export function Manifest({ form, spec, isNew }: Props) {
     <Section id="manifest" title="Manifest">
       <p class="quiet">
         {isNew
-          ? 'Apply it here, or copy it into Git: both are the same.'
-          : 'Where it is kept in Git, change it there: what is applied from Git next would undo this.'}
+          ? 'Apply it here, or copy it into Git. The result is the same.'
+          : 'If this scenario is managed in Git, change it there. The next sync would undo a change made here.'}
       </p>
-      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: what scrolls has to be reached by the keyboard */}
+      {/* biome-ignore lint/a11y/noNoninteractiveTabindex: a scrollable region must be reachable by keyboard */}
       <pre tabIndex={0} aria-label="Manifest as YAML">
         {text}
       </pre>

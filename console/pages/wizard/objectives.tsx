@@ -1,4 +1,4 @@
-/** First: how well something is to be protected, where it runs, and where it is to come back. */
+/** Step 1 of the wizard: the objectives and the regions. */
 import type { RegionObject } from '../../../src/domain/overview/facts.ts';
 import { described, Field } from '../../parts/field.tsx';
 import { type Amount, UNITS, type Unit } from './amount.ts';
@@ -12,7 +12,7 @@ export interface StepProps {
 
 interface Props extends StepProps {
   readonly regions: readonly RegionObject[];
-  /** Whether the scenario is still to be made: later neither its name nor its namespace can change. */
+  /** Whether the scenario is new. The name and namespace of an existing scenario cannot change. */
   readonly isNew: boolean;
 }
 
@@ -24,7 +24,7 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
       <Length
         id="rpo"
         label="RPO"
-        help="How much of the newest changes may be lost"
+        help="Recovery point objective: the maximum acceptable data loss"
         value={rpo}
         onValue={(value) => onForm({ rpo: value })}
         problem={problems.rpo}
@@ -32,7 +32,7 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
       <Length
         id="rto"
         label="RTO"
-        help="How long it may take until users are served again"
+        help="Recovery time objective: the maximum acceptable downtime"
         value={rto}
         onValue={(value) => onForm({ rto: value })}
         problem={problems.rto}
@@ -40,7 +40,7 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
       <Region
         id="source"
         label="Source region"
-        help="Where it runs"
+        help="Where the application runs"
         value={source}
         regions={eligible(regions)}
         onValue={(name) => onForm({ source: name, ...(recovery === name ? { recovery: '' } : {}) })}
@@ -51,8 +51,8 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
         label="Recovery region"
         help={
           own.length === 0
-            ? 'Where it comes back'
-            : `Not ${own.join(', ')}: Antipode runs there, and must outlive both`
+            ? 'Where the application is recovered'
+            : `Not ${own.join(', ')}: Antipode runs there, and must survive the failure of either region`
         }
         value={recovery}
         regions={eligible(regions).filter(({ name }) => name !== source)}
@@ -63,7 +63,7 @@ export function Objectives({ form, onForm, problems, regions, isNew }: Props) {
         <Field
           id="namespace"
           label="Namespace of the scenario"
-          help="In the cluster of Antipode: who may write there may change the scenario"
+          help="In the objective cluster. Anyone with write access to it can change the scenario"
           problem={problems.namespace}
         >
           <input

@@ -1,4 +1,4 @@
-/** What is copied and how, what is not, how long a recovery would take, and what that changes. */
+/** The summary in the review step: replicated objects and PVCs, exclusions, the forecast and the changes. */
 
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { firstFew } from '../../../src/domain/first-few.ts';
@@ -7,27 +7,27 @@ import { parseDuration } from '../../../src/domain/time.ts';
 import { executionsOf } from '../../live/executions.ts';
 import type { World } from '../../live/world.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { Against } from '../../parts/figures.tsx';
-import { count, partsOf, withStop } from '../../parts/names.ts';
+import { DurationVsTarget } from '../../parts/figures.tsx';
+import { count, formatMessage, partsOf } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
-import { Claims } from '../scenario/claims.tsx';
+import { Pvcs } from '../scenario/pvcs.tsx';
 import { textOf } from './amount.ts';
 import { Changes } from './changes.tsx';
 import { effectOf } from './effect.ts';
 import type { Form } from './form.ts';
-import { usePresent } from './use-present.ts';
-import type { Found } from './use-sight.ts';
+import { useCurrentGraph } from './use-current-graph.ts';
+import type { PreviewResult } from './use-draft-preview.ts';
 
 interface Props {
   readonly form: Form;
-  readonly found: Found;
+  readonly found: PreviewResult;
   readonly spec: DRScenarioSpec;
   readonly before: ScenarioObject | undefined;
   readonly world: World;
 }
 
 export function Outcome({ form, found: { record, volumes, warnings }, spec, before, world }: Props) {
-  const present = usePresent(before);
+  const present = useCurrentGraph(before);
   const effect = effectOf({
     record,
     recovery: form.recovery,
@@ -44,27 +44,23 @@ export function Outcome({ form, found: { record, volumes, warnings }, spec, befo
       )}
       <Facts>
         <Fact
-          term="Back within"
-          note={
-            isMeasured
-              ? 'by what earlier recoveries took'
-              : 'estimated by kind; measured from the first test on'
-          }
+          term="Expected recovery time"
+          note={isMeasured ? 'based on earlier executions' : 'estimated by kind until the first DR test'}
         >
-          <Against value={prediction?.p95} target={parseDuration(textOf(form.rto) ?? '')} />
+          <DurationVsTarget value={prediction?.p95} target={parseDuration(textOf(form.rto) ?? '')} />
         </Fact>
-        <Fact term="Copied" note={kindsIn(record.objects)}>
+        <Fact term="Replicated" note={kindsIn(record.objects)}>
           {count(record.objects.length, 'object')}
         </Fact>
       </Facts>
       {volumes.length > 0 && (
-        <Claims volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
+        <Pvcs volumes={volumes.map((volume) => ({ ...volume, transfers: [] }))} now={world.now} />
       )}
-      <Section id="to-know" title="To know">
+      <Section id="to-know" title="Notes">
         <ul class="plain-list">
-          {remarksOn(record, warnings).map((text) => (
+          {notesOn(record, warnings).map((text) => (
             <li key={text}>
-              <bdi>{withStop(text)}</bdi>
+              <bdi>{formatMessage(text)}</bdi>
             </li>
           ))}
         </ul>
@@ -82,18 +78,20 @@ function kindsIn(objects: readonly { readonly key: string }[]): string {
   return [...named, ...(sorted.length > 6 ? [`${sorted.length - 6} other kinds`] : [])].join(', ');
 }
 
-function remarksOn(
-  { leftOut, dangling, missingNamespaces }: Found['record'],
+function notesOn(
+  { leftOut, dangling, missingNamespaces }: PreviewResult['record'],
   warnings: readonly string[],
 ): readonly string[] {
   const byUser = leftOut.filter(({ reason }) => reason === 'ExcludedByUser').map(({ key }) => key);
-  const unfound = [...new Set(dangling.map(({ to }) => to))];
+  const missing = [...new Set(dangling.map(({ to }) => to))];
   return [
-    ...(byUser.length === 0 ? [] : [`Left out: ${firstFew(byUser, 10)}`]),
-    ...(unfound.length === 0 ? [] : [`Referred to, and not there: ${firstFew(unfound, 10)}`]),
-    ...(missingNamespaces.length === 0 ? [] : [`Not there yet: namespace ${missingNamespaces.join(', ')}`]),
+    ...(byUser.length === 0 ? [] : [`Excluded: ${firstFew(byUser, 10)}`]),
+    ...(missing.length === 0 ? [] : [`Referenced, but missing: ${firstFew(missing, 10)}`]),
+    ...(missingNamespaces.length === 0
+      ? []
+      : [`Namespaces that do not exist yet: ${missingNamespaces.join(', ')}`]),
     ...warnings,
-    'Pods, finished Jobs and Events are not copied: the recovery region makes its own',
-    'What is added to these namespaces later is copied too',
+    'Pods, finished Jobs and Events are not replicated: the recovery region creates its own',
+    'Objects added to these namespaces later are replicated too',
   ];
 }

@@ -1,25 +1,25 @@
-/** Last: the name, what comes of it all, and the manifest. */
+/** Step 3 of the wizard: the name, the summary and the manifest. */
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import type { World } from '../../live/world.ts';
 import { described, Field } from '../../parts/field.tsx';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
-import { specOf, wishOf } from './form.ts';
+import { formSpecOf, specOf } from './form.ts';
 import { Manifest } from './manifest.tsx';
 import type { StepProps } from './objectives.tsx';
 import { Outcome } from './outcome.tsx';
-import type { Look } from './use-look.ts';
+import type { SourcePreview } from './use-source-preview.ts';
 
 interface Props extends StepProps {
-  readonly look: Look;
-  /** The scenario that is changed; undefined for a new one. */
+  readonly sourcePreview: SourcePreview;
+  /** The scenario being edited. Undefined for a new one. */
   readonly before: ScenarioObject | undefined;
   readonly world: World;
 }
 
-export function Review({ form, onForm, problems, look, before, world }: Props) {
-  const spec = specOf(wishOf(form), before?.spec);
-  const { found, isLooking, problem } = look;
+export function Review({ form, onForm, problems, sourcePreview, before, world }: Props) {
+  const spec = specOf(formSpecOf(form), before?.spec);
+  const { found, isLoading, problem } = sourcePreview;
   return (
     <div class="two">
       <div class="stack">
@@ -36,13 +36,13 @@ export function Review({ form, onForm, problems, look, before, world }: Props) {
         )}
         {problem !== undefined && (
           <Notice mark="bad">
-            <bdi>{withStop(problem)}</bdi>
+            <bdi>{formatMessage(problem)}</bdi>
           </Notice>
         )}
         <p role="status" class="quiet">
-          {isLooking && `Reading ${form.source}…`}
+          {isLoading && `Reading ${form.source}…`}
         </p>
-        {found !== undefined && !isLooking && problem === undefined && (
+        {found !== undefined && !isLoading && problem === undefined && (
           <Outcome form={form} found={found} spec={spec} before={before} world={world} />
         )}
       </div>

@@ -1,4 +1,4 @@
-/** Second: which namespaces, and what of them; what that needs comes along, with the reason beside it. */
+/** Step 2 of the wizard: the namespaces and workloads to protect, and the dependencies that are included with them. */
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { Problem } from '../../parts/field.tsx';
@@ -9,19 +9,19 @@ import type { StepProps } from './objectives.tsx';
 import { servicesIn } from './services.ts';
 import { Services } from './services-of.tsx';
 import { Supporting } from './supporting.tsx';
-import type { Look } from './use-look.ts';
+import type { SourcePreview } from './use-source-preview.ts';
 
 interface Props extends StepProps {
-  readonly look: Look;
-  /** The others that there are. */
+  readonly sourcePreview: SourcePreview;
+  /** The existing scenarios. */
   readonly scenarios: readonly ScenarioObject[];
 }
 
-export function Selection({ form, onForm, problems, look, scenarios }: Props) {
+export function Selection({ form, onForm, problems, sourcePreview, scenarios }: Props) {
   const [search, setSearch] = useState('');
-  const { available, found, isLooking, problem } = look;
+  const { available, found, isLoading, problem } = sourcePreview;
   const chosen = new Set(form.namespaces);
-  // What is chosen and not there any more can still be given up.
+  // A selected namespace that no longer exists stays in the list, so that it can be deselected.
   const names = [...new Set([...(available ?? []), ...form.namespaces])];
   const shown = names.filter((name) => name.includes(search.trim().toLowerCase()));
   const services = found === undefined ? new Map<string, never>() : servicesIn(found.record);
@@ -32,15 +32,17 @@ export function Selection({ form, onForm, problems, look, scenarios }: Props) {
   );
   return (
     <div class="two">
-      <Section id="services" title={`Runs in ${form.source}`} aside={field}>
+      <Section id="services" title={`Namespaces in ${form.source}`} aside={field}>
         <p role="status" class="quiet">
-          {isLooking
+          {isLoading
             ? `Reading ${form.source}…`
-            : `${count(names.length, 'namespace')}, ${chosen.size} chosen`}
+            : `${count(names.length, 'namespace')}, ${chosen.size} selected`}
         </p>
         <Problem id="namespaces" text={problems.namespaces ?? problem} />
         <Problem id="exclude" text={problems.exclude} />
-        {available !== undefined && shown.length === 0 && <p class="empty">None has this in its name.</p>}
+        {available !== undefined && shown.length === 0 && (
+          <p class="empty">No namespace matches the search.</p>
+        )}
         {shown.map((name, i) => (
           <fieldset key={name} class="tree">
             <legend>
@@ -81,7 +83,7 @@ interface ProtectorsProps {
   readonly scenarios: readonly ScenarioObject[];
 }
 
-/** A namespace may be in several scenarios; whoever chooses it again should know. */
+/** Names the scenarios that already protect a namespace, because a namespace may be in several. */
 function Protectors({ name, source, scenarios }: ProtectorsProps) {
   const by = scenarios.filter(
     ({ spec }) => spec.source.region === source && spec.resources.namespaces.includes(name),

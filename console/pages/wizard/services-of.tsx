@@ -1,4 +1,5 @@
-/** What people would call the services of one namespace, each chosen until it is left out. */
+/** The workloads, custom resources and volumes of one namespace. Each is selected unless it is excluded. */
+import { firstFew } from '../../../src/domain/first-few.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { partsOf, shortName } from '../../parts/names.ts';
 import { Icon } from '../../parts/state.tsx';
@@ -15,7 +16,7 @@ interface Props {
 export function Services({ services, record, exclude, onExclude }: Props) {
   const isOut = leftOut(exclude);
   if (services.length === 0)
-    return <p class="quiet">Nothing runs here; what there is of objects is copied.</p>;
+    return <p class="quiet">This namespace has no workloads. Its other objects are replicated.</p>;
   return (
     <>
       {GROUPS.map((group) => {
@@ -33,7 +34,7 @@ export function Services({ services, record, exclude, onExclude }: Props) {
                 />
                 <span>
                   <bdi>{partsOf(id).name}</bdi> <span class="quiet">{partsOf(id).kind}</span>
-                  {isOut(id) && <Missed by={missing(record, id, isOut)} />}
+                  {isOut(id) && <ExclusionNote by={missing(record, id, isOut)} />}
                 </span>
               </label>
             ))}
@@ -44,15 +45,14 @@ export function Services({ services, record, exclude, onExclude }: Props) {
   );
 }
 
-/** Who goes on without what is left out. */
-export const Missed = ({ by }: { by: readonly string[] }) => (
+/** Names the objects that depend on an excluded one. */
+export const ExclusionNote = ({ by }: { by: readonly string[] }) => (
   <span class="reason">
     {by.length === 0 ? (
-      'left out'
+      'excluded'
     ) : (
       <>
-        <Icon mark="warn" /> left out: <bdi>{by.slice(0, 3).map(shortName).join(', ')}</bdi>
-        {by.length > 3 && ` and ${by.length - 3} more`} will miss it
+        <Icon mark="warn" /> excluded, but needed by <bdi>{firstFew(by.map(shortName), 3)}</bdi>
       </>
     )}
   </span>

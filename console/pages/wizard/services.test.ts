@@ -31,7 +31,7 @@ const graph = {
   ],
 };
 
-it('people choose workloads, volumes and what operators run; the rest comes along', () => {
+it('offers workloads, volumes and custom resources for selection', () => {
   const found = [...servicesIn(graph)].map(([namespace, services]) => [
     namespace,
     services.map(({ id, group }) => `${group}: ${id}`),
@@ -46,7 +46,7 @@ it('people choose workloads, volumes and what operators run; the rest comes alon
   ]);
 });
 
-it('what comes along says who needs it, of those that are not left out', () => {
+it('names the included object that needs each dependency', () => {
   const reasons = (...exclude: string[]) => supportIn(graph, (key) => exclude.includes(key))[0];
 
   expect(reasons()).toEqual({
@@ -58,7 +58,7 @@ it('what comes along says who needs it, of those that are not left out', () => {
   expect(reasons(web, api)).toEqual({ id: 'Secret/shop/password', others: 0 });
 });
 
-it('what goes on without something that it needs is named', () => {
+it('names the objects that depend on an excluded one', () => {
   expect(missing(graph, api, (key) => key === api)).toEqual([web]);
   expect(missing(graph, api, () => true)).toEqual([]);
 });

@@ -1,16 +1,16 @@
 /**
- * What of a graph people recognise as a service of theirs, and what only supports it: the first is chosen, the
- * second comes along. Pure.
+ * Splits a graph into the units that users select (workloads, custom resources and volumes) and the dependencies that
+ * are included with them. Pure.
  */
 import { grouped } from '../../../src/domain/graph/grouped.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { partsOf } from '../../parts/names.ts';
 
 export interface Service {
-  /** Of its unit. */
+  /** The ID of the unit. */
   readonly id: string;
   readonly group: Group;
-  /** What only it needs: it comes and goes with it. */
+  /** The objects of the unit, which are included or excluded together. */
   readonly objects: readonly string[];
 }
 export type Group = 'Workloads' | 'Custom resources' | 'Volumes';
@@ -18,14 +18,14 @@ export const GROUPS: readonly Group[] = ['Workloads', 'Custom resources', 'Volum
 
 export interface Support {
   readonly id: string;
-  /** The first that needs it, and the field that says so; absent when it is there for nothing that is known. */
+  /** The first object that needs it, and the referencing field. Absent if no known object needs it. */
   readonly by?: { readonly object: string; readonly field: string };
-  /** How many others need it as well. */
+  /** The number of other units that need it. */
   readonly others: number;
 }
 
 const WORKLOADS = new Set(['Deployment', 'StatefulSet', 'DaemonSet', 'CronJob', 'Job', 'ReplicaSet', 'Pod']);
-/** Groups that every cluster has: their other kinds support workloads. */
+/** The built-in API groups. Their kinds are dependencies, except for workloads. */
 const BUILT_IN = /^(apps|batch|autoscaling|policy|extensions|.*\.k8s\.io)$/;
 
 function groupOf(id: string): Group | undefined {
@@ -47,7 +47,7 @@ export function servicesIn({ units }: Pick<GraphRecord, 'units'>): ReadonlyMap<s
   return grouped(byName, ({ id }) => partsOf(id).namespace);
 }
 
-/** What comes along with the services that are not left out, with the reason. */
+/** The dependencies of the services that are not excluded, each with the reason for including it. */
 export function supportIn(
   { units, edges }: Pick<GraphRecord, 'units' | 'edges'>,
   isOut: (key: string) => boolean,
@@ -56,7 +56,7 @@ export function supportIn(
     edges.filter(({ from }) => !isOut(from)),
     ({ to }) => to,
   );
-  // What belongs to no namespace is copied only when something needs it.
+  // A cluster-scoped object is replicated only if something needs it.
   const isCopied = (id: string): boolean => partsOf(id).namespace !== '' || isOut(id) || users.has(id);
   return units
     .filter(({ id }) => groupOf(id) === undefined && !id.startsWith('Namespace/') && isCopied(id))
@@ -69,7 +69,7 @@ export function supportIn(
     });
 }
 
-/** Names of what goes on and needs something that is left out. */
+/** The included units that depend on the excluded unit `id`. */
 export function missing(
   { edges }: Pick<GraphRecord, 'edges'>,
   id: string,

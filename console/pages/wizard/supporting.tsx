@@ -1,16 +1,16 @@
-/** What comes along with the services, each with the first reason. */
+/** The dependencies that are included with the selection, each with the first reason. */
 import { count, shortName } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { leftOut, withObjects } from './exclusions.ts';
 import { missing, type Support, supportIn } from './services.ts';
-import { Missed } from './services-of.tsx';
-import type { Found } from './use-sight.ts';
+import { ExclusionNote } from './services-of.tsx';
+import type { PreviewResult } from './use-draft-preview.ts';
 
-/** Of a large selection; all of it is in the graph of the scenario. */
-const SHOWN = 200;
+/** The scenario's graph shows all of them. */
+const MAX_LISTED = 200;
 
 interface Props {
-  readonly found: Found | undefined;
+  readonly found: PreviewResult | undefined;
   readonly exclude: readonly string[];
   readonly onExclude: (exclude: readonly string[]) => void;
 }
@@ -18,8 +18,8 @@ interface Props {
 export function Supporting({ found, exclude, onExclude }: Props) {
   if (found === undefined)
     return (
-      <Section id="support" title="Copied with them">
-        <p class="empty">Choose a namespace: what it needs is found and listed here, with the reason.</p>
+      <Section id="support" title="Included dependencies">
+        <p class="empty">Select a namespace to see its dependencies and why each is included.</p>
       </Section>
     );
   const { record } = found;
@@ -29,29 +29,35 @@ export function Supporting({ found, exclude, onExclude }: Props) {
   return (
     <Section
       id="support"
-      title="Copied with them"
+      title="Included dependencies"
       aside={<span class="quiet">{count(all.length, 'resource')}</span>}
     >
       <ul class="found">
-        {all.slice(0, SHOWN).map((one) => (
-          <li key={one.id}>
+        {all.slice(0, MAX_LISTED).map((dependency) => (
+          <li key={dependency.id}>
             <label class="choice-row">
               <input
                 type="checkbox"
-                checked={!isOut(one.id)}
+                checked={!isOut(dependency.id)}
                 onChange={(event) =>
-                  onExclude(withObjects(exclude, objects.get(one.id) ?? [], !event.currentTarget.checked))
+                  onExclude(
+                    withObjects(exclude, objects.get(dependency.id) ?? [], !event.currentTarget.checked),
+                  )
                 }
               />
               <span>
-                <bdi>{shortName(one.id)}</bdi>{' '}
-                {isOut(one.id) ? <Missed by={missing(record, one.id, isOut)} /> : <Reason of={one} />}
+                <bdi>{shortName(dependency.id)}</bdi>{' '}
+                {isOut(dependency.id) ? (
+                  <ExclusionNote by={missing(record, dependency.id, isOut)} />
+                ) : (
+                  <Reason of={dependency} />
+                )}
               </span>
             </label>
           </li>
         ))}
       </ul>
-      {all.length > SHOWN && <p class="quiet">And {all.length - SHOWN} more.</p>}
+      {all.length > MAX_LISTED && <p class="quiet">And {all.length - MAX_LISTED} more.</p>}
     </Section>
   );
 }
@@ -59,7 +65,7 @@ export function Supporting({ found, exclude, onExclude }: Props) {
 const Reason = ({ of: { by, others } }: { of: Support }) => (
   <span class="reason">
     {by === undefined ? (
-      'is in a chosen namespace'
+      'is in a selected namespace'
     ) : (
       <>
         needed by <bdi>{shortName(by.object)}</bdi>

@@ -1,10 +1,10 @@
-/** Makes the scenario, or changes it, and goes to its page; or says why the API server refused that. */
+/** Creates or updates the scenario and opens its page, or reports why the API server refused it. */
 import { useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
 import { scenarioHref } from '../../route.ts';
-import { type Form, formOf, patchOf, wishOf } from './form.ts';
+import { type Form, formOf, formSpecOf, patchOf } from './form.ts';
 
 export interface Save {
   readonly isSaving: boolean;
@@ -22,8 +22,8 @@ export function useSave(before: ScenarioObject | undefined): Save {
     setRefusal(undefined);
     try {
       await (before === undefined
-        ? scenarios.create(namespace, name, wishOf(form))
-        : scenarios.change(namespace, name, patchOf(wishOf(formOf(before)), wishOf(form))));
+        ? scenarios.create(namespace, name, formSpecOf(form))
+        : scenarios.change(namespace, name, patchOf(formSpecOf(formOf(before)), formSpecOf(form))));
       location.hash = scenarioHref(form);
     } catch (error) {
       setRefusal(messageOf(error));

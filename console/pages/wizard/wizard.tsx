@@ -1,46 +1,48 @@
-/** Protects something new, or changes what is protected, in three steps. */
+/** The three-step wizard that creates or edits a scenario. */
 import type { ComponentChildren } from 'preact';
 import { useEffect, useState } from 'preact/hooks';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import { Button } from '../../parts/button.tsx';
-import { withStop } from '../../parts/names.ts';
+import { formatMessage } from '../../parts/names.ts';
 import { Title } from '../../parts/section.tsx';
 import { scenarioHref } from '../../route.ts';
 import { emptyForm, type Field, type Form, formOf, problemsOf } from './form.ts';
 import { Objectives } from './objectives.tsx';
 import { Review } from './review.tsx';
 import { Selection } from './selection.tsx';
-import { useLook } from './use-look.ts';
 import { useSave } from './use-save.ts';
+import { useSourcePreview } from './use-source-preview.ts';
 
 interface Step {
   readonly title: string;
-  /** What is filled in here. */
+  /** The form fields of this step. */
   readonly fields: readonly Field[];
 }
 const STEPS: readonly Step[] = [
   { title: 'Objectives and regions', fields: ['rpo', 'rto', 'source', 'recovery', 'namespace'] },
-  { title: 'What is protected', fields: ['namespaces', 'exclude'] },
+  { title: 'Resources', fields: ['namespaces', 'exclude'] },
   { title: 'Review', fields: ['name'] },
 ];
 const DEPTHS = ['nothing', 'services', 'whole'] as const;
 const LAST = STEPS.length - 1;
 
-/** @param scenario that is changed; none for a new one */
+/** @param scenario the scenario to edit; omit it to create one */
 export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   const world = useWorld();
-  const { whyNot } = useLive();
-  // As it was when this began: what others change meanwhile is not undone.
+  const { whyDisabled } = useLive();
+  // Fixed when the wizard opens, so that saving does not undo concurrent changes.
   const [before] = useState(scenario);
-  const home = before?.namespace ?? world.session?.namespace ?? '';
-  const [form, setForm] = useState<Form>(() => (before === undefined ? emptyForm(home) : formOf(before)));
+  const defaultNamespace = before?.namespace ?? world.session?.namespace ?? '';
+  const [form, setForm] = useState<Form>(() =>
+    before === undefined ? emptyForm(defaultNamespace) : formOf(before),
+  );
   const [step, setStep] = useState(0);
   const [isTried, setTried] = useState(false);
-  const look = useLook(form, before?.spec, DEPTHS[step] ?? 'nothing');
+  const sourcePreview = useSourcePreview(form, before?.spec, DEPTHS[step] ?? 'nothing');
   const { save, isSaving, refusal } = useSave(before);
   const all = problemsOf(form, before === undefined ? world.scenarios : []);
-  const wrong = STEPS[step]?.fields.find((field) => all[field] !== undefined);
+  const invalidField = STEPS[step]?.fields.find((field) => all[field] !== undefined);
   const go = (to: number): void => {
     setTried(false);
     setStep(to);
@@ -48,14 +50,18 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   const next = (event: Event): void => {
     event.preventDefault();
     setTried(true);
-    if (wrong !== undefined) return document.getElementById(wrong)?.focus();
+    if (invalidField !== undefined) return document.getElementById(invalidField)?.focus();
     if (step === LAST) return save(form);
     if (step === LAST - 1 && form.name === '') setForm({ ...form, name: form.namespaces[0] ?? '' });
     go(step + 1);
   };
-  const rights = form.namespace === home && home !== '' ? whyNot(home, 'create DRScenarios') : undefined;
-  const unread = look.problem ?? (look.isLooking ? 'The source is being read.' : undefined);
-  const not = isSaving ? 'It is being saved.' : (rights ?? (step === LAST ? unread : undefined));
+  const denial =
+    form.namespace === defaultNamespace && defaultNamespace !== ''
+      ? whyDisabled(defaultNamespace, 'create DRScenarios')
+      : undefined;
+  const previewBlocker =
+    sourcePreview.problem ?? (sourcePreview.isLoading ? 'Reading the source region…' : undefined);
+  const disabledReason = isSaving ? 'Saving…' : (denial ?? (step === LAST ? previewBlocker : undefined));
   const common = {
     form,
     onForm: (changes: Partial<Form>) => setForm((now) => ({ ...now, ...changes })),
@@ -63,18 +69,18 @@ export function Wizard({ scenario }: { scenario?: ScenarioObject }) {
   };
   return (
     <form class="wizard" onSubmit={next} noValidate>
-      <Head step={step}>{before === undefined ? 'New scenario' : `Change ${before.name}`}</Head>
+      <Head step={step}>{before === undefined ? 'New scenario' : `Edit ${before.name}`}</Head>
       {step === 0 && <Objectives {...common} regions={world.regions} isNew={before === undefined} />}
-      {step === 1 && <Selection {...common} look={look} scenarios={world.scenarios} />}
-      {step === LAST && <Review {...common} look={look} before={before} world={world} />}
+      {step === 1 && <Selection {...common} sourcePreview={sourcePreview} scenarios={world.scenarios} />}
+      {step === LAST && <Review {...common} sourcePreview={sourcePreview} before={before} world={world} />}
       {refusal !== undefined && (
         <p class="error" role="alert">
-          <bdi>{withStop(refusal)}</bdi>
+          <bdi>{formatMessage(refusal)}</bdi>
         </p>
       )}
       <footer class="buttons">
         {step > 0 && <Button onClick={() => go(step - 1)}>Back</Button>}
-        <Button type="submit" look="main" not={not} onClick={next}>
+        <Button type="submit" variant="main" disabledReason={disabledReason} onClick={next}>
           {step < LAST ? 'Next' : before === undefined ? 'Start protecting' : 'Save'}
         </Button>
         <a class="button plain" href={before === undefined ? '#/' : scenarioHref(before)}>

@@ -1,54 +1,61 @@
 /**
- * Where a request to a console in a cluster is to go. The pages are the same for everybody and hold nothing, so
- * anybody may have them. What leads to the API server is for the console's own pages, and programs, with a token.
+ * Decides how the in-cluster console handles a request. The static pages contain no data and are public. Requests
+ * to the API server need a token, and must come from the console's own pages or from a non-browser client.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { isForPrograms, type Question, splitUrl } from '../routes.ts';
 import { callerOf } from './token.ts';
 
 export type Gate =
-  /** On to the pages and the API server. */
+  /** Continue to the pages or the API server. */
   | { readonly kind: 'open' }
-  /** Kubernetes asks whether the process is alive. */
+  /** The liveness probe. */
   | { readonly kind: 'alive' }
   | { readonly kind: 'log-in-page' }
-  /** Somebody has filled in the page. */
+  /** The login form was submitted. */
   | { readonly kind: 'log-in' }
   | { readonly kind: 'log-out' }
-  /** The log-in page comes first. */
+  /** Redirect to the login page. */
   | { readonly kind: 'to-log-in' }
   | { readonly kind: 'refused'; readonly status: 401 | 403; readonly message: string };
 
 export const LOG_IN = '/log-in';
 
-export function gateOf(question: Question): Gate {
-  const { method = '', url = '', headers } = question;
+export function gateOf(request: Question): Gate {
+  const { method = '', url = '', headers } = request;
   const { path } = splitUrl(url);
-  const stranger = strangerIn(headers);
+  const crossOrigin = crossOriginReason(headers);
   if (path === '/healthz') return { kind: 'alive' };
-  if (isForPrograms(url)) return stranger === undefined ? gateToCluster(question) : refused(403, stranger);
+  if (isForPrograms(url))
+    return crossOrigin === undefined ? decideApiAccess(request) : refused(403, crossOrigin);
   if (path === LOG_IN && method === 'POST')
-    return stranger === undefined ? { kind: 'log-in' } : refused(403, stranger);
+    return crossOrigin === undefined ? { kind: 'log-in' } : refused(403, crossOrigin);
   if (path === LOG_IN) return { kind: 'log-in-page' };
-  // When a link of another site leads here, browsers keep the cookie to themselves: then the page asks who it is for.
-  const mustLogIn = path === '/' && stranger === undefined && callerOf(headers) === undefined;
+  // Browsers omit the cookie after a cross-site link. In that case the page loads and checks the session itself.
+  const mustLogIn = path === '/' && crossOrigin === undefined && callerOf(headers) === undefined;
   return { kind: mustLogIn ? 'to-log-in' : 'open' };
 }
 
 const refused = (status: 401 | 403, message: string): Gate => ({ kind: 'refused', status, message });
 
-function gateToCluster({ method = '', url = '', headers }: Question): Gate {
-  // Forms cannot send it, and scripts of other origins would have to ask first.
+function decideApiAccess({ method = '', url = '', headers }: Question): Gate {
+  // CSRF protection: a form cannot send this header, and a cross-origin script would need a preflight.
   const writes = method !== 'GET' && method !== 'HEAD';
   if (writes && headers['x-antipode'] !== 'console') return refused(403, 'The header x-antipode is missing.');
-  if (callerOf(headers) === undefined) return refused(401, 'Log in, or send a token of this cluster.');
+  if (callerOf(headers) === undefined)
+    return refused(401, 'Log in, or send a bearer token for this cluster.');
   return { kind: method === 'DELETE' && splitUrl(url).path === '/api/session' ? 'log-out' : 'open' };
 }
 
-/** Why this was not asked for by a page of this address, or by somebody who typed it. */
-function strangerIn({ host, origin, 'sec-fetch-site': site }: IncomingHttpHeaders): string | undefined {
-  if (site !== undefined && site !== 'same-origin' && site !== 'none') return 'Another page has led here.';
+/** Why the request counts as cross-origin. Undefined if it comes from this origin or from the address bar. */
+function crossOriginReason({
+  host,
+  origin,
+  'sec-fetch-site': site,
+}: IncomingHttpHeaders): string | undefined {
+  if (site !== undefined && site !== 'same-origin' && site !== 'none')
+    return 'Navigation from another site is not allowed.';
   if (origin === undefined) return undefined;
   const isOwn = URL.canParse(origin) && new URL(origin).host === host;
-  return isOwn ? undefined : 'Another page has asked for this.';
+  return isOwn ? undefined : 'Requests from another site are not allowed.';
 }

@@ -12,7 +12,7 @@ afterEach(async () => {
   for (const close of running.splice(0)) await close();
 });
 
-/** Before an API server that knows users by their tokens. */
+/** Starts the console in front of a fake API server that maps tokens to users. */
 async function start(users: Readonly<Record<string, string>>) {
   const seen: { readonly token: string; readonly url: string; readonly headers: IncomingHttpHeaders }[] = [];
   const { port, lose, close } = await startClusterConsole({
@@ -42,7 +42,7 @@ async function start(users: Readonly<Record<string, string>>) {
 const withCookie = (token: string) => ({ headers: { cookie: `__Host-antipode-token=${token}` } });
 
 describe('a console in a cluster', () => {
-  it('asks with the token of the person who asks, and with nothing else of their browser', async () => {
+  it('forwards the token of the user and no other browser header', async () => {
     const { ask, seen } = await start({ one: 'ann', two: 'bob' });
 
     for (const token of ['one', 'two', 'one']) await ask(SCENARIOS, withCookie(token));
@@ -56,7 +56,7 @@ describe('a console in a cluster', () => {
     );
   });
 
-  it('asks nothing for somebody without a token', async () => {
+  it('forwards nothing without a token', async () => {
     const { ask, seen } = await start({});
 
     expect(await ask(SCENARIOS)).toMatchObject({ status: 401, text: expect.stringContaining('Log in') });
@@ -64,7 +64,7 @@ describe('a console in a cluster', () => {
     expect(seen).toEqual([]);
   });
 
-  it('says who somebody is and where they work', async () => {
+  it('reports the user and the default namespace', async () => {
     const { ask } = await start({ one: 'ann', two: 'system:serviceaccount:team-a:viewer' });
     const session = async (headers: NonNullable<Asked['headers']>) => {
       const { text } = await ask('/api/session', { headers });
@@ -84,7 +84,7 @@ describe('a console in a cluster', () => {
     expect(await ask('/api/session', withCookie('old'))).toMatchObject({ status: 401 });
   });
 
-  it('forgets who logs out', async () => {
+  it('clears the cookies on logout', async () => {
     const { ask } = await start({ one: 'ann' });
     const headers = { ...withCookie('one').headers, 'x-antipode': 'console' };
 
@@ -98,7 +98,7 @@ describe('a console in a cluster', () => {
 });
 
 describe('the log-in page', () => {
-  it('gives a token that the cluster knows to the browser', async () => {
+  it('stores a valid token in a cookie', async () => {
     const { logIn } = await start({ one: 'ann' });
 
     const { status, headers } = await logIn({ token: 'one', namespace: 'shop' });
@@ -111,12 +111,12 @@ describe('the log-in page', () => {
   });
 
   it.each<[string, Record<string, string>, Asked['headers'], number, string]>([
-    ['of nobody', { token: 'two' }, {}, 401, 'not accepted'],
-    ['that is none', { token: 'a:b' }, {}, 400, 'no token'],
-    ['with a namespace that is none', { token: 'one', namespace: '"><b>' }, {}, 400, '&quot;&gt;&lt;b&gt;'],
+    ['that is unknown', { token: 'two' }, {}, 401, 'not accepted'],
+    ['that is malformed', { token: 'a:b' }, {}, 400, 'not a valid token'],
+    ['with an invalid namespace', { token: 'one', namespace: '"><b>' }, {}, 400, '&quot;&gt;&lt;b&gt;'],
     ['without encryption', { token: 'one' }, { origin: `http://${HOST}` }, 400, 'not encrypted'],
-    ['that another page sends', { token: 'one' }, { origin: 'https://evil.example' }, 403, 'Another page'],
-  ])('keeps no token %s, and says why', async (_, form, more, status, words) => {
+    ['from another origin', { token: 'one' }, { origin: 'https://evil.example' }, 403, 'another site'],
+  ])('refuses a token %s, and explains why', async (_, form, more, status, words) => {
     const { logIn } = await start({ one: 'ann' });
 
     const answer = await logIn(form, more);
@@ -125,17 +125,17 @@ describe('the log-in page', () => {
     expect(answer.headers['set-cookie']).toBeUndefined();
   });
 
-  it('says that the API server does not answer', async () => {
+  it('reports that the API server is unreachable', async () => {
     const { logIn, lose } = await start({ one: 'ann' });
     await lose();
 
     expect(await logIn({ token: 'one' })).toMatchObject({
       status: 502,
-      text: expect.stringContaining('The cluster does not say who you are'),
+      text: expect.stringContaining('The cluster could not verify your identity'),
     });
   });
 
-  it('says why somebody sees it again, and leads who is known to the pages', async () => {
+  it('reports an expired token, and redirects a logged-in user', async () => {
     const { ask } = await start({ one: 'ann' });
 
     expect(await ask('/log-in', withCookie('old'))).toMatchObject({
@@ -148,7 +148,7 @@ describe('the log-in page', () => {
     });
   });
 
-  it('asks whom a proxy logs in for a namespace only', async () => {
+  it('asks only for a namespace behind an authenticating proxy', async () => {
     const { ask, logIn } = await start({ one: 'ann' });
     const headers = { authorization: 'Bearer one' };
 
@@ -160,13 +160,13 @@ describe('the log-in page', () => {
     expect(chosen.headers['set-cookie']).toEqual([expect.stringContaining('__Host-antipode-namespace=shop')]);
   });
 
-  it('asks for nothing where the token of a proxy is not accepted', async () => {
+  it('shows no form if the token of the proxy is rejected', async () => {
     const { ask } = await start({ one: 'ann' });
 
     const { status, text } = await ask('/log-in', { headers: { authorization: 'Bearer old' } });
 
     expect(status).toBe(401);
-    expect(text).toContain('A proxy in front');
+    expect(text).toContain('authenticating proxy');
     expect(text).not.toContain('<form');
   });
 });

@@ -1,6 +1,6 @@
 /**
- * A console for everybody who has a token of its cluster. It has no rights and keeps nothing: each request to the
- * API server carries the token of the person who asks, over connections that carry none.
+ * The request handler of the in-cluster console. It has no RBAC permissions and no state: each request to the API
+ * server carries the user's token, over connections that have no credentials of their own.
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../../kube/transport.ts';
@@ -13,44 +13,44 @@ import { logIn, sendLogIn, showLogIn } from './log-in.ts';
 import { type Caller, callerOf, cookieFor, namespaceOf } from './token.ts';
 import { namespaceOfAccount, whoIs, withToken } from './who.ts';
 
-/** Four for each browser in which it is open. */
-const MOST_WATCHES = 1000;
+/** Each browser opens four. */
+const MAX_WATCHES = 1000;
 
 export interface ClusterConsoleParts {
-  /** Without credentials. */
+  /** A transport without credentials. */
   readonly transport: Pick<Transport, 'relay' | 'pass'>;
   readonly readPage: ReadPage;
-  /** Of Antipode. */
+  /** The version of Antipode. */
   readonly version: string;
 }
 
 export function createClusterHandler(parts: ClusterConsoleParts): Handler {
   const { transport, readPage } = parts;
   const open = createHandler({
-    // The gate has decided.
+    // The request has already passed the access check below.
     guard: () => ({ kind: 'allowed' }),
     connectionOf: (request) => {
       const { token } = knownCaller(request);
-      return { relay: (asked, signal) => transport.relay(withToken(asked, token), signal) };
+      return { relay: (apiRequest, signal) => transport.relay(withToken(apiRequest, token), signal) };
     },
     sessionOf: (request) => sessionOf(request, parts),
     readPage,
-    mostWatches: MOST_WATCHES,
+    mostWatches: MAX_WATCHES,
   });
   return (request, response) => {
-    const gate = gateOf(request);
-    if (gate.kind === 'open') return open(request, response);
-    answeredBy(() => answerAt(gate, request, response, transport))(request, response);
+    const decision = gateOf(request);
+    if (decision.kind === 'open') return open(request, response);
+    answeredBy(() => respondTo(decision, request, response, transport))(request, response);
   };
 }
 
-async function answerAt(
-  gate: Exclude<Gate, { kind: 'open' }>,
+async function respondTo(
+  decision: Exclude<Gate, { kind: 'open' }>,
   request: IncomingMessage,
   response: ServerResponse,
   transport: Pick<Transport, 'pass'>,
 ): Promise<void> {
-  switch (gate.kind) {
+  switch (decision.kind) {
     case 'alive':
       return void response.writeHead(200, { 'content-type': 'text/plain' }).end('ok\n');
     case 'to-log-in':
@@ -65,7 +65,7 @@ async function answerAt(
       return sendJson(response, 200, {});
     }
     case 'refused': {
-      const { status, message } = gate;
+      const { status, message } = decision;
       return isForPrograms(request.url ?? '')
         ? sendJson(response, status, { message })
         : sendLogIn(response, status, { problem: message });
@@ -89,6 +89,6 @@ async function sessionOf(
 
 function knownCaller({ headers }: IncomingMessage): Caller {
   const caller = callerOf(headers);
-  if (caller === undefined) throw new Error('somebody without a token has passed the gate');
+  if (caller === undefined) throw new Error('a request without a token passed the access check');
   return caller;
 }

@@ -1,14 +1,14 @@
-/** The page that asks for a token. It works without scripts, and has the looks of the console. */
+/** Renders the login page. It works without scripts and uses the console's stylesheet. */
 import { html, type Markup, toText } from '../../report/page/markup.ts';
 
 export interface LogInPage {
-  /** Why somebody sees it who has asked for something else. */
+  /** The error to show above the form. */
   readonly problem?: string | undefined;
-  /** Of somebody whom a proxy has logged in: they only choose a namespace. */
+  /** The name of a user who is authenticated by a proxy, and therefore only chooses a namespace. */
   readonly name?: string | undefined;
-  /** Nothing that could be entered would help. */
+  /** Hides the form, because no input could fix the problem. */
   readonly isHelpless?: boolean;
-  /** As it was typed. */
+  /** The namespace as the user typed it. */
   readonly namespace?: string | undefined;
 }
 
@@ -36,20 +36,20 @@ export function logInPage({ problem, name, isHelpless = false, namespace = '' }:
   return toText(page);
 }
 
-/** It leads to the address that the browser shows, so what is behind its `#` is where somebody comes out. */
+/** The form posts to the current URL, so the hash is preserved across the login. */
 const form = (name: string | undefined, namespace: string): Markup => html`<form method="post">
         ${name === undefined ? tokenField : html`<p>You are logged in as <bdi>${name}</bdi>.</p>`}
         <label for="namespace">Namespace</label>
         <input id="namespace" name="namespace" value="${namespace}" autocomplete="off" autocapitalize="none" spellcheck="false" aria-describedby="about-namespace">
-        <p class="note" id="about-namespace">Needed if you may see one namespace, and not the whole cluster.</p>
+        <p class="note" id="about-namespace">Required if you have access to one namespace only.</p>
         <button class="button main">${name === undefined ? 'Log in' : 'Show'}</button>
       </form>`;
 
-const tokenField = html`<p>The console has no rights of its own. It asks the cluster with your token, so you see and do here what you may.</p>
-        <label for="token">Token of this cluster</label>
+const tokenField = html`<p>The console has no permissions of its own. It uses your token, so your RBAC permissions apply.</p>
+        <label for="token">Token for this cluster</label>
         <input id="token" name="token" type="password" required autocomplete="off" aria-describedby="about-token">
         <div class="note" id="about-token">
-          <p>Of a ServiceAccount, for eight hours:</p>
+          <p>To create a ServiceAccount token that is valid for eight hours:</p>
           <pre><code>kubectl create token NAME -n NAMESPACE --duration=8h</code></pre>
-          <p>Where you log in to the cluster with OIDC: your ID token. This browser keeps it until it is closed.</p>
+          <p>If the cluster uses OIDC, enter your ID token. The token is stored until you close the browser.</p>
         </div>`;

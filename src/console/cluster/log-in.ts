@@ -1,4 +1,4 @@
-/** Logs people in: asks the cluster whose token it is, and gives it to their browser to keep. */
+/** Handles the login: validates a token against the API server and stores it in a cookie. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../../kube/transport.ts';
 import { allowForms } from '../answers.ts';
@@ -7,32 +7,32 @@ import { type LogInPage, logInPage } from './log-in-page.ts';
 import { callerOf, cookieFor, enteredNamespace, enteredToken, isLocal, namespaceOf } from './token.ts';
 import { type Who, whoIs } from './who.ts';
 
-type Asks = Pick<Transport, 'pass'>;
+type AuthTransport = Pick<Transport, 'pass'>;
 
 const NOT_ENCRYPTED =
-  'You are not logged in: this address is not encrypted, and browsers would not keep your token. Open the console with https://, or at localhost over a forwarded port.';
+  'Login failed: this connection is not encrypted, so the browser would not store your token. Open the console over https://, or on localhost through a port-forward.';
 
-/** Somebody has come to the page, or was sent there because their token is not accepted any more. */
+/** Serves the login page, which a user opens directly or is redirected to when the token is no longer valid. */
 export async function showLogIn(
   { headers }: IncomingMessage,
   response: ServerResponse,
-  transport: Asks,
+  transport: AuthTransport,
 ): Promise<void> {
   const caller = callerOf(headers);
   const namespace = namespaceOf(headers) ?? '';
   if (caller === undefined) return sendLogIn(response, 200, { namespace });
-  const who = await whoIs(caller.token, transport);
+  const identity = await whoIs(caller.token, transport);
   const isProxied = caller.by === 'header';
-  if (who.kind !== 'known') return refuse(response, who, { namespace, isProxied });
-  if (isProxied) return sendLogIn(response, 200, { name: who.name, namespace });
+  if (identity.kind !== 'known') return refuse(response, identity, { namespace, isProxied });
+  if (isProxied) return sendLogIn(response, 200, { name: identity.name, namespace });
   response.writeHead(303, { location: '/' }).end();
 }
 
-/** Somebody has filled in the page. Whom a proxy logs in has only chosen a namespace. */
+/** Handles the submitted form. Behind an authenticating proxy, it contains only a namespace. */
 export async function logIn(
   request: IncomingMessage,
   response: ServerResponse,
-  transport: Asks,
+  transport: AuthTransport,
 ): Promise<void> {
   const { headers } = request;
   const { host = '', origin = '' } = headers;
@@ -47,10 +47,10 @@ export async function logIn(
     ? ({ kind: 'entered', value: caller.token } as const)
     : enteredToken(form.get('token') ?? '');
   if (token.kind === 'wrong') return wrong(token.message);
-  const who = await whoIs(token.value, transport);
-  if (who.kind !== 'known') return refuse(response, who, { namespace: typed, isProxied });
+  const identity = await whoIs(token.value, transport);
+  if (identity.kind !== 'known') return refuse(response, identity, { namespace: typed, isProxied });
   const namespace = enteredNamespace(typed);
-  if (namespace.kind === 'wrong') return wrong(namespace.message, isProxied ? who.name : undefined);
+  if (namespace.kind === 'wrong') return wrong(namespace.message, isProxied ? identity.name : undefined);
   const cookies = [
     cookieFor('namespace', namespace.value, host),
     ...(isProxied ? [] : [cookieFor('token', token.value, host)]),
@@ -60,15 +60,15 @@ export async function logIn(
 
 function refuse(
   response: ServerResponse,
-  who: Exclude<Who, { kind: 'known' }>,
+  identity: Exclude<Who, { kind: 'known' }>,
   { namespace, isProxied }: { readonly namespace: string; readonly isProxied: boolean },
 ): void {
-  if (who.kind === 'unanswered') {
-    const problem = `The cluster does not say who you are (${who.message}). Try again.`;
+  if (identity.kind === 'unanswered') {
+    const problem = `The cluster could not verify your identity (${identity.message}). Try again.`;
     return sendLogIn(response, 502, { problem, namespace });
   }
-  const whose = isProxied ? 'A proxy in front of the console logs you in, but its token' : 'Your token';
-  const problem = `${whose} is not accepted: it has expired, or is not of this cluster.`;
+  const whose = isProxied ? 'The token from the authenticating proxy' : 'Your token';
+  const problem = `${whose} is not accepted: it has expired, or belongs to another cluster.`;
   sendLogIn(response, 401, { problem, namespace, isHelpless: isProxied });
 }
 

@@ -4,30 +4,34 @@ import { callerOf, cookieFor, enteredNamespace, enteredToken, namespaceOf } from
 const HOST = 'console.example';
 const FORWARDED = 'localhost:8080';
 
-describe('whose token a request has', () => {
+describe('the token of a request', () => {
   it.each<[string, Parameters<typeof callerOf>[0], ReturnType<typeof callerOf>]>([
     [
-      'that of a proxy before that of the browser',
+      'the header rather than the cookie',
       { host: HOST, authorization: 'Bearer a.b-c_d', cookie: '__Host-antipode-token=x' },
       { token: 'a.b-c_d', by: 'header' },
     ],
+    ['the cookie', { host: HOST, cookie: 'a=1; __Host-antipode-token=x' }, { token: 'x', by: 'cookie' }],
     [
-      'that of the browser',
-      { host: HOST, cookie: 'a=1; __Host-antipode-token=x' },
-      { token: 'x', by: 'cookie' },
-    ],
-    [
-      'that of the browser where a proxy asks for a password',
+      'the cookie if the header has Basic authentication',
       { host: HOST, authorization: 'Basic YTpi', cookie: '__Host-antipode-token=x' },
       { token: 'x', by: 'cookie' },
     ],
     ['none', { host: HOST }, undefined],
-    ['none, when it was forgotten', { host: HOST, cookie: '__Host-antipode-token=' }, undefined],
-    ['none, when it could be no header', { host: HOST, authorization: 'Bearer a\u00e9' }, undefined],
-    ['none of an address without encryption', { host: HOST, cookie: 'antipode-token-80=x' }, undefined],
-    ['none of another forwarded port', { host: FORWARDED, cookie: 'antipode-token-8081=x' }, undefined],
+    ['absent if the cookie was cleared', { host: HOST, cookie: '__Host-antipode-token=' }, undefined],
+    ['absent if it has invalid characters', { host: HOST, authorization: 'Bearer a\u00e9' }, undefined],
     [
-      'that of its own port',
+      'absent if the cookie lacks the __Host- prefix',
+      { host: HOST, cookie: 'antipode-token-80=x' },
+      undefined,
+    ],
+    [
+      'absent if the cookie is for another port',
+      { host: FORWARDED, cookie: 'antipode-token-8081=x' },
+      undefined,
+    ],
+    [
+      'the cookie for its own port',
       { host: FORWARDED, cookie: 'antipode-token-8080=x' },
       { token: 'x', by: 'cookie' },
     ],
@@ -35,7 +39,7 @@ describe('whose token a request has', () => {
     expect(callerOf(headers)).toEqual(caller);
   });
 
-  it.each([HOST, FORWARDED, '127.0.0.1', '[::1]:80'])('is what a cookie for %s keeps', (host) => {
+  it.each([HOST, FORWARDED, '127.0.0.1', '[::1]:80'])('is read back from the cookie for %s', (host) => {
     const [cookie = ''] = cookieFor('token', 'x', host).split(';');
 
     expect(callerOf({ host, cookie })).toEqual({ token: 'x', by: 'cookie' });
@@ -49,40 +53,40 @@ describe('a cookie', () => {
     );
   });
 
-  it('needs no encryption on this machine, but on one whose name only looks like it', () => {
+  it('is Secure except on localhost itself', () => {
     expect(cookieFor('token', 'x', FORWARDED)).not.toContain('Secure');
     expect(cookieFor('token', 'x', 'localhost.example:80')).toContain('Secure');
   });
 
-  it('is forgotten when nothing is to be kept', () => {
+  it('is deleted by an empty value', () => {
     expect(cookieFor('namespace', '', HOST)).toContain('; Max-Age=0');
   });
 
-  it('names a namespace, or counts for nothing', () => {
+  it('is ignored unless it holds a valid namespace', () => {
     const kept = (value: string) => namespaceOf({ host: HOST, cookie: `__Host-antipode-namespace=${value}` });
 
     expect([kept('team-a'), kept('../x'), kept('')]).toEqual(['team-a', undefined, undefined]);
   });
 });
 
-describe('what somebody enters', () => {
+describe('login input', () => {
   it.each([
     ['abc.def', 'abc.def'],
     ['  Bearer abc\n  def==\n', 'abcdef=='],
-  ])('is a token as it was pasted: %j', (text, value) => {
+  ])('accepts a pasted token: %j', (text, value) => {
     expect(enteredToken(text)).toEqual({ kind: 'entered', value });
   });
 
   it.each([
     ['', /Enter/],
-    ['apiVersion: v1', /no token/],
-    ['<b>', /no token/],
+    ['apiVersion: v1', /not a valid token/],
+    ['<b>', /not a valid token/],
     ['x'.repeat(4000), /4000 characters/],
-  ])('is refused in words: %.20s', (text, message) => {
+  ])('refuses an invalid token with a message: %.20s', (text, message) => {
     expect(enteredToken(text)).toEqual({ kind: 'wrong', message: expect.stringMatching(message) });
   });
 
-  it('may be no namespace, but none that cannot be', () => {
+  it('accepts an empty namespace, but not an invalid one', () => {
     expect([' ', 'team-a ', 'Team', 'a/b', '-a'].map((text) => enteredNamespace(text).kind)).toEqual([
       'entered',
       'entered',

@@ -1,6 +1,6 @@
 /**
- * With whose token a request asks: that of its header, which a proxy in front has put there, else that of a cookie,
- * which the log-in page has made. Nothing else keeps tokens, so every replica knows everybody.
+ * Finds the token of a request: in the Authorization header that a proxy has set, or else in the cookie from the login
+ * page. The server stores no tokens, so any replica can serve any user.
  */
 import type { IncomingHttpHeaders } from 'node:http';
 import { cookieOf } from '../cookies.ts';
@@ -10,45 +10,45 @@ export interface Caller {
   readonly by: 'header' | 'cookie';
 }
 
-/** As RFC 6750 has them; nothing else may come into a header. */
+/** The token syntax of RFC 6750. Nothing else may be copied into a header. */
 const TOKEN = /^[\w.~+/-]+=*$/;
 const NAMESPACE = /^[a-z0-9]([-a-z0-9]{0,61}[a-z0-9])?$/;
-/** Browsers keep no cookie of more than 4096 characters with its name and what is said about it. */
-const LONGEST_TOKEN = 3950;
+/** Browsers limit a cookie to 4096 characters, including its name and attributes. */
+const MAX_TOKEN_LENGTH = 3950;
 
 type Headers = Pick<IncomingHttpHeaders, 'authorization' | 'cookie' | 'host'>;
-type Kept = 'token' | 'namespace';
+type CookieKind = 'token' | 'namespace';
 
 export function callerOf({ authorization = '', cookie = '', host = '' }: Headers): Caller | undefined {
   const [, given = ''] = /^Bearer +(\S+)$/i.exec(authorization.trim()) ?? [];
   if (TOKEN.test(given)) return { token: given, by: 'header' };
-  const kept = cookieOf(cookie, cookieName('token', host));
-  return TOKEN.test(kept) ? { token: kept, by: 'cookie' } : undefined;
+  const cookieValue = cookieOf(cookie, cookieName('token', host));
+  return TOKEN.test(cookieValue) ? { token: cookieValue, by: 'cookie' } : undefined;
 }
 
-/** The namespace that somebody has asked for. */
+/** The namespace that the user chose at login. */
 export function namespaceOf({ cookie = '', host = '' }: Headers): string | undefined {
-  const kept = cookieOf(cookie, cookieName('namespace', host));
-  return NAMESPACE.test(kept) ? kept : undefined;
+  const cookieValue = cookieOf(cookie, cookieName('namespace', host));
+  return NAMESPACE.test(cookieValue) ? cookieValue : undefined;
 }
 
-/** On this machine, to which somebody has forwarded a port. */
+/** Whether the console is reached on localhost, through a port-forward. */
 export const isLocal = (host: string): boolean => /^(localhost|127\.0\.0\.1|\[::1\])(:\d+)?$/.test(host);
 
 /**
- * The prefix keeps other servers of a domain from setting it. On this machine the consoles of several clusters
- * differ in their port only, which browsers do not part cookies by.
+ * The `__Host-` prefix stops other servers in the domain from setting the cookie. On localhost, the consoles of several
+ * clusters differ only in their port, and browsers do not separate cookies by port.
  */
-function cookieName(what: Kept, host: string): string {
+function cookieName(kind: CookieKind, host: string): string {
   const port = /:(\d+)$/.exec(host)?.[1] ?? '80';
-  return isLocal(host) ? `antipode-${what}-${port}` : `__Host-antipode-${what}`;
+  return isLocal(host) ? `antipode-${kind}-${port}` : `__Host-antipode-${kind}`;
 }
 
-/** For as long as the browser runs, and out of reach of scripts and other sites. @param value '' forgets it */
-export function cookieFor(what: Kept, value: string, host: string): string {
+/** A session cookie that scripts and other sites cannot use. @param value an empty value deletes the cookie */
+export function cookieFor(kind: CookieKind, value: string, host: string): string {
   const secure = isLocal(host) ? '' : '; Secure';
   const end = value === '' ? '; Max-Age=0' : '';
-  return `${cookieName(what, host)}=${value}; HttpOnly; SameSite=Strict; Path=/${secure}${end}`;
+  return `${cookieName(kind, host)}=${value}; HttpOnly; SameSite=Strict; Path=/${secure}${end}`;
 }
 
 export type Entered =
@@ -57,25 +57,25 @@ export type Entered =
 
 const wrong = (message: string): Entered => ({ kind: 'wrong', message });
 
-/** A token as somebody pastes it: terminals break long lines. */
+/** Validates a pasted token. Whitespace is removed, because terminals wrap long lines. */
 export function enteredToken(text: string): Entered {
   const value = text
     .trim()
     .replace(/^Bearer\s+/i, '')
     .replaceAll(/\s/g, '');
   if (value === '') return wrong('Enter a token.');
-  if (!TOKEN.test(value)) return wrong('This is no token: it has other characters than tokens have.');
-  return value.length > LONGEST_TOKEN
+  if (!TOKEN.test(value)) return wrong('This is not a valid token: it contains invalid characters.');
+  return value.length > MAX_TOKEN_LENGTH
     ? wrong(
-        `This token has ${value.length} characters, and browsers keep no more than ${LONGEST_TOKEN}. Use one that names fewer groups, or a proxy that logs you in.`,
+        `This token has ${value.length} characters, and a cookie can hold at most ${MAX_TOKEN_LENGTH}. Use a token with fewer groups, or an authenticating proxy.`,
       )
     : { kind: 'entered', value };
 }
 
-/** @returns '' for none */
+/** Validates the optional namespace. An empty value is allowed. */
 export function enteredNamespace(text: string): Entered {
   const value = text.trim();
   return value === '' || NAMESPACE.test(value)
     ? { kind: 'entered', value }
-    : wrong('This is no name of a namespace: they have lower-case letters, digits and hyphens.');
+    : wrong('This is not a valid namespace name: use lower-case letters, digits and hyphens.');
 }

@@ -1,4 +1,4 @@
-/** Asks the API server whose token this is. Every user may ask that about themselves. */
+/** Identifies the owner of a token with a SelfSubjectReview, which every authenticated user may create. */
 import { parseJson, textAt } from '../../api/fields.ts';
 import type { ApiRequest } from '../../kube/api-request.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -7,15 +7,15 @@ import type { Transport } from '../../kube/transport.ts';
 export type Who =
   | { readonly kind: 'known'; readonly name: string }
   | { readonly kind: 'refused' }
-  /** Whether they are known is not. */
+  /** The API server gave no usable response, so the token may or may not be valid. */
   | { readonly kind: 'unanswered'; readonly message: string };
 
 const API = '/apis/authentication.k8s.io/v1';
-const QUESTION = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
-/** In bytes; some people are in hundreds of groups. */
-const LONGEST_ANSWER = 2 ** 18;
+const REVIEW = { apiVersion: 'authentication.k8s.io/v1', kind: 'SelfSubjectReview' };
+/** In bytes. Some users are in hundreds of groups. */
+const MAX_RESPONSE_BYTES = 2 ** 18;
 
-/** The request, asked by whoever has this token. */
+/** Adds the token to a request as its bearer token. */
 export const withToken = (request: ApiRequest, token: string): ApiRequest => ({
   ...request,
   headers: { authorization: `Bearer ${token}` },
@@ -27,19 +27,19 @@ export async function whoIs(token: string, transport: Pick<Transport, 'pass'>): 
     method: 'POST',
     path: `${API}/selfsubjectreviews`,
     kind: 'selfsubjectreviews',
-    body: { contentType: 'application/json', text: JSON.stringify(QUESTION) },
+    body: { contentType: 'application/json', text: JSON.stringify(REVIEW) },
     repeat: 'once',
   } as const;
   try {
     const { status, text } = await transport.pass(
       withToken(request, token),
-      LONGEST_ANSWER,
+      MAX_RESPONSE_BYTES,
       new AbortController().signal,
     );
     if (status === 401) return { kind: 'refused' };
     const name = textAt(parseJson(text), 'status', 'userInfo', 'username');
     return name === undefined
-      ? { kind: 'unanswered', message: `it answered ${status}` }
+      ? { kind: 'unanswered', message: `HTTP status ${status}` }
       : { kind: 'known', name };
   } catch (error) {
     if (error instanceof KubeError) return { kind: 'unanswered', message: error.message };
@@ -47,6 +47,6 @@ export async function whoIs(token: string, transport: Pick<Transport, 'pass'>): 
   }
 }
 
-/** The namespace of a ServiceAccount, from its name as a user. */
+/** Extracts the namespace from the user name of a ServiceAccount. */
 export const namespaceOfAccount = (name: string): string | undefined =>
   /^system:serviceaccount:([^:]+):[^:]+$/.exec(name)?.[1];

@@ -1,10 +1,10 @@
-/** The console on real clusters: somebody without a mouse protects a shop, tests it, and brings it back when its region is killed. */
+/** Tests the console on real clusters, by keyboard alone: protect a shop, test it, and fail over when its region dies. */
 import type { Browser } from 'playwright-core';
 import { afterAll, afterEach, beforeAll, expect, it } from 'vitest';
 import { deployShop, loadShop, type Shop } from '../../../hack/harness/shop.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
-import { openBrowser, problemsOnScreens } from '../../console/browser.ts';
+import { openBrowser, problemsOnAllScreens } from '../../console/browser.ts';
 import { getLab } from '../lab.ts';
 import { type Antipode, aNamespace, apply, FAILED_FOR, installOn } from '../support/antipode.ts';
 import { tabTo } from './keyboard.ts';
@@ -34,7 +34,7 @@ beforeAll(async () => {
   await apply(lab.objective, [aNamespace(KEY.namespace)]);
   browser = await openBrowser();
   ours = await open(await lab.objective.linkedKubeconfig());
-  // Gone as soon as the page is loaded again.
+  // A page reload would clear this marker.
   await ours.page.evaluate('globalThis.isSame = true');
 });
 
@@ -52,7 +52,7 @@ afterAll(async () => {
   await lab?.source.start();
 });
 
-it('protects a shop of which nothing was known', async () => {
+it('creates a scenario for a shop', async () => {
   const { page } = ours;
   const press = async (name: string): Promise<void> => {
     await tabTo(page.getByRole('button', { name }).and(page.locator('[aria-disabled=false]')));
@@ -68,14 +68,14 @@ it('protects a shop of which nothing was known', async () => {
   await page.keyboard.press('ControlOrMeta+A');
   await page.keyboard.type(KEY.namespace);
   await press('Next');
-  // What has no volumes is protected whole on any lab.
+  // A namespace without volumes is fully protected in any lab configuration.
   await tabTo(page.getByRole('checkbox', { name: shop.namespaces[0], exact: true }));
   await page.keyboard.press('Space');
   await page.getByRole('checkbox', { name: 'web Deployment' }).waitFor();
-  expect(await problemsOnScreens(page, 'live-wizard')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-wizard')).toEqual([]);
   await press('Next');
-  await page.getByText('Back within').waitFor();
-  expect(await problemsOnScreens(page, 'live-review')).toEqual([]);
+  await page.getByText('Expected recovery time').waitFor();
+  expect(await problemsOnAllScreens(page, 'live-review')).toEqual([]);
   await press('Start protecting');
 
   await page.waitForSelector(`h1:focus:text-is("${KEY.name}")`);
@@ -90,29 +90,29 @@ it('tests a shop, and shows it as protected from then on', async () => {
   await page.keyboard.press('Enter');
   await page.waitForSelector(`h1:focus:text("Test of ${KEY.name}")`);
   await page.waitForSelector('#report :text("Test succeeded")', { timeout: 3 * MINUTES });
-  expect(await problemsOnScreens(page, 'live-test')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-test')).toEqual([]);
   await tabTo(page.getByRole('link', { name: KEY.name, exact: true }));
   await page.keyboard.press('Enter');
 
   await page.waitForSelector('.page-head :text-is("Protected")', { timeout: MINUTES });
-  expect(await problemsOnScreens(page, 'live-scenario')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-scenario')).toEqual([]);
 });
 
-it('shows all to somebody who may only read, and says which right they lack, as the API server does', async () => {
-  const { page, complaints } = await open(await readerOf(lab.objective));
-  const missing = `You may not create DRExecutions in namespace ${KEY.namespace}.`;
+it('shows everything to a read-only user, and names the permission that the API server would refuse', async () => {
+  const { page, browserErrors } = await open(await readerOf(lab.objective));
+  const missing = `You do not have permission to create DRExecutions in namespace ${KEY.namespace}.`;
   const before = await executions();
   await tabTo(page.getByRole('link', { name: KEY.name, exact: true }));
   await page.keyboard.press('Enter');
   await page.getByText(missing).waitFor();
   await tabTo(page.getByRole('button', { name: 'Test', exact: true }));
   await page.keyboard.press('Enter');
-  expect(await problemsOnScreens(page, 'live-reader')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-reader')).toEqual([]);
   expect(await page.locator('h2').allInnerTexts()).toEqual(await ours.page.locator('h2').allInnerTexts());
   await tabTo(page.getByRole('link', { name: 'Fail over…' }));
   await page.keyboard.press('Enter');
   await page.getByRole('dialog').getByText(missing).waitFor();
-  expect(await problemsOnScreens(page, 'live-reader-failover')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-reader-failover')).toEqual([]);
 
   expect(await executions()).toBe(before);
   const execution = {
@@ -125,28 +125,28 @@ it('shows all to somebody who may only read, and says which right they lack, as 
     input: JSON.stringify(execution),
   });
   await expect(attempt).rejects.toThrow(/forbidden/);
-  expect(complaints).toEqual([]);
+  expect(browserErrors).toEqual([]);
 });
 
 const executions = (): Promise<string> =>
   lab.objective.kubectl(['-n', KEY.namespace, 'get', 'drexecutions', '-o', 'name']);
 
-it('says by itself that the region is lost, and has the shop brought back, by the keyboard alone, up to the report', async () => {
-  const { page, complaints } = ours;
+it('reports the outage without a reload, and fails over by keyboard alone, through to the report', async () => {
+  const { page, browserErrors } = ours;
   await tabTo(page.getByRole('link', { name: 'Overview' }));
   await page.keyboard.press('Enter');
   await page.waitForSelector('h2:text("Regions")');
   await lab.source.kill();
-  await page.waitForSelector(`h1:text("${lab.source.name} is lost")`, {
+  await page.waitForSelector(`h1:text("${lab.source.name} is down")`, {
     timeout: FAILED_FOR * 1000 + MINUTES,
   });
-  expect(await page.title()).toBe(`${lab.source.name} is lost – Antipode`);
-  expect(await problemsOnScreens(page, 'live-lost')).toEqual([]);
+  expect(await page.title()).toBe(`${lab.source.name} is down – Antipode`);
+  expect(await problemsOnAllScreens(page, 'live-lost')).toEqual([]);
 
   await tabTo(page.getByRole('link', { name: `Fail over…: ${KEY.name}` }));
   await page.keyboard.press('Enter');
   await page.waitForSelector(`h2:focus:text("Fail over ${KEY.name}")`);
-  expect(await problemsOnScreens(page, 'live-failover')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-failover')).toEqual([]);
   await tabTo(page.getByLabel(`Type ${KEY.name} to confirm`));
   await page.keyboard.type(KEY.name);
   await tabTo(page.getByRole('button', { name: `Fail over ${KEY.name}` }));
@@ -154,9 +154,9 @@ it('says by itself that the region is lost, and has the shop brought back, by th
   await page.waitForSelector(`h1:focus:text("Failover of ${KEY.name}")`);
 
   await page.waitForSelector('#report :text("Failover succeeded")', { timeout: 3 * MINUTES });
-  expect(await problemsOnScreens(page, 'live-report')).toEqual([]);
+  expect(await problemsOnAllScreens(page, 'live-report')).toEqual([]);
   expect(await page.evaluate('globalThis.isSame')).toBe(true);
-  expect(complaints).toEqual([]);
+  expect(browserErrors).toEqual([]);
   const web = ['-n', shop.namespaces[0], 'rollout', 'status', 'deployment/web', '--timeout=1s'];
   expect(await lab.recovery.kubectl(web)).toContain('successfully rolled out');
 });

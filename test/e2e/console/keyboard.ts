@@ -1,10 +1,10 @@
-/** For people who have no mouse. */
+/** Keyboard navigation for the console's end-to-end tests. */
 import type { Locator } from 'playwright-core';
 
-/** More than the stops of any page here. */
+/** More than the number of tab stops on any page. */
 const STOPS = 200;
 
-/** Presses Tab until the focus is there. @throws Error when it never gets there */
+/** Presses Tab until the element has the focus. @throws Error if it is never reached */
 export async function tabTo(wanted: Locator): Promise<void> {
   const page = wanted.page();
   const focused = wanted.and(page.locator(':focus'));

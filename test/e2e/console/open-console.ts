@@ -1,4 +1,4 @@
-/** `antipode console` as people start it, with a browser at the address that it prints. */
+/** Starts `antipode console` as a user would, and opens the printed URL in a browser. */
 import { spawn } from 'node:child_process';
 import { once } from 'node:events';
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
@@ -12,13 +12,13 @@ const PROGRAM = join(import.meta.dirname, '..', '..', '..', 'dist', 'cli', 'main
 
 export interface OpenConsole {
   readonly page: Page;
-  /** What the browser has complained of. */
-  readonly complaints: readonly string[];
+  /** The errors that the browser has logged. */
+  readonly browserErrors: readonly string[];
   /** Closes the page and ends the program. */
   close(): Promise<void>;
 }
 
-/** @param kubeconfig its text */
+/** @param kubeconfig the content of a kubeconfig file */
 export async function openConsole(browser: Browser, kubeconfig: string): Promise<OpenConsole> {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-console-'));
   const file = join(directory, 'kubeconfig');
@@ -36,8 +36,8 @@ export async function openConsole(browser: Browser, kubeconfig: string): Promise
     const printed = once(createInterface({ input: program.stdout }), 'line');
     const [address] = await Promise.race([printed, ended.then(() => [])]);
     if (typeof address !== 'string') throw new Error('antipode console has ended without an address');
-    const { page, complaints } = await openPage(browser, address, { ...SIZES[0], theme: 'light' });
-    return { page, complaints, close: () => page.context().close().then(end) };
+    const { page, browserErrors } = await openPage(browser, address, { ...SIZES[0], theme: 'light' });
+    return { page, browserErrors, close: () => page.context().close().then(end) };
   } catch (error) {
     await end();
     throw error;

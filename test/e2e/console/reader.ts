@@ -1,4 +1,4 @@
-/** Somebody with the rights that docs/console.md names for what pages show, and none to change anything. */
+/** Creates a read-only user with the RBAC permissions that the console's documentation lists for viewing. */
 import type { LabCluster } from '../../../hack/lab/types.ts';
 import { apply } from '../support/antipode.ts';
 
@@ -6,7 +6,7 @@ export const READER = 'console-reader';
 const GROUP = 'rbac.authorization.k8s.io';
 const KINDS = ['drscenarios', 'drexecutions', 'recoverypoints', 'regionhealths'];
 
-/** @returns their kubeconfig */
+/** @returns the user's kubeconfig */
 export async function readerOf(objective: LabCluster): Promise<string> {
   const common = { apiVersion: `${GROUP}/v1`, metadata: { name: READER } };
   await apply(objective, [

@@ -1,4 +1,4 @@
-/** A console as it runs in a cluster, over HTTP before an API server that answers as a test says. */
+/** Starts an in-cluster console in front of a fake API server that the test controls. */
 import { mkdtemp, rm, writeFile } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -13,7 +13,7 @@ import { startServer } from '../kube/api-server.ts';
 import { SERVER_CERTIFICATE } from '../kube/certificates.ts';
 
 interface Around {
-  /** What the API server does; it gets the token that a request carries. */
+  /** The handler of the fake API server. It receives the token of each request. */
   readonly answer: Parameters<typeof startServer>[0];
   readonly readPage: ReadPage;
   readonly clock: Clock;
@@ -34,7 +34,7 @@ export async function startClusterConsole({ answer, readPage, clock }: Around) {
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
   return {
     port: running.port,
-    /** The API server is gone. */
+    /** Stops the API server. */
     lose: () => api.close(),
     close: async (): Promise<void> => {
       await running.close();

@@ -1,4 +1,4 @@
-/** A console over HTTP before an API server that answers as a test says, and somebody who asks it. */
+/** Starts a local console in front of a fake API server that the test controls, with a client for it. */
 import { randomBytes } from 'node:crypto';
 import { type IncomingMessage, type OutgoingHttpHeaders, request, type ServerResponse } from 'node:http';
 import { loopbackGuard } from '../../../src/console/guard.ts';
@@ -23,7 +23,7 @@ export interface Answered {
   readonly text: string;
 }
 
-/** Sends a path as it is: `fetch` would resolve what is odd in it. Resolves with the head of the answer. */
+/** Sends the path verbatim, whereas `fetch` would normalise it. Resolves when the response headers arrive. */
 export function send(port: number, path: string, { method = 'GET', headers, body }: Asked = {}) {
   return new Promise<IncomingMessage>((resolve, reject) => {
     request({ host: '127.0.0.1', port, path, method, headers, agent: false }, resolve)
@@ -40,7 +40,7 @@ export async function textOf(message: IncomingMessage): Promise<string> {
 
 const pages: Readonly<Record<string, string>> = { 'index.html': '<p>console</p>' };
 
-/** @param answer what the API server does. @default it breaks every connection off */
+/** @param answer the handler of the fake API server. @default closes every connection */
 export async function startConsole(
   answer: (request: IncomingMessage, response: ServerResponse) => void = ({ socket }) => socket.destroy(),
 ) {
@@ -79,7 +79,7 @@ export async function startConsole(
     host: `127.0.0.1:${api.port}`,
     session,
     clock,
-    /** Asks as the pages do. */
+    /** Sends a request with the cookie and header that the pages send. */
     open,
     ask: async (path: string, asked?: Asked): Promise<Answered> => {
       const message = await open(path, asked);

@@ -1,6 +1,6 @@
 /**
- * Looks at a source through a draft: a suspended scenario, of which the operator says what it would copy. There is
- * one at a time, and it goes with the page.
+ * Previews a source region through a draft: a suspended scenario for which the operator reports what it would
+ * replicate. A page has one draft at a time, and deletes it when it closes.
  */
 import { useEffect, useRef, useState } from 'preact/hooks';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
@@ -9,25 +9,25 @@ import { elapsed, fromRfc3339, minutes } from '../../../src/domain/time.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive, useWorld } from '../../live/use-live.ts';
 import type { Live } from '../../live/world.ts';
-import { progressOf } from './sight.ts';
+import { progressOf } from './preview-progress.ts';
 
-/** Of a draft. */
-export interface LookSpec {
+/** The part of a draft's spec that this hook reads. */
+export interface DraftSpec {
   readonly resources: { readonly namespaces: readonly string[]; readonly exclude?: readonly string[] };
 }
 
-export interface Found {
-  /** What it is the answer to. */
-  readonly spec: LookSpec;
+export interface PreviewResult {
+  /** The spec that this result is for. */
+  readonly spec: DraftSpec;
   readonly record: GraphRecord;
   readonly volumes: NonNullable<DRScenarioStatus['volumes']>;
   readonly warnings: readonly string[];
 }
 
-export interface Sight {
-  readonly isLooking: boolean;
-  /** While a new look is under way, what the last one has found stays. */
-  readonly found: Found | undefined;
+export interface DraftPreview {
+  readonly isLoading: boolean;
+  /** The last result. It stays while a new preview is loading. */
+  readonly found: PreviewResult | undefined;
   readonly problem: string | undefined;
 }
 
@@ -35,24 +35,24 @@ interface Draft {
   readonly namespace: string;
   readonly name: string;
   readonly generation: number;
-  readonly spec: LookSpec;
+  readonly spec: DraftSpec;
 }
 
-/** @param spec undefined: nothing is to be looked at for now */
-export function useSight(namespace: string, spec: LookSpec | undefined): Sight {
+/** @param spec undefined if no preview is needed yet */
+export function useDraftPreview(namespace: string, spec: DraftSpec | undefined): DraftPreview {
   const live = useLive();
   const { drafts } = useWorld();
-  const [found, setFound] = useState<Found>();
+  const [found, setFound] = useState<PreviewResult>();
   const [refusal, setRefusal] = useState<string>();
   const draft = useDraft(namespace, spec, setRefusal);
-  useRemovalOfForgotten();
+  useStaleDraftCleanup();
 
-  const isAsked = draft !== undefined && JSON.stringify(draft.spec) === JSON.stringify(spec);
+  const isRequested = draft !== undefined && JSON.stringify(draft.spec) === JSON.stringify(spec);
   const status = drafts.find((one) => one.name === draft?.name && one.namespace === namespace)?.status;
-  const progress = isAsked ? progressOf(status, draft.generation) : undefined;
-  const isSeen = progress?.kind === 'seen';
+  const progress = isRequested ? progressOf(status, draft.generation) : undefined;
+  const isPublished = progress?.kind === 'seen';
   useEffect(() => {
-    if (!isSeen || draft === undefined) return;
+    if (!isPublished || draft === undefined) return;
     let isCurrent = true;
     void live.graphOf(draft).then((answer) => {
       if (!isCurrent) return;
@@ -63,31 +63,32 @@ export function useSight(namespace: string, spec: LookSpec | undefined): Sight {
     return () => {
       isCurrent = false;
     };
-  }, [isSeen, draft, live]);
+  }, [isPublished, draft, live]);
 
   const problem = refusal ?? (progress?.kind === 'failed' ? progress.message : undefined);
-  const isLooking = spec !== undefined && problem === undefined && (!isAsked || found?.spec !== draft.spec);
-  return { isLooking, found, problem };
+  const isLoading =
+    spec !== undefined && problem === undefined && (!isRequested || found?.spec !== draft.spec);
+  return { isLoading, found, problem };
 }
 
-/** A page that was cut off could not remove its draft. */
-const FORGOTTEN = minutes(12 * 60);
+/** Drafts older than this were left by a page that lost its connection. */
+const MAX_DRAFT_AGE = minutes(12 * 60);
 
-function useRemovalOfForgotten(): void {
+function useStaleDraftCleanup(): void {
   const { scenarios, world } = useLive();
   useEffect(() => {
     const { drafts, now } = world();
     for (const { namespace, name, status } of drafts) {
       const since = fromRfc3339(status.conditions?.[0]?.lastTransitionTime ?? '');
-      if (since !== undefined && elapsed(since, now) > FORGOTTEN) scenarios.removeDraft(namespace, name);
+      if (since !== undefined && elapsed(since, now) > MAX_DRAFT_AGE) scenarios.removeDraft(namespace, name);
     }
   }, [scenarios, world]);
 }
 
-/** The draft as it was last written; one write waits for the other, and the last one wins. */
+/** Returns the draft as last written. Writes are serialised, so the last one wins. */
 function useDraft(
   namespace: string,
-  spec: LookSpec | undefined,
+  spec: DraftSpec | undefined,
   onRefusal: (message: string | undefined) => void,
 ): Draft | undefined {
   const live = useLive();
@@ -125,10 +126,10 @@ async function writeDraft(
   { scenarios }: Live,
   before: Draft | undefined,
   namespace: string,
-  spec: LookSpec,
+  spec: DraftSpec,
 ): Promise<Draft> {
   if (before?.namespace === namespace) {
-    // A merge leaves what it does not name.
+    // A merge patch keeps the fields that it omits, so `exclude` must be removed explicitly.
     const resources = { exclude: null, ...spec.resources };
     const { generation } = await scenarios.change(namespace, before.name, { ...spec, resources });
     return { ...before, generation, spec };

@@ -1,41 +1,41 @@
-/** What the second and third step look at: first which namespaces there are, then what is in those that are chosen. */
+/** Previews the source region for steps 2 and 3: first its namespaces, then the content of the selected ones. */
 import { useEffect, useState } from 'preact/hooks';
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { partsOf } from '../../parts/names.ts';
-import { type Form, lookOf, wishOf } from './form.ts';
-import { type LookSpec, type Sight, useSight } from './use-sight.ts';
+import { draftSpecOf, type Form, formSpecOf } from './form.ts';
+import { type DraftPreview, type DraftSpec, useDraftPreview } from './use-draft-preview.ts';
 
-export interface Look extends Sight {
-  /** Namespaces that may be chosen; undefined until they are known. */
+export interface SourcePreview extends DraftPreview {
+  /** The namespaces that can be selected. Undefined until they are known. */
   readonly available: readonly string[] | undefined;
 }
 
 /**
- * @param before of the scenario that is changed
- * @param depth `whole`: what is left out is left out here too
+ * @param before the spec of the scenario being edited
+ * @param depth `whole` also applies the exclusions
  */
-export function useLook(
+export function useSourcePreview(
   form: Form,
   before: DRScenarioSpec | undefined,
   depth: 'nothing' | 'services' | 'whole',
-): Look {
+): SourcePreview {
   const [listed, setListed] = useState<{ readonly region: string; readonly names: readonly string[] }>();
   const available = listed?.region === form.source ? listed.names : undefined;
   const isListing = available === undefined || form.namespaces.length === 0;
-  const { resources, ...wish } = wishOf(form);
+  const { resources, ...formSpec } = formSpecOf(form);
   const wanted = isListing
     ? { namespaces: [] }
     : depth === 'whole'
       ? resources
       : { namespaces: form.namespaces };
-  const spec = lookOf({ ...wish, resources: wanted }, before) as LookSpec;
-  const sight = useSight(form.namespace, depth === 'nothing' ? undefined : spec);
-  const { found } = sight;
+  const spec = draftSpecOf({ ...formSpec, resources: wanted }, before) as DraftSpec;
+  const preview = useDraftPreview(form.namespace, depth === 'nothing' ? undefined : spec);
+  const { found } = preview;
   const isList = found?.spec.resources.namespaces.length === 0;
   useEffect(() => {
     if (found === undefined || !isList) return;
     const names = found.record.units.map(({ id }) => partsOf(id).name);
     setListed({ region: found.record.sourceRegion, names });
   }, [found, isList]);
-  return { ...sight, available, found: isList ? undefined : found };
+  return { ...preview, available, found: isList ? undefined : found };
 }

@@ -1,12 +1,12 @@
-/** Moments as people read them, in UTC, so that they can be held against a log. Pure. */
+/** Formats timestamps in UTC, so that they can be compared with logs. Pure. */
 import { elapsed, type Instant, toRfc3339 } from '../../src/domain/time.ts';
-import { span } from './span.ts';
+import { span } from './duration.ts';
 
 export const clock = (at: Instant): string => toRfc3339(at).slice(11, 19);
 
 const date = new Intl.DateTimeFormat('en-GB', { day: 'numeric', month: 'short', timeZone: 'UTC' });
 
-/** With the day when it is not today, and the year when it is not this one. */
+/** Includes the date unless it is today, and the year unless it is the current one. */
 export function exact(at: Instant, now: Instant): string {
   const [then, today] = [toRfc3339(at), toRfc3339(now)];
   if (then.slice(0, 10) === today.slice(0, 10)) return clock(at);

@@ -4,10 +4,10 @@ import { lineOf } from '../../../src/domain/overview/overview.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import type { World } from '../../live/world.ts';
+import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { Against, Ago } from '../../parts/figures.tsx';
-import { exact } from '../../parts/moment.ts';
-import { span } from '../../parts/span.ts';
+import { Ago, DurationVsTarget } from '../../parts/figures.tsx';
+import { exact } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
 export function IfLostNow({ scenario, world }: { scenario: ScenarioObject; world: World }) {
@@ -21,10 +21,10 @@ export function IfLostNow({ scenario, world }: { scenario: ScenarioObject; world
     <section aria-label="If its region were lost now">
       <Facts>
         <Fact term={lost} note={asOf && `the newest verified copy is as of ${exact(asOf, world.now)}`}>
-          <Against value={line.lossMillis} target={line.rpoMillis} />
+          <DurationVsTarget value={line.lossMillis} target={line.rpoMillis} />
         </Fact>
         <Fact term={back} note={isMoved(scenario) ? undefined : basisOf(status.rto)}>
-          <Against value={line.recoveryMillis} target={line.rtoMillis} />
+          <DurationVsTarget value={line.recoveryMillis} target={line.rtoMillis} />
         </Fact>
         <Fact
           term="Last proven"
@@ -32,7 +32,7 @@ export function IfLostNow({ scenario, world }: { scenario: ScenarioObject; world
         >
           <Ago at={proven?.at} now={world.now} />
         </Fact>
-        <Fact term="Claims with data" note={data === undefined ? undefined : 'in the newest verified copy'}>
+        <Fact term="Pvcs with data" note={data === undefined ? undefined : 'in the newest verified copy'}>
           {data?.replace('/', ' of ') ?? <span class="quiet">none that has any</span>}
         </Fact>
         <NextCopy status={status} now={world.now} />

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { type Follower, follow } from './follow.ts';
+import { type Follower, follow } from './list-watch.ts';
 
 const object = (name: string, resourceVersion: string) => ({ metadata: { name, resourceVersion } });
 const listOf = (resourceVersion: string, ...names: readonly string[]) => ({
@@ -8,7 +8,7 @@ const listOf = (resourceVersion: string, ...names: readonly string[]) => ({
 });
 const lines = (...events: readonly object[]) => events.map((event) => `${JSON.stringify(event)}\n`).join('');
 
-/** Follows against these answers, one for each request, until there is none left; what was asked and told, in order. */
+/** Runs `follow` against these responses, one per request. Returns the requests and callbacks in order. */
 async function followed(
   ...answers: readonly ((signal?: AbortSignal | null) => Response)[]
 ): Promise<readonly string[]> {
@@ -32,7 +32,7 @@ async function followed(
   await follow(
     { path: '/things', narrower: async () => '/mine/things' },
     to,
-    { fetch, sleep: async () => {}, patience: () => ({ silence: 20, pause: 0 }) },
+    { fetch, sleep: async () => {}, watchTiming: () => ({ silence: 20, pause: 0 }) },
     ending.signal,
   );
   return log;
@@ -40,7 +40,7 @@ async function followed(
 const watchFrom = (version: string) =>
   `GET /things?watch=1&resourceVersion=${version}&allowWatchBookmarks=true`;
 
-it('lists, tells of changes, and goes on from the last bookmark when a watch has ended', async () => {
+it('lists, reports changes, and resumes from the last bookmark when a watch has ended', async () => {
   const log = await followed(
     () => Response.json(listOf('5', 'a', 'b')),
     () =>
@@ -58,9 +58,9 @@ it('lists, tells of changes, and goes on from the last bookmark when a watch has
 });
 
 it.each([
-  ['as the answer', () => Response.json({ message: 'too old' }, { status: 410 })],
+  ['as the response', () => Response.json({ message: 'too old' }, { status: 410 })],
   ['as an event', () => new Response(lines({ type: 'ERROR', object: { code: 410, message: 'too old' } }))],
-])('lists again when the version is too old, said %s', async (_, gone) => {
+])('lists again when the version is too old, reported %s', async (_, gone) => {
   const log = await followed(
     () => Response.json(listOf('5', 'a')),
     gone,
@@ -70,7 +70,7 @@ it.each([
   expect(log).toEqual(['GET /things', 'all: a', watchFrom('5'), 'GET /things', 'all: c']);
 });
 
-it('follows those of one namespace when the reader may not list all', async () => {
+it('falls back to one namespace when the user may not list all', async () => {
   const log = await followed(
     () => Response.json({ message: 'things is forbidden' }, { status: 403 }),
     () => Response.json(listOf('5', 'a')),
@@ -80,7 +80,7 @@ it('follows those of one namespace when the reader may not list all', async () =
   expect(log).toEqual(['GET /things', 'GET /mine/things', 'all: a', `GET /mine${watchFrom('5').slice(4)}`]);
 });
 
-it('says why nothing is heard, and goes on where it was', async () => {
+it('reports an interruption, and resumes from the same version', async () => {
   const log = await followed(
     () => Response.json(listOf('5', 'a')),
     () => Response.json({ message: 'the API server does not answer' }, { status: 502 }),
@@ -96,7 +96,7 @@ it('says why nothing is heard, and goes on where it was', async () => {
   ]);
 });
 
-it('makes a watch anew that says nothing, as its connection may be dead', async () => {
+it('reopens an idle watch, because its connection may be dead', async () => {
   const silent = (signal?: AbortSignal | null) =>
     new Response(
       new ReadableStream({
@@ -112,7 +112,7 @@ it('makes a watch anew that says nothing, as its connection may be dead', async 
   expect(log).toEqual(['GET /things', 'all: a', watchFrom('5'), watchFrom('5'), 'seen: a']);
 });
 
-it('puts together events that come in pieces', async () => {
+it('reassembles events that arrive in chunks', async () => {
   const text = new TextEncoder().encode(lines({ type: 'ADDED', object: object('zoë', '6') }));
   const pieces = new ReadableStream<Uint8Array>({
     start(controller) {

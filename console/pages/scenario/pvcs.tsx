@@ -1,10 +1,10 @@
-/** How the data of each volume claim gets to the recovery region; those without it first, as the status has them. */
+/** The PVCs of a scenario and how each is replicated. The status lists those without data first. */
 import type { Consistency } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { describeProgress } from '../../../src/domain/mover/progress.ts';
 import type { VolumeLine } from '../../../src/domain/overview/volume-lines.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { partsOf, withStop } from '../../parts/names.ts';
+import { formatMessage, partsOf } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
@@ -16,15 +16,15 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   None: 'Live copy, not consistent',
 };
 
-export const Claims = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: Instant }) => (
-  <Section id="claims" title="Volume claims">
+export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: Instant }) => (
+  <Section id="claims" title="PVCs">
     {volumes.length === 0 ? (
-      <p class="empty">The newest recovery point has none.</p>
+      <p class="empty">The latest recovery point has no PVCs.</p>
     ) : (
       <Table
-        label="Volume claims and their data"
+        label="PVCs and their replication"
         class="compact"
-        head={['Claim', 'Data', 'Copy of', 'Why so']}
+        head={['PVC', 'Replication', 'Data as of', 'Details']}
       >
         <Body>
           {volumes.map((volume) => (
@@ -45,11 +45,11 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
       <RowName>
         <b>{name}</b> <span class="quiet">{namespace}</span>
       </RowName>
-      <Cell label="Data">
+      <Cell label="Replication">
         <Data volume={volume} />
         {consistency !== undefined && <div class="quiet">{CONSISTENCY[consistency]}</div>}
       </Cell>
-      <Cell label="Copy of">
+      <Cell label="Data as of">
         {instant === undefined ? <span class="quiet">–</span> : <Ago at={instant} now={now} />}
         {prefill?.asOf !== undefined && (
           <div class="quiet">
@@ -57,8 +57,8 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
           </div>
         )}
       </Cell>
-      <Cell label="Why so" class="wide">
-        {why !== undefined && <bdi>{withStop(why)}</bdi>}
+      <Cell label="Details" class="wide">
+        {why !== undefined && <bdi>{formatMessage(why)}</bdi>}
         {transfers.map((transfer) => (
           <div key={transfer.operation}>
             <State mark="busy">{`${transfer.operation} in ${transfer.region}: ${describeProgress(transfer)}`}</State>
@@ -70,11 +70,9 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
 }
 
 function Data({ volume: { strategy, hasData, unprotected } }: { volume: VolumeLine }) {
-  if (strategy === undefined) return <State mark="wait">First copy</State>;
-  if (hasData === false) return <State mark="none">None to copy yet</State>;
-  if (strategy === 'Exclude') return <State mark="warn">Would come back empty</State>;
-  if (unprotected !== undefined) return <State mark="warn">{`By ${strategy}, not protected`}</State>;
-  return (
-    <State mark="ok">{strategy === 'Shared' ? 'On storage that both regions reach' : `By ${strategy}`}</State>
-  );
+  if (strategy === undefined) return <State mark="wait">Initial copy</State>;
+  if (hasData === false) return <State mark="none">No data yet</State>;
+  if (strategy === 'Exclude') return <State mark="warn">Would be restored empty</State>;
+  if (unprotected !== undefined) return <State mark="warn">{`${strategy}, not protected`}</State>;
+  return <State mark="ok">{strategy === 'Shared' ? 'Storage shared by both regions' : strategy}</State>;
 }

@@ -1,10 +1,10 @@
 /**
- * Follows the objects of one kind: lists them, watches what changes from there, goes on
- * where a watch ended, and lists again when the API server does not remember that far.
+ * Lists and watches the objects of one kind. It resumes a watch from the last resourceVersion, and lists again when
+ * that version has expired.
  */
 import { z } from 'zod';
-import type { Patience } from './patience.ts';
 import { answered, type Fetch, messageOf, RefusedError } from './requests.ts';
+import type { WatchTiming } from './watch-timing.ts';
 
 const item = z.object({
   apiVersion: z.string().default(''),
@@ -16,7 +16,7 @@ const item = z.object({
     resourceVersion: z.string().default(''),
   }),
   spec: z.unknown().optional(),
-  // Absent until its controller has seen it.
+  // Absent until the controller has reconciled the object.
   status: z.unknown().optional(),
 });
 export type Item = z.infer<typeof item>;
@@ -36,7 +36,7 @@ const event = z.discriminatedUnion('type', [change, bookmark, failure]);
 export interface Follower {
   replaced(items: readonly Item[]): void;
   changed(item: Item, isGone: boolean): void;
-  /** Why nothing is heard of changes; undefined as soon as it is again. */
+  /** Reports why updates have stopped, or undefined once they resume. */
   interrupted(why: string | undefined): void;
 }
 
@@ -44,63 +44,64 @@ export interface FollowDeps {
   readonly fetch: Fetch;
   /** Resolves early, and never rejects, when the signal is aborted. */
   readonly sleep: (millis: number, signal: AbortSignal) => Promise<void>;
-  readonly patience: () => Patience;
+  readonly watchTiming: () => WatchTiming;
 }
 
 const FORBIDDEN = 403;
 const GONE = 410;
-const LONGEST_PAUSE = 10_000;
-/** Until an answer begins. */
-const LONGEST_ANSWER = 30_000;
+const MAX_BACKOFF = 10_000;
+/** The timeout for the response headers. */
+const RESPONSE_TIMEOUT = 30_000;
 
 export interface Place {
-  /** Of the list, e.g. `/api/kube/apis/…/drscenarios`. */
+  /** The path of the list, such as `/api/kube/apis/…/drscenarios`. */
   readonly path: string;
-  /** Where to look when the reader may not list that; undefined for nowhere. */
+  /** A fallback path for a user who may not list `path`. Undefined if there is none. */
   readonly narrower: () => Promise<string | undefined>;
 }
 
-/** Goes on until the signal is aborted. */
+/** Runs until the signal is aborted. */
 export async function follow(
   { path, narrower }: Place,
   to: Follower,
   deps: FollowDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  let place = path;
+  let currentPath = path;
   let version: string | undefined;
   for (let failures = 0; !signal.aborted; ) {
     try {
-      version ??= await listed(place, to, deps, signal);
-      for await (const seen of watched(place, version, to, deps, signal)) {
-        version = seen;
+      version ??= await listAll(currentPath, to, deps, signal);
+      for await (const latestVersion of watchEvents(currentPath, version, to, deps, signal)) {
+        version = latestVersion;
         failures = 0;
       }
     } catch (error) {
       if (signal.aborted) return;
-      const other = version === undefined && place === path && isForbidden(error) && (await narrower());
-      if (other) {
-        place = other;
+      const fallbackPath =
+        version === undefined && currentPath === path && isForbidden(error) && (await narrower());
+      if (fallbackPath) {
+        currentPath = fallbackPath;
         continue;
       }
       failures += 1;
       if (error instanceof RefusedError && error.status === GONE) version = undefined;
       else to.interrupted(messageOf(error));
     }
-    await deps.sleep(Math.min(LONGEST_PAUSE, deps.patience().pause * 2 ** failures), signal);
+    await deps.sleep(Math.min(MAX_BACKOFF, deps.watchTiming().pause * 2 ** failures), signal);
   }
 }
 
 const isForbidden = (error: unknown): boolean => error instanceof RefusedError && error.status === FORBIDDEN;
 
-async function listed(
+async function listAll(
   path: string,
   to: Follower,
   { fetch }: FollowDeps,
   signal: AbortSignal,
 ): Promise<string> {
   const response = await answered(
-    await fetch(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(LONGEST_ANSWER)]) }),
+    await fetch(path, { signal: AbortSignal.any([signal, AbortSignal.timeout(RESPONSE_TIMEOUT)]) }),
   );
   const { items, metadata } = list.parse(await response.json());
   to.replaced(items);
@@ -108,42 +109,43 @@ async function listed(
   return metadata.resourceVersion;
 }
 
-/** Yields how far it has seen, after each event. Ends when the watch does, or says nothing for too long. */
-async function* watched(
+/** Yields the resourceVersion after each event. Ends when the watch closes or is idle for too long. */
+async function* watchEvents(
   path: string,
   version: string,
   to: Follower,
-  { fetch, patience }: FollowDeps,
+  { fetch, watchTiming }: FollowDeps,
   signal: AbortSignal,
 ): AsyncGenerator<string> {
   const query = new URLSearchParams({ watch: '1', resourceVersion: version, allowWatchBookmarks: 'true' });
-  const { silence } = patience();
-  const waiting = deadline(LONGEST_ANSWER);
+  const { silence } = watchTiming();
+  const timeout = deadline(RESPONSE_TIMEOUT);
   let isOpen = false;
   try {
-    const either = AbortSignal.any([signal, waiting.signal]);
-    const response = await answered(await fetch(`${path}?${query}`, { signal: either }));
+    const combinedSignal = AbortSignal.any([signal, timeout.signal]);
+    const response = await answered(await fetch(`${path}?${query}`, { signal: combinedSignal }));
     isOpen = true;
     to.interrupted(undefined);
-    waiting.extend(silence);
+    timeout.extend(silence);
     for await (const line of linesOf(response)) {
-      waiting.extend(silence);
-      const seen = event.parse(JSON.parse(line));
-      if (seen.type === 'ERROR') throw new RefusedError(seen.object.code, seen.object.message);
-      if (seen.type !== 'BOOKMARK') to.changed(seen.object, seen.type === 'DELETED');
-      yield seen.object.metadata.resourceVersion;
+      timeout.extend(silence);
+      const parsed = event.parse(JSON.parse(line));
+      if (parsed.type === 'ERROR') throw new RefusedError(parsed.object.code, parsed.object.message);
+      if (parsed.type !== 'BOOKMARK') to.changed(parsed.object, parsed.type === 'DELETED');
+      yield parsed.object.metadata.resourceVersion;
     }
   } catch (error) {
-    if (!isOpen || !waiting.signal.aborted) throw error;
+    if (!isOpen || !timeout.signal.aborted) throw error;
   } finally {
-    waiting.end();
+    timeout.end();
   }
 }
 
-/** Aborts its signal after so many milliseconds, unless it is extended or ended before. */
+/** Aborts its signal after `millis`, unless it is extended or ended first. */
 function deadline(millis: number) {
   const controller = new AbortController();
-  const begin = (after: number) => setTimeout(() => controller.abort(new Error('it does not answer')), after);
+  const begin = (after: number) =>
+    setTimeout(() => controller.abort(new Error('the request timed out')), after);
   let timer = begin(millis);
   return {
     signal: controller.signal,

@@ -1,22 +1,25 @@
-/** A cluster in which every name is as long as it may be, and every text more than text. */
+/** A sample cluster in which every name has the maximum length and every message is hostile. */
 import { execution, plan, step } from './sample-executions.ts';
-import { ago, ODD } from './sample-object.ts';
+import { ago, HOSTILE_TEXT } from './sample-object.ts';
 import { region, scenario } from './samples.ts';
 
 export const LONG = 'w'.repeat(58);
 const [FROM, TO] = [`a-${LONG}`, `b-${LONG}`];
 const CLAIM = `PersistentVolumeClaim/${LONG}/${LONG}`;
 
-const asked = { scenario: LONG, kind: 'Failover', reason: ODD } as const;
+const asked = { scenario: LONG, kind: 'Failover', reason: HOSTILE_TEXT } as const;
 const begun = {
-  message: ODD,
+  message: HOSTILE_TEXT,
   startedAt: ago(60),
   plan: { ...plan(60), sourceRegion: FROM, recoveryRegion: TO },
 };
 const steps = [
-  step('prepare', 'Prepare', 60, 58, { notes: [ODD] }),
-  step(`restore/StatefulSet.apps/${LONG}/${LONG}`, 'Restore', 58, 40, { needs: ['prepare'], notes: [ODD] }),
-  { ...step(`check/${ODD}`, 'Check', 40, 30), phase: 'Failed' as const, message: ODD },
+  step('prepare', 'Prepare', 60, 58, { notes: [HOSTILE_TEXT] }),
+  step(`restore/StatefulSet.apps/${LONG}/${LONG}`, 'Restore', 58, 40, {
+    needs: ['prepare'],
+    notes: [HOSTILE_TEXT],
+  }),
+  { ...step(`check/${HOSTILE_TEXT}`, 'Check', 40, 30), phase: 'Failed' as const, message: HOSTILE_TEXT },
 ];
 
 const runs = execution(
@@ -25,7 +28,7 @@ const runs = execution(
   {
     ...begun,
     phase: 'Running',
-    steps: [...steps, step(`dns/${LONG}.example.com`, 'DNS', 30, undefined, { message: ODD })],
+    steps: [...steps, step(`dns/${LONG}.example.com`, 'DNS', 30, undefined, { message: HOSTILE_TEXT })],
   },
   ago(60),
 );
@@ -44,9 +47,9 @@ const failed = execution(
       lost: '16s',
       took: '20s',
       objectsRestored: 12,
-      serving: ODD,
-      warnings: [ODD],
-      claims: [{ claim: CLAIM, state: 'Empty', message: ODD }],
+      serving: HOSTILE_TEXT,
+      warnings: [HOSTILE_TEXT],
+      claims: [{ claim: CLAIM, state: 'Empty', message: HOSTILE_TEXT }],
     },
     evidence: { state: 'Written', html: `antipode/reports/${LONG}.${LONG}/${LONG}.html` },
   },
@@ -57,7 +60,7 @@ const denied = {
   type: 'AutomaticFailover',
   status: 'False',
   reason: 'FailoverDenied',
-  message: ODD,
+  message: HOSTILE_TEXT,
   lastTransitionTime: ago(30),
 } as const;
 
@@ -65,14 +68,14 @@ export const odd = {
   regionhealths: [
     region(FROM, {
       verdict: 'Unreachable',
-      message: ODD,
+      message: HOSTILE_TEXT,
       quorum: {
         required: 2,
         available: 1,
         views: [
-          { name: 'this cluster', standing: 'Counts', verdict: 'Unreachable', message: ODD },
+          { name: 'this cluster', standing: 'Counts', verdict: 'Unreachable', message: HOSTILE_TEXT },
           { name: 'us-east', standing: 'CutOff', message: 'it reaches no region at all' },
-          { name: 'o'.repeat(63), standing: 'Unreadable', message: ODD },
+          { name: 'o'.repeat(63), standing: 'Unreadable', message: HOSTILE_TEXT },
         ],
       },
     }),
@@ -81,7 +84,7 @@ export const odd = {
   drscenarios: [
     scenario(LONG, {
       spec: { source: { region: FROM }, recovery: { region: TO } },
-      status: { activeRegion: FROM, volumes: [{ claim: CLAIM, strategy: 'Exclude', reason: ODD }] },
+      status: { activeRegion: FROM, volumes: [{ claim: CLAIM, strategy: 'Exclude', reason: HOSTILE_TEXT }] },
       conditions: [denied],
     }),
   ],

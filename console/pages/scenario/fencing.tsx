@@ -1,30 +1,36 @@
-/** After a move: which region is closed, and what that had of its own. */
+/** The fencing state after a move: which region is fenced, and its unreplicated changes. */
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
+import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { exact } from '../../parts/moment.ts';
-import { count, withStop } from '../../parts/names.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Section } from '../../parts/section.tsx';
-import { span } from '../../parts/span.ts';
+import { exact } from '../../parts/timestamp.ts';
 
-export function Gates({ scenario: { spec, status }, now }: { scenario: ScenarioObject; now: Instant }) {
+const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced' } as const;
+
+export function Fencing({ scenario: { spec, status }, now }: { scenario: ScenarioObject; now: Instant }) {
   const { gates = [], conditions = [], divergence } = status;
   const fenced = findCondition(conditions, 'Fenced');
   if (fenced === undefined) return null;
   return (
-    <Section id="gates" title="Where it can run">
+    <Section id="gates" title="Fencing">
       <Notice mark={fenced.status === 'True' ? 'ok' : 'warn'}>
         <p>
-          <bdi>{withStop(fenced.message)}</bdi>
+          <bdi>{formatMessage(fenced.message)}</bdi>
         </p>
       </Notice>
       <Facts>
         {gates.map(({ region, state = 'Open' }) => (
-          <Fact key={region} term={region} note={region === spec.source.region ? 'its home' : undefined}>
-            {state}
+          <Fact
+            key={region}
+            term={region}
+            note={region === spec.source.region ? 'primary region' : undefined}
+          >
+            {state === 'Open' ? 'Not fenced' : FENCE_STATES[state]}
           </Fact>
         ))}
       </Facts>
@@ -39,10 +45,10 @@ function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: In
   const listed = [...changes, ...claims.map((claim) => `may have newer data: ${claim}`)];
   return (
     <div class="divergence">
-      <h3>What {region} had of its own</h3>
+      <h3>Unreplicated changes in {region}</h3>
       <p>
-        {count(objects, 'object')} changed only there since {at(since)}. Both regions may have served for at
-        most {span(millis(overlapMillis))}.
+        {count(objects, 'object')} changed only there since {at(since)}. Both regions may have served traffic
+        for at most {span(millis(overlapMillis))}.
       </p>
       {listed.length > 0 && (
         <ul>
@@ -54,7 +60,7 @@ function Divergence({ divergence, now }: { divergence: DivergenceStatus; now: In
         </ul>
       )}
       <p class="quiet">
-        The whole list is in the store until {at(keptUntil)}: <bdi>{file}</bdi>
+        The full list is kept in the store until {at(keptUntil)}: <bdi>{file}</bdi>
       </p>
     </div>
   );

@@ -1,9 +1,9 @@
-/** Lengths of time as people say them: two units at most, since nobody acts on the third. Pure. */
+/** Formats durations with at most two units. Pure. */
 import type { Millis } from '../../src/domain/time.ts';
 
 const [MINUTE, HOUR, DAY] = [60, 3600, 86_400];
 
-/** `0.4 s`, `16 s`, `2 min 5 s`, `3 h 8 min`, `12 days`. Less than nothing is nothing. */
+/** `0.4 s`, `16 s`, `2 min 5 s`, `3 h 8 min`, `12 days`. A negative duration is shown as zero. */
 export function span(duration: Millis): string {
   if (duration > 0 && duration < 950) return `${(duration / 1000).toFixed(1)} s`;
   const whole = Math.round(Math.max(0, duration) / 1000);

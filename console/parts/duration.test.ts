@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import { millis } from '../../src/domain/time.ts';
-import { span } from './span.ts';
+import { span } from './duration.ts';
 
 it.each([
   [-5000, '0 s'],
@@ -14,6 +14,6 @@ it.each([
   [11_280_000, '3 h 8 min'],
   [3 * 86_400_000 + 7_200_000, '3 d 2 h'],
   [31 * 86_400_000, '31 days'],
-])('says %d milliseconds as %s', (duration, words) => {
+])('formats %d milliseconds as %s', (duration, words) => {
   expect(span(millis(duration))).toBe(words);
 });

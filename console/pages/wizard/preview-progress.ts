@@ -1,13 +1,13 @@
-/** What the operator has found of the source for a draft, once that is of the generation that was asked for. Pure. */
+/** Decides whether the operator has finished the preview for a given generation of a draft. Pure. */
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
 
 export type Progress =
   | { readonly kind: 'waiting' }
   | { readonly kind: 'seen' }
-  /** `message` is the operator's. */
+  /** `message` comes from the operator. */
   | { readonly kind: 'failed'; readonly message: string };
 
-/** @param status undefined while the draft has not been heard of */
+/** @param status undefined until the watch has delivered the draft */
 export function progressOf(status: DRScenarioStatus | undefined, generation: number): Progress {
   const { conditions = [], graph } = status ?? {};
   const refusal = conditions.find(

@@ -1,6 +1,6 @@
 import { expect, it } from 'vitest';
 import type { DRScenarioStatus } from '../../../src/api/v1alpha1/dr-scenario.ts';
-import { progressOf } from './sight.ts';
+import { progressOf } from './preview-progress.ts';
 
 const graph = (observedGeneration: number) => ({
   observedGeneration,
@@ -23,10 +23,10 @@ it.each<[what: string, DRScenarioStatus | undefined, string]>([
   ['nobody has seen the draft yet', undefined, 'waiting'],
   ['the graph is of what was asked before', { graph: graph(1) }, 'waiting'],
   ['the graph is of this', { graph: graph(2) }, 'seen'],
-  ['the one before was refused', { conditions: [refused('Accepted', 1)] }, 'waiting'],
-  ['this one is refused', { graph: graph(1), conditions: [refused('Accepted', 2)] }, 'failed'],
-  ['the source has nothing of it', { graph: graph(1), conditions: [refused('Replicated', 2)] }, 'failed'],
-  ['other conditions do not hold', { graph: graph(2), conditions: [refused('Protected', 2)] }, 'seen'],
+  ['the previous generation was refused', { conditions: [refused('Accepted', 1)] }, 'waiting'],
+  ['this generation is refused', { graph: graph(1), conditions: [refused('Accepted', 2)] }, 'failed'],
+  ['the source cannot be read', { graph: graph(1), conditions: [refused('Replicated', 2)] }, 'failed'],
+  ['other conditions are False', { graph: graph(2), conditions: [refused('Protected', 2)] }, 'seen'],
 ])('when %s', (_, status, kind) => {
   expect(progressOf(status, 2).kind).toBe(kind);
 });

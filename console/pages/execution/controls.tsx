@@ -1,0 +1,97 @@
+/** Controls for a pending or running execution. They match the CLI's `pause`, `approve` and related commands. */
+import { useState } from 'preact/hooks';
+import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
+import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
+import { tooLateToCancel, whenCancelled } from '../../../src/domain/execution/went-back.ts';
+import type { ConsoleExecution } from '../../live/executions.ts';
+import { messageOf } from '../../live/requests.ts';
+import { useLive } from '../../live/use-live.ts';
+import { Button } from '../../parts/button.tsx';
+import { formatMessage } from '../../parts/names.ts';
+import { SkipStep } from './skip-step.tsx';
+
+export function Controls({ execution }: { execution: ConsoleExecution }) {
+  const { whyDisabled, steer } = useLive();
+  const [refusal, setRefusal] = useState<string>();
+  const [isConfirmingCancel, setConfirmingCancel] = useState(false);
+  const { namespace, name, spec, status } = execution;
+  const { control = {} } = spec;
+  const steps = status.steps ?? [];
+  const disabledReason = whyDisabled(namespace, 'patch DRExecutions');
+  const sendControl = (changes: Control): void => {
+    setRefusal(undefined);
+    setConfirmingCancel(false);
+    steer(namespace, name, changes).catch((error: unknown) => setRefusal(messageOf(error)));
+  };
+  const skippable = steps.filter((step) => maySkip(step) && step.phase !== 'Succeeded' && !isWaived(step));
+  const late = tooLateToCancel(status);
+  // A planned move that continues despite the cancellation may still need a step skipped.
+  if (control.cancelled === true && late === undefined)
+    return <p class="quiet">The execution was cancelled and {whenCancelled(status)}.</p>;
+  return (
+    <section class="steering" aria-label="Execution controls">
+      <div class="buttons">
+        {spec.approval === 'Required' && control.approved !== true && (
+          <Button
+            variant="main"
+            disabledReason={disabledReason}
+            onClick={() => sendControl({ approved: true })}
+          >
+            Approve
+          </Button>
+        )}
+        <Button
+          disabledReason={disabledReason}
+          onClick={() => sendControl({ paused: control.paused !== true })}
+        >
+          {control.paused === true ? 'Resume' : 'Pause'}
+        </Button>
+        {status.plan?.namesOnRequest === true && control.moveNames !== true && (
+          <Button
+            variant="main"
+            disabledReason={disabledReason}
+            onClick={() => sendControl({ moveNames: true })}
+          >
+            Switch DNS
+          </Button>
+        )}
+        {steps.some(({ phase }) => phase === 'Failed') && (
+          <Button
+            disabledReason={disabledReason}
+            onClick={() => sendControl({ retry: (control.retry ?? 0) + 1 })}
+          >
+            Retry failed steps
+          </Button>
+        )}
+        {isConfirmingCancel && late === undefined ? (
+          <Button
+            variant="danger"
+            disabledReason={disabledReason}
+            onClick={() => sendControl({ cancelled: true })}
+          >
+            Confirm cancellation
+          </Button>
+        ) : (
+          <Button
+            variant="careful"
+            disabledReason={disabledReason ?? (late && `Too late: ${late}.`)}
+            onClick={() => setConfirmingCancel(true)}
+          >
+            Cancel…
+          </Button>
+        )}
+      </div>
+      {skippable.length > 0 && disabledReason === undefined && (
+        <SkipStep
+          steps={skippable}
+          onSkip={(skip) => sendControl({ skip: [...(control.skip ?? []), skip] })}
+        />
+      )}
+      {refusal !== undefined && (
+        <p class="error" role="alert">
+          <bdi>{formatMessage(refusal)}</bdi>
+        </p>
+      )}
+    </section>
+  );
+}
