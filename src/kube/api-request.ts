@@ -1,8 +1,8 @@
-/** One request to an API server and its answer, as the transport takes and gives them. */
+/** The request and response types of the transport. */
 import type { Dispatcher } from 'undici';
 import type { Millis } from '../domain/time.ts';
 
-/** Whether a call may be sent again when it is not known if the server acted on the first. */
+/** Whether a request may be resent when it is unknown if the server processed it. */
 export type Repeatable = 'repeatable' | 'once';
 
 export interface ApiRequest {
@@ -17,16 +17,16 @@ export interface ApiRequest {
   readonly body?: { readonly contentType: string; readonly text: string };
   /** Default `application/json`. */
   readonly accept?: string;
-  /** Others, by their names in lower case. What tells who asks goes before them. */
+  /** Additional headers, with lowercase names. Authentication headers override them. */
   readonly headers?: Readonly<Record<string, string>>;
   readonly repeat: Repeatable;
-  /** Tries while nothing answers. @default 3 */
+  /** The maximum number of attempts while the server is unreachable. @default 3 */
   readonly attempts?: number | undefined;
-  /** Default: that of calls. */
+  /** Defaults to the transport's call or list deadline. */
   readonly deadline?: Millis;
 }
 
 export type ApiAnswer =
   | { readonly kind: 'ok'; readonly text: string }
-  /** A 404 of a GET or DELETE about the named object, not about its kind or path. */
+  /** A GET or DELETE returned 404 because the named object is missing, while its kind and path exist. */
   | { readonly kind: 'object-missing' };

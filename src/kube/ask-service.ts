@@ -1,6 +1,6 @@
 /**
- * Asks a Service through the API server's proxy. Whatever the application answers is an
- * answer, whichever its status; only what the API server itself says instead is an error.
+ * Sends an HTTP request to a Service through the API server's proxy. Any response from the application is returned,
+ * whatever its status. Only an error from the API server itself is thrown.
  */
 import { textAt } from '../api/fields.ts';
 import type { ServiceAnswer, ServiceRequest } from './cluster.ts';
@@ -8,7 +8,7 @@ import { errorFromResponse } from './status-error.ts';
 import type { Transport } from './transport.ts';
 import { parseFields } from './wire.ts';
 
-const LONGEST_ANSWER = 64 * 1024;
+const MAX_RESPONSE_BYTES = 64 * 1024;
 
 /** @throws KubeError */
 export async function askService(
@@ -17,9 +17,9 @@ export async function askService(
   signal: AbortSignal,
 ): Promise<ServiceAnswer> {
   const { namespace, service, method, body, timeout } = request;
-  const headers = inLowerCase(request.headers);
+  const headers = lowercaseNames(request.headers);
   const contentType = headers['content-type'] ?? 'application/json';
-  const sent = {
+  const apiRequest = {
     verb: 'ask',
     method,
     path: pathOf(request),
@@ -31,23 +31,24 @@ export async function askService(
     deadline: timeout,
     ...(body === undefined ? {} : { body: { contentType, text: body } }),
   } as const;
-  const answer = await transport.pass(sent, LONGEST_ANSWER, signal);
-  const isServers = answer.status >= 400 && isStatus(answer.text);
-  if (isServers) throw errorFromResponse(answer.status, answer.text, { cluster: transport.cluster, ...sent });
-  return answer;
+  const response = await transport.pass(apiRequest, MAX_RESPONSE_BYTES, signal);
+  const isApiServerError = response.status >= 400 && isStatus(response.text);
+  if (isApiServerError)
+    throw errorFromResponse(response.status, response.text, { cluster: transport.cluster, ...apiRequest });
+  return response;
 }
 
 function pathOf({ namespace, service, port, scheme, path }: ServiceRequest): string {
-  // With a scheme the port has to be there as well, if only empty: `https:web:`.
+  // A scheme requires the port field, even if it is empty: `https:web:`.
   const id = scheme === 'https' || port !== undefined ? `${scheme}:${service}:${port ?? ''}` : service;
   return `/api/v1/namespaces/${encodeURIComponent(namespace)}/services/${encodeURIComponent(id)}/proxy${path}`;
 }
 
-const inLowerCase = (headers: ServiceRequest['headers']): ServiceRequest['headers'] =>
+const lowercaseNames = (headers: ServiceRequest['headers']): ServiceRequest['headers'] =>
   Object.fromEntries(Object.entries(headers).map(([name, value]) => [name.toLowerCase(), value]));
 
-/** What the API server answers by itself; an application has no reason to speak so. */
+/** Recognises a Status object, which comes from the API server and not from the application. */
 function isStatus(text: string): boolean {
-  const answer = parseFields(text);
-  return textAt(answer, 'kind') === 'Status' && textAt(answer, 'apiVersion') === 'v1';
+  const response = parseFields(text);
+  return textAt(response, 'kind') === 'Status' && textAt(response, 'apiVersion') === 'v1';
 }

@@ -1,10 +1,10 @@
-/** How long to wait before trying again. Pure: the randomness is passed in. */
+/** Computes retry delays. Pure: the caller supplies the randomness. */
 import { type Millis, millis } from '../domain/time.ts';
 
 export interface BackoffPolicy {
-  /** The longest first delay. */
+  /** The upper bound of the first delay. */
   readonly base: Millis;
-  /** No delay is longer. */
+  /** The upper bound of every delay. */
   readonly max: Millis;
 }
 

@@ -1,8 +1,6 @@
 /**
- * Looks at the certificates of a loaded kubeconfig: can they be read, do
- * certificate and key belong together, is now within the certificate's dates.
- * Found out here, each is one clear sentence; found out by the server it is a
- * bare 401 or a failed handshake.
+ * Checks the certificates of a loaded kubeconfig: they must parse, the client certificate must match its key, and it
+ * must be valid now. This gives a clear message where the server would only return 401 or fail the handshake.
  */
 import { createPrivateKey, X509Certificate } from 'node:crypto';
 import { readFileSync } from 'node:fs';
@@ -32,14 +30,14 @@ export function checkCertificates(kubeConfig: KubeConfig, now: Instant): Certifi
   if (certificate === undefined) return invalid('client-certificate-data is not a PEM certificate');
   const match = matches(certificate, key);
   if (match === 'unreadable') return invalid('client-key-data is not a PEM private key');
-  if (match === 'different') return invalid('client-key-data does not belong to client-certificate-data');
+  if (match === 'different') return invalid('client-key-data does not match client-certificate-data');
   const validity = validityOf(certificate);
   if (validity === undefined) return invalid('the dates of the client certificate cannot be read');
   const problem = validityProblem(validity, now);
   return problem === undefined ? { kind: 'checked', validity } : invalid(problem);
 }
 
-/** Why a certificate is not accepted at `now`; undefined when it is. */
+/** Returns why the certificate is invalid at `now`, or undefined if it is valid. */
 export function validityProblem(validity: Validity, now: Instant): string | undefined {
   if (now > validity.notAfter) return `the client certificate expired at ${toRfc3339(validity.notAfter)}`;
   if (now < validity.notBefore)

@@ -62,7 +62,7 @@ interface Held {
   readonly response: ServerResponse;
 }
 
-/** A server that says with which token it was asked, but holds back its first answer under `/held`. */
+/** A server that echoes the request's token, but holds its first response to `/held`. */
 async function holding() {
   let arrive: (held: Held) => void = () => undefined;
   const held = new Promise<Held>((resolve) => {
@@ -77,7 +77,7 @@ async function holding() {
   return { api, held };
 }
 
-test('new credentials are used from the next request on, over the connections that there are', async () => {
+test('new credentials apply from the next request, over the existing connections', async () => {
   const api = await server((token, _, response) => response.end(token));
   const cluster = clientWith(withToken('0', api));
   for (const token of ['1', '2', '3', '4', '5', '6']) {
@@ -91,21 +91,18 @@ test('new credentials are used from the next request on, over the connections th
 test.each([
   ['another token', (api: TestServer) => withToken('two', api), 'two'],
   ['a certificate', withCertificate, ''],
-])(
-  'a call that is under way when %s takes the place of its token goes on to its answer',
-  async (_, renewed, next) => {
-    const { api, held } = await holding();
-    const cluster = clientWith(withToken('one', api));
-    const answer = cluster.raw('/held', never);
-    const { token, response } = await held;
-    cluster.renew(renewed(api));
-    expect(await cluster.raw('/readyz', never)).toBe(next);
-    response.end(token);
-    expect(await answer).toBe('one');
-  },
-);
+])('a call in flight completes when its token is replaced by %s', async (_, renewed, next) => {
+  const { api, held } = await holding();
+  const cluster = clientWith(withToken('one', api));
+  const answer = cluster.raw('/held', never);
+  const { token, response } = await held;
+  cluster.renew(renewed(api));
+  expect(await cluster.raw('/readyz', never)).toBe(next);
+  response.end(token);
+  expect(await answer).toBe('one');
+});
 
-test('a call that is refused because its credentials were replaced while it was on its way is sent again with the new ones', async () => {
+test('a call that gets 401 after its credentials were rotated in flight is retried with the new ones', async () => {
   const { api, held } = await holding();
   const cluster = clientWith(withToken('one', api));
   const answer = cluster.raw('/held', never);
@@ -115,19 +112,19 @@ test('a call that is refused because its credentials were replaced while it was 
   expect(await answer).toBe('two');
 });
 
-test('a call that is refused with the credentials of now is not sent again', async () => {
-  let asked = 0;
+test('a call that gets 401 with the current credentials is not retried', async () => {
+  let requestCount = 0;
   const api = await server((_token, _request, response) => {
-    asked += 1;
+    requestCount += 1;
     response.writeHead(401).end();
   });
   const cluster = clientWith(withToken('one', api));
   cluster.renew(withToken('two', api));
   await expect(cluster.raw('/readyz', never)).rejects.toMatchObject({ code: 'Unauthorized' });
-  expect(asked).toBe(1);
+  expect(requestCount).toBe(1);
 });
 
-test('a watch goes on when the credentials change, and its cache is not filled anew', async () => {
+test('a watch continues without a relist when the credentials change', async () => {
   const requests: string[] = [];
   let watch: ServerResponse | undefined;
   const api = await server((token, { url = '' }, response) => {

@@ -1,7 +1,4 @@
-/**
- * One Kubernetes cluster as the rest of Antipode sees it: objects in, objects
- * out. What is sent where is decided here; how it gets there, in `transport.ts`.
- */
+/** Implements the Cluster interface by mapping object operations to API requests, which `transport.ts` sends. */
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { ApiRequest } from './api-request.ts';
@@ -65,7 +62,7 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     raw: (path, signal, how) => raw(transport, path, signal, how),
     informer: (type, informerOptions, signal) => {
       const timing = options.informerTiming ?? DEFAULT_INFORMER_TIMING;
-      // It tries again by itself, and each try at a lost region costs a TLS handshake.
+      // The informer does its own retries, and each attempt to reach a lost region costs a TLS handshake.
       const list = (listSignal: AbortSignal, change: (object: KubeObject) => KubeObject) =>
         listAll(transport, type, { ...informerOptions, attempts: 1 }, pageSize, listSignal, change);
       const until = { signal, closed: closed.signal };
@@ -86,8 +83,8 @@ async function get(
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const request = { verb: 'get', method: 'GET', path: objectPath(type, key), ...subject(type, key) } as const;
-  const answer = await transport.call({ ...request, repeat: 'repeatable' }, signal);
-  return answer.kind === 'ok' ? objectFrom(transport, request, answer.text) : undefined;
+  const response = await transport.call({ ...request, repeat: 'repeatable' }, signal);
+  return response.kind === 'ok' ? objectFrom(transport, request, response.text) : undefined;
 }
 
 async function apply(
@@ -115,7 +112,7 @@ async function apply(
   );
 }
 
-/** The scale subresource takes a Scale, whatever kind it is of. */
+/** The scale subresource of every kind takes a Scale object. */
 function asScale(object: KubeObject): KubeObject {
   const { name, namespace } = object.metadata;
   return {
@@ -157,7 +154,7 @@ async function replace(client: Client, object: KubeObject, signal: AbortSignal):
       path: objectPath(type, keyOf(type, object, client)),
       ...subject(type, object.metadata),
       body: { contentType: 'application/json', text: JSON.stringify(object) },
-      // Sent again after a lost answer, it would conflict with itself.
+      // If resent after a lost response, the update would conflict with itself.
       repeat: 'once',
     },
     signal,
@@ -199,7 +196,7 @@ async function remove(
     preconditions: { uid, resourceVersion },
   };
   try {
-    const answer = await transport.call(
+    const response = await transport.call(
       {
         verb: 'delete',
         method: 'DELETE',
@@ -210,19 +207,19 @@ async function remove(
       },
       signal,
     );
-    return answer.kind === 'ok';
+    return response.kind === 'ok';
   } catch (error) {
-    // The object of that uid is gone and another has its name, or it was changed.
-    const isBound = uid !== undefined || resourceVersion !== undefined;
-    if (isBound && error instanceof KubeError && error.code === 'Conflict') return false;
+    // A precondition failed: the object was recreated or changed.
+    const hasPreconditions = uid !== undefined || resourceVersion !== undefined;
+    if (hasPreconditions && error instanceof KubeError && error.code === 'Conflict') return false;
     throw error;
   }
 }
 
 /** Sends an object and reads the object that comes back. */
 async function send({ transport }: Client, request: ApiRequest, signal: AbortSignal): Promise<KubeObject> {
-  const answer = await transport.call(request, signal);
-  if (answer.kind === 'ok') return objectFrom(transport, request, answer.text);
+  const response = await transport.call(request, signal);
+  if (response.kind === 'ok') return objectFrom(transport, request, response.text);
   const { cluster } = transport;
   throw new KubeError('NotFound', `${about({ cluster, ...request })}: it does not exist`, {
     cluster,
@@ -236,7 +233,8 @@ function objectFrom(
   text: string,
 ): KubeObject {
   const object = toAnswer(text);
-  if (object === undefined) throw malformed({ cluster, ...request }, 'the answer is not an object');
+  if (object === undefined)
+    throw malformed({ cluster, ...request }, 'the response is not a Kubernetes object');
   return object;
 }
 

@@ -1,11 +1,11 @@
-/** What tells one cluster from every other: the uid of its kube-system namespace, which lives as long as the cluster. */
+/** Identifies a cluster by the UID of its kube-system namespace, which lasts as long as the cluster. */
 
 import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 import type { Log } from './log.ts';
 import { NAMESPACES } from './resource-types.ts';
 
-/** @throws KubeError, Forbidden when it may not be read */
+/** @throws KubeError, with code Forbidden if RBAC denies the read */
 export async function readClusterUid(
   cluster: Pick<Cluster, 'get'>,
   signal: AbortSignal,
@@ -13,7 +13,7 @@ export async function readClusterUid(
   return (await cluster.get(NAMESPACES, { name: 'kube-system' }, signal))?.metadata.uid;
 }
 
-/** @returns undefined when it may not be read, which is logged. @throws KubeError when the cluster cannot be asked */
+/** @returns undefined, after logging a warning, if RBAC denies the read. @throws KubeError for other failures */
 export async function clusterUid(
   cluster: Pick<Cluster, 'get'>,
   log: Log,
@@ -24,7 +24,7 @@ export async function clusterUid(
   } catch (error) {
     if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
     const remedy =
-      'allow the operator to get it, or points of scenarios that are made anew are never removed';
+      'grant the operator permission to get it, or the recovery points of recreated scenarios are never pruned';
     log.warn({ problem: error.message }, `namespace kube-system cannot be read: ${remedy}`);
     return undefined;
   }

@@ -1,8 +1,6 @@
 /**
- * What the rest of Antipode may do with one Kubernetes cluster. The interface
- * holds no client types, so nothing outside `src/kube` knows which client
- * library is used. Every call takes the caller's AbortSignal and has a deadline
- * of its own; a call that fails throws {@link KubeError}.
+ * The interface to one Kubernetes cluster. It exposes no client types, so nothing outside `src/kube` depends on the
+ * client library. Every call takes an AbortSignal, has its own deadline and throws {@link KubeError} on failure.
  */
 import type { KubeObject, ObjectRef } from '../api/object.ts';
 import type { Instant, Millis } from '../domain/time.ts';
@@ -20,7 +18,7 @@ export interface ResourceType {
   readonly kind: string;
   readonly namespaced: boolean;
   readonly verbs: readonly string[];
-  /** What else kubectl calls it: its singular, short names. */
+  /** Other names that kubectl accepts: the singular and the short names. */
   readonly names?: readonly string[];
 }
 
@@ -30,21 +28,21 @@ export interface ListOptions {
   readonly fieldSelector?: string;
   /** Objects for which it is false are dropped as they arrive, so that they never take up memory. Default: all are kept. */
   readonly keep?: (object: KubeObject) => boolean;
-  /** Applied to each object as it arrives. Default: it stays as it came. */
+  /** Applied to each object as it arrives. By default objects are unchanged. */
   readonly transform?: (object: KubeObject) => KubeObject;
 }
 
-/** An API whose kinds could not be discovered: the cluster may hold objects of it that nobody can see now. */
+/** An API whose discovery failed. The cluster may hold objects of its kinds that cannot be listed now. */
 export interface FailedApi {
   readonly group: string;
   readonly version: string;
-  /** What is known of why, for people. */
+  /** A human-readable cause. */
   readonly message: string;
 }
 
 export interface DiscoverOptions {
   readonly refresh?: boolean;
-  /** Told of each API that could not be discovered in the discovery that this answer is from. */
+  /** Called for each API that failed in the discovery that produced this result, even if it is cached. */
   readonly onFailed?: (api: FailedApi) => void;
 }
 
@@ -63,13 +61,13 @@ export interface ApplyOptions {
   readonly subresource?: 'status' | 'scale';
 }
 
-/** What becomes of what a removed object owns: removed with it, or left without an owner. */
+/** Whether the dependents of a deleted object are deleted too, or orphaned. */
 export type Propagation = 'Background' | 'Orphan';
 
 export interface RemoveOptions {
-  /** Only this very object, and no later one of its name. */
+  /** Deletes the object only if it has this UID, so a recreated object is kept. */
   readonly uid?: string;
-  /** Only as it was when it was read: nothing that somebody has changed since. */
+  /** Deletes the object only if it is unchanged since this version. */
   readonly resourceVersion?: string;
   /** Default 'Background'. */
   readonly propagation?: Propagation;
@@ -82,18 +80,18 @@ export interface ExecRequest {
   readonly timeout: Millis;
 }
 
-/** `output` is the end of what the program wrote as errors, or else of what it wrote: at most 1 KiB. */
+/** `output` is the last 1 KiB of stderr, or of stdout if stderr is empty. */
 export type ExecResult =
   | { readonly kind: 'exited'; readonly code: number; readonly output: string }
-  /** In the words of the container runtime. */
+  /** `message` comes from the container runtime. */
   | { readonly kind: 'not-started'; readonly message: string; readonly output: string }
   | { readonly kind: 'timed-out'; readonly output: string };
 
-/** An HTTP request to a Service, as the API server passes it on. */
+/** An HTTP request that the API server proxies to a Service. */
 export interface ServiceRequest {
   readonly namespace: string;
   readonly service: string;
-  /** Name or number; undefined where the Service has one alone. */
+  /** The port's name or number. May be undefined if the Service has only one port. */
   readonly port: string | undefined;
   readonly scheme: 'http' | 'https';
   readonly method: 'GET' | 'HEAD' | 'POST' | 'PUT' | 'DELETE';
@@ -130,8 +128,8 @@ export interface Cluster {
   /** Server-side apply. Resolves the type from the object's apiVersion and kind. */
   apply(object: KubeObject, options: ApplyOptions, signal: AbortSignal): Promise<KubeObject>;
   /**
-   * @param options with `dryRun` nothing is stored: an object that would be refused is refused, and
-   *   AlreadyExists says that, its name being free, it would be taken
+   * @param options with `dryRun` the object is validated but not stored; AlreadyExists then means that only its
+   *   name prevents it from being created
    * @throws KubeError code 'AlreadyExists'.
    */
   create(
@@ -143,13 +141,13 @@ export interface Cluster {
   replace(object: KubeObject, signal: AbortSignal): Promise<KubeObject>;
   /** JSON merge patch; null deletes a field. */
   mergePatch(type: ResourceType, key: Key, patch: object, signal: AbortSignal): Promise<KubeObject>;
-  /** @returns false when it did not exist, or not as `options` say. */
+  /** @returns false if the object does not exist or fails a precondition in `options`. */
   remove(type: ResourceType, key: Key, signal: AbortSignal, options?: RemoveOptions): Promise<boolean>;
-  /** Answers so far that asked for less (429, 503), also those that a call has got over by trying again. */
+  /** Counts the 429 and 503 responses so far, including those to calls that succeeded on a retry. */
   refusals(): number;
   /**
-   * Runs a program in a container of a Pod and waits for its end, without input.
-   * A program that takes too long goes on: nothing can end it from here.
+   * Runs a command in a container, without stdin, and waits for it to exit.
+   * A command that times out keeps running, because the exec protocol cannot stop it.
    * @throws KubeError when the server refuses or cannot reach the Pod's node
    */
   exec(
@@ -158,15 +156,15 @@ export interface Cluster {
     signal: AbortSignal,
   ): Promise<ExecResult>;
   /**
-   * Asks a Service through the API server, so that no route to it is needed; sent once.
-   * @throws KubeError when the server does not pass it on, as without rights or without a Pod that is ready
+   * Sends one request to a Service through the API server's proxy, so no network route to the Service is needed.
+   * @throws KubeError if the API server does not proxy it, for example without RBAC permission or a ready Pod
    */
   askService(request: ServiceRequest, signal: AbortSignal): Promise<ServiceAnswer>;
-  /** What the clock of the API server says, to the second; undefined when it does not tell. @throws KubeError */
+  /** Returns the API server's time to the second, or undefined if it sends no Date header. @throws KubeError */
   time(signal: AbortSignal): Promise<Instant | undefined>;
-  /** GET of a raw path such as `/readyz`; body as text. `attempts`: tries while nothing answers. @default 3 */
+  /** GETs a path such as `/readyz` as text. `attempts` limits the tries while the server is unreachable (default 3). */
   raw(path: string, signal: AbortSignal, options?: { readonly attempts?: number }): Promise<string>;
-  /** A live, self-healing cache of one kind. Started by the call; stops for good when `signal` aborts. */
+  /** Starts a cache of one kind that reconnects automatically until `signal` aborts. */
   informer(type: ResourceType, options: InformerOptions, signal: AbortSignal): Informer;
   /** Closes pooled connections; every call afterwards throws. */
   close(): Promise<void>;
@@ -184,14 +182,14 @@ export interface Informer {
   list(): readonly KubeObject[];
   /** Resolves once the first complete list is in the cache; rejects only when the informer was stopped before. */
   synced(signal: AbortSignal): Promise<void>;
-  /** Monotonic time since the server last answered: a list, the opening of a watch, an event, a bookmark; undefined before the first. */
+  /** Monotonic time since the last list, watch start, event or bookmark; undefined before the first. */
   staleness(): Millis | undefined;
   /**
-   * The resourceVersion up to which the cache has taken in everything: that of the last list, event or bookmark.
-   * Undefined before the first list, and while a new one is needed because this one can no longer be relied on.
+   * The resourceVersion of the last list, event or bookmark, up to which the cache is complete.
+   * Undefined before the first list and while a relist is pending.
    */
   position(): string | undefined;
-  /** Why the last list or watch was refused; undefined while all is well, or nothing answers. */
+  /** The server's error for the last list or watch; undefined if it succeeded or the server is unreachable. */
   refusal(): KubeError | undefined;
 }
 
@@ -203,7 +201,7 @@ export type ClusterAccess =
   | {
       readonly kind: 'available';
       readonly cluster: Cluster;
-      /** When the server will refuse the credentials of the kubeconfig, where that is known. */
+      /** When the kubeconfig's credentials expire, if known. */
       readonly credentialsEnd?: CredentialsEnd | undefined;
     }
   | { readonly kind: 'unavailable'; readonly reason: ClusterUnavailableReason; readonly message: string };

@@ -186,11 +186,11 @@ function same(a: Buffer | undefined, b: Buffer | undefined): boolean {
 }
 
 function headersOf({ headers, auth }: RequestOptions): Record<string, string> {
-  const found: Record<string, string> = {};
-  if (typeof auth === 'string') found['Authorization'] = `Basic ${Buffer.from(auth).toString('base64')}`;
-  if (!isFields(headers)) return found;
+  const result: Record<string, string> = {};
+  if (typeof auth === 'string') result['Authorization'] = `Basic ${Buffer.from(auth).toString('base64')}`;
+  if (!isFields(headers)) return result;
   // A token read from a file ends with a newline, which is invalid in a header.
   for (const [name, value] of Object.entries(headers))
-    if (typeof value === 'string') found[name] = value.trim();
-  return found;
+    if (typeof value === 'string') result[name] = value.trim();
+  return result;
 }

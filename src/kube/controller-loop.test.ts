@@ -8,7 +8,7 @@ import { unobservedReconciles } from './observers.ts';
 import { after, done, type Key, type Reconcile } from './reconciler.ts';
 import { createWorkQueue } from './work-queue.ts';
 
-/** Waits until the run is cut off. */
+/** Waits until the reconcile is aborted. */
 const forever = (signal: AbortSignal): Promise<never> =>
   orAborted(new Promise<never>(() => undefined), signal);
 
@@ -24,7 +24,7 @@ function start(reconcile: Reconcile, workers = 2) {
   return { clock, queue, log, stop, running };
 }
 
-test('a reconcile is told its key, and comes again after the delay it asked for', async () => {
+test('a reconcile receives its key and runs again after the requested delay', async () => {
   const runs: [Key, number][] = [];
   const { clock, queue, stop, running } = start(async (key) => {
     runs.push([key, clock.tick()]);
@@ -62,7 +62,7 @@ test('a failing reconcile is tried again with growing backoff, and logged withou
   );
 });
 
-test('keys that wait for something far away do not keep the others waiting, and the second time not even once', async () => {
+test('slow keys delay other keys only briefly, and not at all the second time', async () => {
   const delays: number[] = [];
   let due = 0;
   const { clock, queue, stop, running } = start(async ({ name }, signal) => {
@@ -78,13 +78,13 @@ test('keys that wait for something far away do not keep the others waiting, and 
   };
   await round();
   await round();
-  // Ten keys, two places, a tenth of a second each; then none.
+  // The first round takes ten keys / two slots * 100 ms. In the second, slow keys take no slot.
   expect(delays).toEqual([500, 0]);
   stop.abort();
   await running;
 });
 
-test('a run that takes too long is cut off and tried again', async () => {
+test('a reconcile that exceeds its deadline is aborted and retried', async () => {
   const ends: unknown[] = [];
   const { clock, queue, stop, running } = start(async (_, signal) => {
     if (ends.length > 0) return done;
@@ -101,7 +101,7 @@ test('a run that takes too long is cut off and tried again', async () => {
   await running;
 });
 
-test('stopping tells the runs under way and waits for them', async () => {
+test('stopping aborts the reconciles in progress and waits for them', async () => {
   let cleaned = false;
   const { clock, queue, stop, running } = start(async (_, signal) => {
     try {

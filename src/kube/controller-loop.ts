@@ -1,9 +1,7 @@
 /**
- * Drives a controller: takes keys from a queue and reconciles several at a time.
- * Places are limited for runs that compute, not for runs that wait: one that
- * lasts gives its place to another key, and a key whose last run lasted takes no
- * place at all. So however many keys wait for an unreachable cluster, the others
- * do not. A run that takes too long is cut off and tried again later.
+ * Runs a controller: takes keys from a queue and reconciles several concurrently. A slow reconcile releases its worker
+ * slot, and a key whose last reconcile was slow takes no slot at all, so keys that wait for an unreachable cluster
+ * never block the others. A reconcile that exceeds its deadline is aborted and retried.
  */
 import { type Clock, between as elapsedBetween, type Millis, millis, minutes } from '../domain/time.ts';
 import { FINISHED, onAbort, withDeadline } from './deadline.ts';
@@ -12,11 +10,11 @@ import type { ReconcileObserver } from './observers.ts';
 import { keyFromText, type Reconcile } from './reconciler.ts';
 import type { WorkQueue } from './work-queue.ts';
 
-/** A run is cut off after this; steps that take longer are spread over several runs. */
+/** A reconcile is aborted after this time. Longer steps are spread over several reconciles. */
 export const RUN_DEADLINE = minutes(2);
 /**
- * A run that lasts longer waits for a remote cluster. Short, because when
- * a cluster vanishes every key of it holds a place for so long, once.
+ * A reconcile that takes longer is assumed to be waiting for a remote cluster. The value is small because, when a
+ * cluster becomes unreachable, each of its keys holds a slot once for this long.
  */
 export const SLOW_AFTER = millis(100);
 
@@ -24,7 +22,7 @@ export interface Controller {
   /** For logs and metrics. */
   readonly name: string;
   readonly queue: WorkQueue;
-  /** Keys worked on at a time, not counting those that are slow. */
+  /** The number of concurrent reconciles, not counting slow ones. */
   readonly workers: number;
   readonly reconcile: Reconcile;
   readonly log: Log;
@@ -36,7 +34,7 @@ export interface Controller {
   readonly slowAfter?: Millis;
 }
 
-/** Runs until `signal` aborts; resolves when every run that was under way has ended. Never rejects. */
+/** Runs until `signal` aborts, and resolves when all reconciles in progress have ended. Never rejects. */
 export async function runController(controller: Controller, signal: AbortSignal): Promise<void> {
   const { queue, workers } = controller;
   const undo = onAbort(signal, () => queue.shutDown());
@@ -48,11 +46,11 @@ export async function runController(controller: Controller, signal: AbortSignal)
 
 interface Runs {
   readonly underWay: Set<Promise<void>>;
-  /** Keys whose last run outlasted its place. */
+  /** Keys whose last reconcile took longer than `slowAfter`. */
   readonly slowKeys: Set<string>;
 }
 
-/** One place. */
+/** Runs one worker slot. */
 async function work(
   controller: Controller,
   { underWay, slowKeys }: Runs,
@@ -69,12 +67,12 @@ async function work(
       ended.abort(FINISHED);
     });
     underWay.add(run);
-    const lasting = clock.sleep(slowAfter, ended.signal).then(
+    const slowTimer = clock.sleep(slowAfter, ended.signal).then(
       () => slowKeys.add(key),
       // Rejects when the run ends first.
       () => slowKeys.delete(key),
     );
-    if (!slowKeys.has(key)) await lasting;
+    if (!slowKeys.has(key)) await slowTimer;
   }
 }
 
@@ -95,9 +93,9 @@ async function reconcileOne(
     if (next.kind === 'after') queue.addAfter(key, next.delay);
     report('succeeded');
   } catch (error) {
-    // Stopping is no failure of the key; whoever starts next looks at every key anyway.
+    // Shutdown is not a failure. The next leader reconciles every key anyway.
     if (signal.aborted) return;
-    log.warn({ controller: name, key, error: describeError(error) }, 'reconcile failed, will be tried again');
+    log.warn({ controller: name, key, error: describeError(error) }, 'reconcile failed, will retry');
     queue.addRateLimited(key);
     report('failed');
   } finally {

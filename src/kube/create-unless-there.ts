@@ -1,9 +1,9 @@
-/** A create that may be repeated. */
+/** An idempotent create. */
 import type { KubeObject } from '../api/object.ts';
 import type { Cluster } from './cluster.ts';
 import { KubeError } from './errors.ts';
 
-/** As create, but one that is there already is as good. @throws KubeError */
+/** Creates the object and ignores AlreadyExists. @throws KubeError */
 export async function createUnlessThere(
   object: KubeObject,
   cluster: Cluster,

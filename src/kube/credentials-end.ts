@@ -1,6 +1,6 @@
 /**
- * Finds out when the credentials of a kubeconfig end, so that it can be said
- * before. From then on the server refuses them, in the words of a bare 401.
+ * Determines when the credentials of a kubeconfig expire, so that users can be warned in advance. After expiry the
+ * server only returns 401, without a reason.
  */
 import { numberAt, parseJson } from '../api/fields.ts';
 import { type Instant, instant } from '../domain/time.ts';
@@ -11,19 +11,19 @@ export interface CredentialsEnd {
   readonly at: Instant;
 }
 
-/** @returns the earliest end; undefined when nothing in them names one */
+/** @returns the earliest expiry, or undefined if the credentials state none */
 export function credentialsEnd(
   token: string | undefined,
   validity: Validity | undefined,
 ): CredentialsEnd | undefined {
-  const ends: CredentialsEnd[] = [];
+  const expiries: CredentialsEnd[] = [];
   const expiry = expiryOf(token);
-  if (expiry !== undefined) ends.push({ of: 'token', at: expiry });
-  if (validity !== undefined) ends.push({ of: 'client certificate', at: validity.notAfter });
-  return ends.toSorted((one, other) => one.at - other.at)[0];
+  if (expiry !== undefined) expiries.push({ of: 'token', at: expiry });
+  if (validity !== undefined) expiries.push({ of: 'client certificate', at: validity.notAfter });
+  return expiries.toSorted((a, b) => a.at - b.at)[0];
 }
 
-/** Of a JSON Web Token, as `kubectl create token` makes them; other tokens do not say. */
+/** Reads the expiry of a JSON Web Token, as issued by `kubectl create token`. Other tokens do not state one. */
 function expiryOf(token = ''): Instant | undefined {
   const [, payload, signature] = token.split('.');
   if (payload === undefined || signature === undefined) return undefined;

@@ -1,13 +1,12 @@
 /**
- * Bounding work in time. Signals are linked by hand and unlinked when the work
- * ends: `AbortSignal.any` on a signal that lives as long as the process would
- * keep a reference for every call ever made.
+ * Helpers for deadlines and cancellation. Signals are linked manually and unlinked when the work ends, because
+ * `AbortSignal.any` on a process-lifetime signal would retain a reference for every call.
  */
 import { setMaxListeners } from 'node:events';
 import type { Clock, Millis } from '../domain/time.ts';
 import { formatDuration } from '../domain/time.ts';
 
-/** The work was not finished in the time it had. */
+/** The work did not finish before its deadline. */
 export class DeadlineExceededError extends Error {
   override readonly name = 'DeadlineExceededError';
   readonly code = 'DeadlineExceeded';
@@ -20,9 +19,9 @@ export class DeadlineExceededError extends Error {
   }
 }
 
-/** Calls `listener` once when `signal` aborts, at once when it has; call the result to undo it. */
+/** Calls `listener` once when `signal` aborts, or immediately if it already has. Returns a function to unsubscribe. */
 export function onAbort(signal: AbortSignal, listener: () => void): () => void {
-  // The signal of the process has hundreds of listeners, all of them removed again: no leak to warn of.
+  // The process-wide signal has hundreds of listeners that are all removed later, so Node's leak warning is wrong.
   setMaxListeners(0, signal);
   if (signal.aborted) listener();
   else signal.addEventListener('abort', listener, { once: true });
@@ -34,7 +33,7 @@ export function follow(parent: AbortSignal, controller: AbortController): () => 
   return onAbort(parent, () => controller.abort(parent.reason));
 }
 
-/** One for all calls: a reason made anew, with its stack, would cost as much as the rest of a call. */
+/** A shared abort reason. Creating an Error with its stack for each call would double the cost of the call. */
 export const FINISHED = new Error('finished');
 
 /**
@@ -66,8 +65,7 @@ export async function withDeadline<T>(
 }
 
 /**
- * As {@link withDeadline}; what work throws when its time is over is how it took
- * that, and the reason is told in its place.
+ * Like {@link withDeadline}, but any error that `work` throws after the deadline is replaced by the deadline error.
  * @throws DeadlineExceededError
  */
 export const withinDeadline = <T>(
@@ -83,8 +81,8 @@ export const withinDeadline = <T>(
   );
 
 /**
- * Opens what lasts: its signal aborts with `signal` for as long as it is open, and after `limit` only
- * while it is being opened. `signal` should be for this alone.
+ * Opens a long-lived resource, such as a stream. `limit` applies only while it is being opened, and `signal` for as
+ * long as it is open. `signal` should be dedicated to this resource.
  */
 export async function openWithin<T>(
   clock: Clock,
@@ -92,12 +90,12 @@ export async function openWithin<T>(
   signal: AbortSignal,
   open: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
-  const lasting = new AbortController();
-  const unfollow = follow(signal, lasting);
+  const lifetime = new AbortController();
+  const unfollow = follow(signal, lifetime);
   try {
     return await withDeadline(clock, limit, signal, (bounded) => {
-      follow(bounded, lasting);
-      return open(lasting.signal);
+      follow(bounded, lifetime);
+      return open(lifetime.signal);
     });
   } catch (error) {
     unfollow();
@@ -105,7 +103,7 @@ export async function openWithin<T>(
   }
 }
 
-/** Waits for `promise`, but not longer than until `signal` aborts. @throws the signal's reason */
+/** Waits for `promise`, or until `signal` aborts. @throws the signal's reason */
 export function orAborted<T>(promise: Promise<T>, signal: AbortSignal): Promise<T> {
   return new Promise((resolve, reject) => {
     const undo = onAbort(signal, () =>

@@ -1,8 +1,7 @@
 /**
- * Which kinds a cluster serves. Asks for the aggregated documents (two requests
- * for everything, Kubernetes 1.26 and later) and falls back to one request per
- * group version. The answer is cached until a refresh, or until a kind is asked
- * for that is not in it: it may be a CRD that was just installed.
+ * Discovers the kinds that a cluster serves. It uses aggregated discovery (two requests, Kubernetes 1.26 and later)
+ * and falls back to one request per group version. The result is cached until a refresh, or until a lookup misses,
+ * because the kind may belong to a newly installed CRD.
  */
 import { arrayAt, at, type Fields, textAt } from '../api/fields.ts';
 import { groupOf } from '../api/object.ts';
@@ -50,16 +49,16 @@ export function createDiscovery(transport: Transport, log: Log): Discovery {
       for (const api of failed) options.onFailed?.(api);
       return preferredOnly(types);
     },
-    typeFor: async (wanted, signal) => {
-      const known = cached === undefined ? undefined : find(cached.types, wanted);
-      return known ?? find((await refresh(signal)).types, wanted);
+    typeFor: async (query, signal) => {
+      const known = cached === undefined ? undefined : find(cached.types, query);
+      return known ?? find((await refresh(signal)).types, query);
     },
   };
 }
 
 /**
  * All types in all versions: groups and versions in the server's order of preference.
- * @param accept what servers older than 1.26 understand is the plain `application/json`
+ * @param accept the Accept header; servers older than 1.26 support only plain `application/json`
  */
 export async function discoverAll(
   transport: Transport,
@@ -71,15 +70,15 @@ export async function discoverAll(
     fetchDocument(transport, '/api', accept, signal),
     fetchDocument(transport, '/apis', accept, signal),
   ]);
-  const found = [
+  const results = [
     isAggregated(core) ? aggregated(core) : await perVersion(transport, ['v1'], log, signal),
     isAggregated(groups)
       ? aggregated(groups)
       : await perVersion(transport, groupVersions(groups), log, signal),
   ];
   return {
-    types: found.flatMap(({ types }) => types),
-    failed: found.flatMap(({ failed }) => failed),
+    types: results.flatMap(({ types }) => types),
+    failed: results.flatMap(({ failed }) => failed),
   };
 }
 
@@ -102,7 +101,7 @@ async function fetchDocument(
   if (document !== undefined) return document;
   throw malformed(
     { cluster: transport.cluster, verb: 'discover', kind: 'API types' },
-    `${path} is not answered as by a Kubernetes API server`,
+    `${path} did not return a Kubernetes discovery document`,
   );
 }
 
@@ -112,7 +111,7 @@ function aggregated(document: Fields): Discovered {
   return { types: aggregatedTypes(document), failed: staleApis(document) };
 }
 
-/** Versions whose own server did not answer: what is said of them is old, or nothing. */
+/** Returns the versions whose extension API server is unreachable. Their discovery data is outdated or empty. */
 function staleApis(document: Fields): FailedApi[] {
   return arrayAt(document, 'items').flatMap((group) =>
     arrayAt(group, 'versions')
@@ -120,7 +119,7 @@ function staleApis(document: Fields): FailedApi[] {
       .map((served) => ({
         group: textAt(group, 'metadata', 'name') ?? '',
         version: textAt(served, 'version') ?? '',
-        message: 'its server does not answer the API server',
+        message: 'the API server cannot reach the extension server for this API',
       })),
   );
 }
@@ -144,7 +143,7 @@ function aggregatedTypes(document: Fields): ResourceType[] {
 function toType(type: Omit<ResourceType, 'verbs'>, entry: unknown): ResourceType[] {
   const verbs = arrayAt(entry, 'verbs').filter((verb) => typeof verb === 'string');
   const usable = type.kind !== '' && type.resource !== '' && !type.resource.includes('/');
-  // Aggregated discovery calls the singular otherwise than the lists of single versions do.
+  // Aggregated and per-version discovery use different field names for the singular.
   const names = [at(entry, 'singularResource'), at(entry, 'singularName'), ...arrayAt(entry, 'shortNames')];
   const others = names.filter((name) => typeof name === 'string').filter(Boolean);
   return usable && verbs.length > 0 ? [{ ...type, verbs, names: others }] : [];
@@ -159,7 +158,7 @@ function groupVersions(document: Fields): string[] {
   });
 }
 
-/** A group whose own server is down is left out with a warning: the rest of the cluster can still be used. */
+/** Skips, with a warning, any group whose extension API server is down, so the rest of the cluster stays usable. */
 async function perVersion(
   transport: Transport,
   versions: readonly string[],
@@ -176,7 +175,7 @@ async function perVersion(
         signal.throwIfAborted();
         log.warn(
           { cluster: transport.cluster, apiVersion, error: describeError(error) },
-          'API not discovered',
+          'API discovery failed',
         );
         failed.push({ ...groupAndVersion(apiVersion), message: describeError(error) });
         return [];
@@ -211,9 +210,9 @@ function preferredOnly(types: readonly ResourceType[]): ResourceType[] {
   return [...first.values()];
 }
 
-function find(types: readonly ResourceType[], wanted: TypeQuery): ResourceType | undefined {
-  const { apiVersion, kind } = wanted;
-  const group = apiVersion === undefined ? wanted.group : groupOf(apiVersion);
+function find(types: readonly ResourceType[], query: TypeQuery): ResourceType | undefined {
+  const { apiVersion, kind } = query;
+  const group = apiVersion === undefined ? query.group : groupOf(apiVersion);
   const version = apiVersion === undefined ? undefined : apiVersion.slice(apiVersion.indexOf('/') + 1);
   return types.find(
     (type) =>

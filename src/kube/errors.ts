@@ -15,19 +15,19 @@ export type KubeErrorCode =
   | 'Unavailable' // 5xx from the server
   | 'Unreachable' // no connection, reset, deadline exceeded
   | 'UntrustedCertificate' // TLS: the server's certificate is not signed by the kubeconfig's CA, or has expired
-  | 'Malformed'; // the answer could not be understood
+  | 'Malformed'; // the response could not be parsed
 
 export class KubeError extends Error {
   override readonly name = 'KubeError';
   readonly code: KubeErrorCode;
-  /** What a caller's retry should do: wait with backoff, wait `retryAfter`, or give up. */
+  /** Whether the caller should retry with backoff or give up. */
   readonly retry: 'backoff' | 'never';
-  /** HTTP status, when there was an answer. */
+  /** The HTTP status, if there was a response. */
   readonly status: number | undefined;
   /** For Forbidden: what denied it. */
   readonly denial: 'rbac' | 'quota' | 'admission' | undefined;
   readonly cluster: string;
-  /** For Invalid: the fields which the server says cannot be changed any more; empty when that is not why. */
+  /** For Invalid: the immutable fields that the server rejected. Empty if there was another cause. */
   readonly unchangeable: readonly string[];
 
   constructor(

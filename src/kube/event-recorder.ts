@@ -1,8 +1,7 @@
 /**
- * Writes Kubernetes Events in the background, one at a time. The same thing said
- * again within the hour raises the count of the Event that is there; an object
- * that has much to say is held to a rate; whatever cannot be written is dropped,
- * logged and counted, because nothing may wait for an Event.
+ * Writes Kubernetes Events in the background, one at a time. An Event repeated within an hour increments the count of
+ * the existing one, and new Events are rate limited per object. An Event that cannot be written is dropped, logged
+ * and counted, because callers must never wait for one.
  */
 
 import { createHash } from 'node:crypto';
@@ -24,17 +23,17 @@ import { EVENTS } from './resource-types.ts';
 
 /** Events of cluster-scoped objects live here, where kubectl describe looks for them. */
 const NAMESPACE_OF_CLUSTER_SCOPED = 'default';
-/** The same again within this time raises a count. */
-const SAME_WITHIN = minutes(60);
-/** New Events of one object: so many at once, then one each refill, as client-go. */
+/** An identical Event within this time increments the count of the existing one. */
+const AGGREGATION_WINDOW = minutes(60);
+/** The token bucket for the new Events of one object, as in client-go. */
 const BURST = 25;
 const REFILL = seconds(30);
 /** Events waiting to be written; more are dropped. */
 const MAX_WAITING = 500;
-/** Objects and Events remembered; the oldest are forgotten. */
-const MAX_REMEMBERED = 4096;
+/** Limits the objects and Events that are tracked. The least recently used are evicted. */
+const MAX_TRACKED = 4096;
 /** The API's limit on a message is 1024 bytes. */
-const LONGEST_MESSAGE = 1024;
+const MAX_MESSAGE_BYTES = 1024;
 
 export interface EventRecorderDeps {
   readonly cluster: Cluster;
@@ -46,7 +45,7 @@ export interface EventRecorderDeps {
   readonly onFailed: () => void;
 }
 
-interface Said {
+interface PendingEvent {
   readonly key: string;
   readonly regarding: KubeObject;
   readonly type: 'Normal' | 'Warning';
@@ -70,30 +69,31 @@ interface Recorder {
 /** Writes until `signal` aborts. */
 export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal): EventRecorder {
   const recorder: Recorder = { deps, written: new Map(), budgets: new Map() };
-  const waiting: Said[] = [];
+  const waiting: PendingEvent[] = [];
   let writing = false;
-  const drop = (said: Said, error: string): void => {
+  const drop = (pending: PendingEvent, error: string): void => {
     deps.onFailed();
-    const { kind, metadata } = said.regarding;
-    deps.log.warn({ kind, name: metadata.name, reason: said.reason, error }, 'an Event was not written');
+    const { kind, metadata } = pending.regarding;
+    deps.log.warn({ kind, name: metadata.name, reason: pending.reason, error }, 'failed to write an Event');
   };
   const writeAll = async (): Promise<void> => {
-    for (let said = waiting.shift(); said !== undefined; said = waiting.shift()) {
+    for (let pending = waiting.shift(); pending !== undefined; pending = waiting.shift()) {
       if (signal.aborted) return;
       try {
-        await write(recorder, said, signal);
+        await write(recorder, pending, signal);
       } catch (error) {
-        if (!signal.aborted) drop(said, describeError(error));
+        if (!signal.aborted) drop(pending, describeError(error));
       }
     }
   };
   return {
     record: (regarding, type, reason, message) => {
-      const text = cut(message);
-      const said = { key: keyOf(regarding, type, reason, text), regarding, type, reason, message: text };
-      if (waiting.length >= MAX_WAITING) drop(said, 'too many Events are waiting');
-      else if (!isRepeated(recorder, said) && !withinBudget(recorder, regarding)) drop(said, 'rate limited');
-      else waiting.push(said);
+      const text = truncate(message);
+      const pending = { key: keyOf(regarding, type, reason, text), regarding, type, reason, message: text };
+      if (waiting.length >= MAX_WAITING) drop(pending, 'too many Events are waiting');
+      else if (!isRepeated(recorder, pending) && !withinBudget(recorder, regarding))
+        drop(pending, 'rate limited');
+      else waiting.push(pending);
       if (writing) return;
       writing = true;
       writeAll()
@@ -105,9 +105,9 @@ export function createEventRecorder(deps: EventRecorderDeps, signal: AbortSignal
   };
 }
 
-async function write(recorder: Recorder, said: Said, signal: AbortSignal): Promise<void> {
+async function write(recorder: Recorder, pending: PendingEvent, signal: AbortSignal): Promise<void> {
   const { cluster, clock } = recorder.deps;
-  const before = isRepeated(recorder, said) ? recorder.written.get(said.key) : undefined;
+  const before = isRepeated(recorder, pending) ? recorder.written.get(pending.key) : undefined;
   if (before !== undefined) {
     before.count += 1;
     const patch = { count: before.count, lastTimestamp: wholeSeconds(clock) };
@@ -115,26 +115,26 @@ async function write(recorder: Recorder, said: Said, signal: AbortSignal): Promi
       await cluster.mergePatch(EVENTS, before, patch, signal);
       return;
     } catch (error) {
-      // Events expire on the server after an hour or less: say it anew.
+      // The server expires Events after an hour or less, so create it again.
       if (!(error instanceof KubeError && error.code === 'NotFound')) throw error;
     }
   }
-  const event = eventOf(recorder.deps, said);
+  const event = eventOf(recorder.deps, pending);
   const { name, namespace = NAMESPACE_OF_CLUSTER_SCOPED } = event.metadata;
   await cluster.create(event, signal);
-  remember(recorder.written, said.key, { name, namespace, since: clock.tick(), count: 1 });
+  remember(recorder.written, pending.key, { name, namespace, since: clock.tick(), count: 1 });
 }
 
-function eventOf({ clock, identity }: EventRecorderDeps, said: Said): KubeObject {
-  const { regarding, type, reason, message } = said;
+function eventOf({ clock, identity }: EventRecorderDeps, pending: PendingEvent): KubeObject {
+  const { regarding, type, reason, message } = pending;
   const { name, namespace, uid, resourceVersion } = regarding.metadata;
   const now = wholeSeconds(clock);
-  const suffix = createHash('sha256').update(`${said.key} ${clock.now()}`).digest('hex').slice(0, 16);
-  const place = namespace ?? NAMESPACE_OF_CLUSTER_SCOPED;
+  const suffix = createHash('sha256').update(`${pending.key} ${clock.now()}`).digest('hex').slice(0, 16);
+  const eventNamespace = namespace ?? NAMESPACE_OF_CLUSTER_SCOPED;
   return {
     apiVersion: 'v1',
     kind: 'Event',
-    metadata: { namespace: place, name: `${name.slice(0, 230)}.${suffix}` },
+    metadata: { namespace: eventNamespace, name: `${name.slice(0, 230)}.${suffix}` },
     involvedObject: {
       apiVersion: regarding.apiVersion,
       kind: regarding.kind,
@@ -155,9 +155,9 @@ function eventOf({ clock, identity }: EventRecorderDeps, said: Said): KubeObject
   };
 }
 
-function isRepeated({ written, deps: { clock } }: Recorder, { key }: Said): boolean {
+function isRepeated({ written, deps: { clock } }: Recorder, { key }: PendingEvent): boolean {
   const before = written.get(key);
-  return before !== undefined && elapsedBetween(before.since, clock.tick()) < SAME_WITHIN;
+  return before !== undefined && elapsedBetween(before.since, clock.tick()) < AGGREGATION_WINDOW;
 }
 
 /** A bucket per object, so that one noisy object does not silence the others. */
@@ -172,11 +172,11 @@ function withinBudget({ budgets, deps: { clock } }: Recorder, regarding: KubeObj
   return allowed;
 }
 
-/** Keeps the map small by forgetting what was not used for longest. */
+/** Sets an entry, and evicts the least recently used one if the map is full. */
 function remember<V>(map: Map<string, V>, key: string, value: V): void {
   map.delete(key);
   map.set(key, value);
-  if (map.size <= MAX_REMEMBERED) return;
+  if (map.size <= MAX_TRACKED) return;
   const [oldest] = map.keys();
   if (oldest !== undefined) map.delete(oldest);
 }
@@ -186,12 +186,12 @@ function keyOf(regarding: KubeObject, type: string, reason: string, message: str
   return [regarding.kind, namespace ?? '', name, uid ?? '', type, reason, message].join('\n');
 }
 
-function cut(message: string): string {
+function truncate(message: string): string {
   const bytes = Buffer.from(message);
-  if (bytes.length <= LONGEST_MESSAGE) return message;
-  // A character cut in half decodes to the replacement character, which goes.
+  if (bytes.length <= MAX_MESSAGE_BYTES) return message;
+  // Truncating inside a character leaves a replacement character, which is removed.
   return `${bytes
-    .subarray(0, LONGEST_MESSAGE - 3)
+    .subarray(0, MAX_MESSAGE_BYTES - 3)
     .toString('utf8')
     .replace(/\uFFFD+$/u, '')}…`;
 }

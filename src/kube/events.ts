@@ -1,4 +1,4 @@
-/** Kubernetes Events: what happened, said once, where people look with `kubectl describe`. */
+/** The interface for recording Kubernetes Events, which `kubectl describe` shows. */
 import type { KubeObject } from '../api/object.ts';
 
 export interface EventRecorder {

@@ -17,17 +17,17 @@ const failed =
 const missing =
   '{"metadata":{},"status":"Failure","message":"error executing command in container: exec: \\"fsfreeze\\": executable file not found in $PATH","reason":"InternalError","details":{"causes":[{"message":"x"}]},"code":500}';
 
-describe('what an exec says', () => {
-  it('is nothing before the status, which empty messages are not', () => {
+describe('ExecReader', () => {
+  it('reports no result before a non-empty status message', () => {
     expect(readerAfter([1, ''], [2, ''], [3, ''], [1, 'working']).end).toBeUndefined();
   });
 
-  it('is the code it ended with', () => {
+  it('reports the exit code', () => {
     expect(readerAfter([3, success]).end).toEqual({ kind: 'exited', code: 0 });
     expect(readerAfter([2, 'no space'], [3, failed]).end).toEqual({ kind: 'exited', code: 7 });
   });
 
-  it('is why it could not be started', () => {
+  it('reports why the command could not be started', () => {
     expect(readerAfter([3, missing]).end).toEqual({
       kind: 'not-started',
       message: expect.stringContaining('executable file not found'),
@@ -35,7 +35,7 @@ describe('what an exec says', () => {
     expect(readerAfter([3, 'not json']).end).toMatchObject({ kind: 'not-started' });
   });
 
-  it('is the end of its errors, on one line, or else of its output', () => {
+  it('returns the tail of stderr, or else of stdout, on one line', () => {
     expect(readerAfter([1, 'out'], [2, 'first\nsecond\u001b[0m\n'], [3, failed]).output).toBe(
       'first second [0m',
     );

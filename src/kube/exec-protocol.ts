@@ -1,11 +1,9 @@
 /**
- * What a Pod's `exec` says over its WebSocket: each message begins with the
- * number of a channel, and the last one on the error channel is a Status that
- * tells how the program ended. Pure: bytes in, result out.
+ * Parses the WebSocket messages of a Pod's `exec` subresource. Each message starts with a channel number, and the
+ * last message on the error channel is a Status that reports how the command ended. Pure.
  *
- * `v4.channel.k8s.io` is asked for. Version 5 adds only how a client ends the
- * program's input, which is never given here, and servers before 1.30 do not
- * know it.
+ * The client requests `v4.channel.k8s.io`. Version 5 only adds a way to close stdin, which is never used here, and
+ * servers before 1.30 do not support it.
  */
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import { parseFields } from './wire.ts';
@@ -17,15 +15,15 @@ const STDOUT = 1;
 const STDERR = 2;
 const STATUS = 3;
 
-/** Bytes of output that are kept: the end says why a program failed. */
+/** How many bytes of output are kept. The tail is kept because it usually explains a failure. */
 export const KEPT_OUTPUT = 1024;
 
 export type ExecEnd =
   | { readonly kind: 'exited'; readonly code: number }
-  /** It could not be started, e.g. because there is no such program; in the words of the container runtime. */
+  /** The command could not be started, for example because it does not exist. `message` is the container runtime's. */
   | { readonly kind: 'not-started'; readonly message: string };
 
-/** Takes in messages until there is an end. */
+/** Collects the output and exit status from exec messages. */
 export class ExecReader {
   #stdout: Buffer = Buffer.alloc(0);
   #stderr: Buffer = Buffer.alloc(0);
@@ -36,9 +34,9 @@ export class ExecReader {
     return this.#end;
   }
 
-  /** The end of what it wrote as errors, or else of what it wrote at all. */
+  /** The tail of stderr, or of stdout if stderr is empty. */
   get output(): string {
-    return lastWords(this.#stderr.length > 0 ? this.#stderr : this.#stdout);
+    return toSingleLine(this.#stderr.length > 0 ? this.#stderr : this.#stdout);
   }
 
   push(message: Buffer): void {
@@ -66,8 +64,8 @@ function tail(before: Buffer, more: Buffer): Buffer {
   return whole.length <= KEPT_OUTPUT ? whole : whole.subarray(whole.length - KEPT_OUTPUT);
 }
 
-/** A character that was cut in two at the beginning is left out, and what moves the cursor becomes space. */
-function lastWords(bytes: Buffer): string {
+/** Drops a truncated character at the start, and replaces control characters with spaces. */
+function toSingleLine(bytes: Buffer): string {
   return bytes
     .toString('utf8')
     .replace(/^\uFFFD+/, '')
@@ -78,9 +76,9 @@ function lastWords(bytes: Buffer): string {
 function endOf(text: string): ExecEnd {
   const status = parseFields(text);
   if (textAt(status, 'status') === 'Success') return { kind: 'exited', code: 0 };
-  const message = textAt(status, 'message') ?? 'the server does not say why';
+  const message = textAt(status, 'message') ?? 'the server gave no reason';
   if (textAt(status, 'reason') !== 'NonZeroExitCode') return { kind: 'not-started', message };
-  const cause = arrayAt(status, 'details', 'causes').find((one) => textAt(one, 'reason') === 'ExitCode');
+  const cause = arrayAt(status, 'details', 'causes').find((entry) => textAt(entry, 'reason') === 'ExitCode');
   const code = Number(textAt(cause, 'message') ?? numberAt(cause, 'message') ?? Number.NaN);
   return Number.isInteger(code) ? { kind: 'exited', code } : { kind: 'not-started', message };
 }

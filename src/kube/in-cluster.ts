@@ -1,8 +1,8 @@
-/** How a Pod reaches the API server of its own cluster: as its ServiceAccount, or with the rights of whoever asks it. */
+/** Connections from a Pod to its own cluster's API server, as its ServiceAccount or on behalf of a user. */
 import { KubeConfig } from '@kubernetes/client-node';
 import type { Connection } from './kubeconfig.ts';
 
-/** Where it is, as environment variables of the Pod say. */
+/** The API server's address, from the Pod's environment variables. */
 export interface InClusterPlace {
   /** KUBERNETES_SERVICE_HOST. */
   readonly host: string;
@@ -13,18 +13,18 @@ export interface InClusterPlace {
 type User = Parameters<KubeConfig['loadFromClusterAndUser']>[1];
 
 /**
- * With the Pod's own rights; the token is read again every minute, the CA on every new call.
- * @param directory of the mounted ServiceAccount, usually `/var/run/secrets/kubernetes.io/serviceaccount`
+ * Authenticates as the Pod's ServiceAccount. The token is reread every minute, and the CA on every call.
+ * @param directory the ServiceAccount mount, usually `/var/run/secrets/kubernetes.io/serviceaccount`
  */
-export const inClusterConnection = (place: InClusterPlace, directory: string): Connection =>
-  connectionAs(place, `${directory}/ca.crt`, {
+export const inClusterConnection = (apiServer: InClusterPlace, directory: string): Connection =>
+  connectionAs(apiServer, `${directory}/ca.crt`, {
     name: 'user',
     authProvider: { name: 'tokenFile', config: { tokenFile: `${directory}/token` } },
   });
 
-/** Without rights: each request has to say who asks. The CA is read on every new call. */
-export const connectionForOthers = (place: InClusterPlace, caFile: string): Connection =>
-  connectionAs(place, caFile, { name: 'nobody' });
+/** Has no credentials, so each request must carry its own. The CA is reread on every call. */
+export const connectionForOthers = (apiServer: InClusterPlace, caFile: string): Connection =>
+  connectionAs(apiServer, caFile, { name: 'nobody' });
 
 function connectionAs({ host, port }: InClusterPlace, caFile: string, user: User): Connection {
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;

@@ -1,4 +1,4 @@
-/** What an informer is made of, and the two things both its list and its watch do with an object. */
+/** The state of an informer, and the helpers that its list and watch share. */
 import type { KubeObject, ObjectRef } from '../api/object.ts';
 import { type Clock, type Millis, millis, minutes, seconds, type Tick } from '../domain/time.ts';
 import type { BackoffPolicy, Random } from './backoff.ts';
@@ -11,13 +11,13 @@ import type { Transport } from './transport.ts';
 import { withoutManagedFields } from './wire.ts';
 
 export interface InformerTiming {
-  /** A watch is asked to end after a time drawn from this range, as client-go does, so that load spreads over servers. */
+  /** The watch timeout is drawn from this range, as in client-go, to spread load across servers. */
   readonly watchFrom: Millis;
   readonly watchTo: Millis;
-  /** A watch on which nothing was heard for so long is taken for dead. Servers send a bookmark about every minute, for kinds in which something happens. */
+  /** A watch that is idle for this long is considered dead. Servers send a bookmark about every minute for active kinds. */
   readonly silence: Millis;
   readonly backoff: BackoffPolicy;
-  /** A watch that lasted so long was healthy: its end is not counted as a failure. */
+  /** A watch that lasted this long was healthy, so its end does not count as a failure. */
   readonly healthyAfter: Millis;
 }
 
@@ -53,17 +53,17 @@ export interface InformerState {
   openedAt: Tick | undefined;
   /** Why the last list or watch was refused. */
   refusal: KubeError | undefined;
-  /** The last watch ended because nothing was heard on it, and nothing was heard since. */
+  /** The last watch hit the idle timeout, and no event has arrived since. */
   silent: boolean;
 }
 
-/** An object as it is cached. */
+/** Returns the object as it is stored in the cache. */
 export function transformed({ options, deps, type }: InformerState, object: KubeObject): KubeObject {
   try {
     return (options.transform ?? withoutManagedFields)(object);
   } catch (error) {
     const fields = { cluster: deps.transport.cluster, kind: type.kind, error: describeError(error) };
-    deps.log.error(fields, 'a transform threw: the object is cached as it came');
+    deps.log.error(fields, 'informer transform failed, caching the object unchanged');
     return object;
   }
 }
@@ -73,7 +73,7 @@ export function notify({ options, deps, type }: InformerState, ref: ObjectRef): 
   const failed = (error: unknown): void =>
     deps.log.error(
       { cluster: deps.transport.cluster, kind: type.kind, error: describeError(error) },
-      'a change handler threw',
+      'informer change handler failed',
     );
   try {
     const result: unknown = options.onChange?.(ref);

@@ -1,7 +1,4 @@
-/**
- * One watch of an informer, from opening to its end: takes events into the
- * cache, and gives up on a connection over which nothing is heard any more.
- */
+/** Runs one watch of an informer: applies its events to the cache, and aborts it if the connection goes idle. */
 import {
   type Clock,
   between as elapsedBetween,
@@ -19,13 +16,13 @@ import { collectionPath, query } from './wire.ts';
 /** How a watch ended. */
 export interface WatchEnd {
   readonly reason: string;
-  /** The next watch must not begin where this one ended. */
+  /** The next watch cannot resume from this one, so a new list is needed. */
   readonly relist: boolean;
   readonly failed: boolean;
   readonly message?: string;
 }
 
-/** Nothing was heard on a watch for too long: the connection is half open. */
+/** A watch received nothing for too long. The connection may be half open. */
 export class SilentWatchError extends Error {
   override readonly name = 'SilentWatchError';
   readonly code = 'Silent';
@@ -38,13 +35,13 @@ export async function watch(running: InformerState): Promise<WatchEnd> {
   const unfollow = follow(running.stopped, attempt);
   try {
     const bytes = await transport.stream(watchRequest(running), attempt.signal);
-    // The server has taken our version and would say at once what is newer.
+    // The server accepted our resourceVersion and sends newer events immediately, so the cache counts as current.
     const opened = clock.tick();
     running.lastHeard = opened;
     running.openedAt = opened;
     running.refusal = undefined;
     const finished = new AbortController();
-    const watchdog = abortWhenSilent(
+    const watchdog = abortWhenIdle(
       clock,
       timing.silence,
       () => running.lastHeard ?? opened,
@@ -62,12 +59,12 @@ export async function watch(running: InformerState): Promise<WatchEnd> {
     throw error;
   } finally {
     unfollow();
-    // Lets go of the connection when its events were not read to the end.
+    // Releases the connection if the stream was not read to the end.
     attempt.abort();
   }
 }
 
-/** Takes events into the cache until the server ends the watch. */
+/** Applies events to the cache until the server ends the watch. */
 async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Array>): Promise<WatchEnd> {
   for await (const event of watchEvents(bytes)) {
     running.lastHeard = running.deps.clock.tick();
@@ -88,7 +85,7 @@ async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Arra
         const object = kept ? transformed(running, event.object) : event.object;
         const isGone = event.kind === 'deleted' || !kept;
         const ref = isGone ? running.cache.remove(object) : running.cache.set(object);
-        // Before the handler: whatever it does, this event is behind us.
+        // Advance before calling the handler, so that the event is not replayed whatever the handler does.
         running.resourceVersion = event.object.metadata.resourceVersion ?? running.resourceVersion;
         if (ref !== undefined) notify(running, ref);
       }
@@ -97,17 +94,17 @@ async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Arra
   return { reason: 'TimedOut', relist: false, failed: false };
 }
 
-async function abortWhenSilent(
+async function abortWhenIdle(
   clock: Clock,
   limit: Millis,
-  lastSign: () => Tick,
+  lastActivity: () => Tick,
   attempt: AbortController,
   finished: AbortSignal,
 ): Promise<void> {
   while (!finished.aborted) {
-    const left = limit - elapsedBetween(lastSign(), clock.tick());
+    const left = limit - elapsedBetween(lastActivity(), clock.tick());
     if (left <= 0) {
-      attempt.abort(new SilentWatchError(`nothing heard for ${formatDuration(limit)}`));
+      attempt.abort(new SilentWatchError(`no watch events received for ${formatDuration(limit)}`));
       return;
     }
     // Rejects only because the watch finished, which ends the loop.

@@ -23,7 +23,7 @@ const busy = (): KubeError => new KubeError('Unavailable', 'the server is busy',
 
 /** Pauses between the end of one request and the start of the next, in milliseconds. */
 async function pausesOf(server: {
-  /** Time a list takes; it fails. Undefined: it is there at once. */
+  /** The time until a list fails. If undefined, lists succeed immediately. */
   readonly failingList?: Millis;
   /** Time until a watch is refused. */
   readonly refusingWatch?: Millis;
@@ -63,8 +63,8 @@ async function pausesOf(server: {
     host: 'west.test:6443',
     call: unexpected,
     stream,
-    pass: () => Promise.reject(new Error('not asked')),
-    relay: () => Promise.reject(new Error('not asked')),
+    pass: () => Promise.reject(new Error('not expected')),
+    relay: () => Promise.reject(new Error('not expected')),
     refusals: () => 0,
     webSocket: unexpected,
     renew: unexpected,
@@ -86,20 +86,20 @@ async function pausesOf(server: {
 const GROWING = [500, 1000, 2000, 4000, 8000, 15_000];
 
 test.each([millis(1), seconds(1), seconds(12)])(
-  'lists that fail are further and further apart, also when each fails only after %i ms',
+  'failing lists back off, even if each takes %i ms to fail',
   async (failingList) => {
     expect(await pausesOf({ failingList })).toEqual(GROWING);
   },
 );
 
 test.each([millis(1), seconds(12)])(
-  'watches that are refused are further and further apart, also when each is refused only after %i ms',
+  'refused watches back off, even if each takes %i ms to be refused',
   async (refusingWatch) => {
     expect(await pausesOf({ refusingWatch })).toEqual(GROWING);
   },
 );
 
-test('a watch that lasted begins the delays anew when it breaks', async () => {
+test('a long-lived watch resets the backoff', async () => {
   expect(await pausesOf({ breakingWatch: seconds(12) })).toEqual([500, 500, 500, 500, 500, 500]);
   expect(await pausesOf({ breakingWatch: seconds(2) })).toEqual(GROWING);
 });

@@ -1,12 +1,10 @@
 /**
- * Keeps a cache of one kind in step with a cluster, for as long as it is not
- * stopped: a failed list, a broken or silent watch, an expired resourceVersion,
- * a server that restarts are all answered by trying again with backoff. Nothing
- * a handler does can end it.
+ * Keeps a cache of one kind in sync with a cluster until it is stopped. A failed list, a broken or idle watch, an
+ * expired resourceVersion and a server restart are all retried with backoff. A failing handler cannot stop it.
  *
- *     list ──► watch ──(planned end, silence, lost)──► watch from where it was
+ *     list ──► watch ──(timeout, idle, disconnect)──► resume the watch
  *      ▲         │
- *      └─────────┴──(410, repeated silence, any doubt)
+ *      └─────────┴──(410, idle twice, other errors)
  */
 import { between as elapsedBetween } from '../domain/time.ts';
 import { backoffDelay } from './backoff.ts';
@@ -20,7 +18,7 @@ import { createObjectCache } from './object-cache.ts';
 import { mayBeOutdated } from './resource-version.ts';
 import { errorFromFailure } from './status-error.ts';
 
-/** Starts at once; stops for good when either signal aborts. */
+/** Starts immediately, and stops permanently when either signal aborts. */
 export function startInformer(
   deps: InformerDeps,
   type: ResourceType,
@@ -45,12 +43,15 @@ export function startInformer(
     run(running, resolve)
       .catch((error: unknown) => {
         if (!stop.signal.aborted)
-          deps.log.error({ kind: type.kind, error: describeError(error) }, 'an informer ended by a defect');
+          deps.log.error(
+            { kind: type.kind, error: describeError(error) },
+            'informer stopped by an unexpected error',
+          );
         reject(error instanceof Error ? error : new Error('stopped'));
       })
       .finally(() => unfollow.forEach((undo) => undo()));
   });
-  // Nobody need be waiting for the first list when it is given up.
+  // Avoids an unhandled rejection if the informer stops while no caller awaits the first list.
   synced.catch(() => undefined);
   return {
     get: (key) => running.cache.get(key),
@@ -72,7 +73,7 @@ async function run(running: InformerState, synced: () => void): Promise<never> {
     const end = await listAndWatch(running, synced);
     if (end.relist) running.resourceVersion = undefined;
     observer.watchRestart({ cluster: transport.cluster, kind, reason: end.reason });
-    // A list or an opening that is slow to fail is no sign of health.
+    // Time spent in a list or watch request that eventually fails does not count as healthy.
     const { openedAt } = running;
     const healthy = openedAt !== undefined && elapsedBetween(openedAt, clock.tick()) >= timing.healthyAfter;
     if (healthy) failures = 0;
@@ -81,7 +82,7 @@ async function run(running: InformerState, synced: () => void): Promise<never> {
     const delay = backoffDelay(timing.backoff, failures, random);
     failures += 1;
     const fields = { cluster: transport.cluster, kind, reason: end.reason, error: end.message, delay };
-    log[end.failed ? 'warn' : 'debug'](fields, 'a watch starts anew');
+    log[end.failed ? 'warn' : 'debug'](fields, 'restarting watch');
     await clock.sleep(delay, running.stopped);
   }
 }
@@ -106,8 +107,8 @@ function endOf(error: unknown, running: InformerState): WatchEnd {
   const { deps, type } = running;
   const message = describeError(error);
   if (error instanceof SilentWatchError) {
-    // A quiet kind and a dead connection sound the same. Watching on from the same version is cheap and loses
-    // nothing; only when that is silent too, the version itself is in doubt.
+    // A quiet kind is indistinguishable from a dead connection. Resuming from the same version is cheap and loses
+    // nothing. If the resumed watch is idle too, the version itself may be invalid, so relist.
     const again = running.silent;
     running.silent = !again;
     return { reason: 'Silent', relist: again, failed: false, message };

@@ -51,7 +51,7 @@ test.each([
   ['{ not: [yaml, "hunter2"', 'not valid YAML'],
   ['users:\n\t- name: hunter2', 'not valid YAML (line 2): it begins with a tab'],
   ['hunter2', 'not a kubeconfig'],
-  [base64(text()), 'encoded in base64 once too often'],
+  [base64(text()), 'base64-encoded twice'],
   ['', 'is empty'],
   [text({ extra: { 'current-context': '' } }), 'no current-context'],
   [text({ extra: { 'current-context': 'hunter2' } }), 'names a context that is not among contexts'],
@@ -65,17 +65,17 @@ test.each([
   [text({ cluster: { 'certificate-authority-data': base64('hunter2') } }), 'not a PEM certificate'],
   [text({ cluster: { 'certificate-authority': '/etc/ca' } }), 'refers to a file (certificate-authority)'],
   [text({ user: {} }), 'has no credentials'],
-  [text({ user: { token: 'REDACTED' } }), 'make it with kubectl config view --raw --flatten'],
+  [text({ user: { token: 'REDACTED' } }), 'export it with kubectl config view --raw --flatten'],
   [text({ user: { 'client-certificate-data': base64(CERTIFICATE) } }), 'has no credentials'],
   [text({ user: { tokenFile: '/etc/passwd' } }), 'refers to a file (tokenFile)'],
   [text({ user: { 'token-file': '/etc/passwd' } }), 'refers to a file (token-file)'],
-  [text({ user: { exec: { command: 'sh', args: ['hunter2'] } } }), 'asks to run a command'],
+  [text({ user: { exec: { command: 'sh', args: ['hunter2'] } } }), 'runs a command (exec)'],
   [text({ user: { 'auth-provider': { name: 'gcp', config: { 'cmd-path': 'sh' } } } }), 'its auth-provider'],
   [
     text({ user: { 'auth-provider': { name: 'oidc', config: { 'id-token': 'hunter2' } } } }),
     'auth-provider oidc, whose token could not be renewed: use a token, or client-certificate-data and client-key-data',
   ],
-])('an unusable kubeconfig is told in words that repeat nothing of it: %#', (config, words) => {
+])('an invalid kubeconfig is reported without quoting its values: %#', (config, words) => {
   const message = messageOf(config);
   expect(message).toContain(words);
   expect(message).not.toContain('hunter2');
@@ -87,16 +87,21 @@ const tokenWith = (claims: object): string =>
     .join('.');
 
 test.each([
-  ['a token that says so', { token: tokenWith({ exp: 1_800_000_000 }) }, 'token', '2027-01-15T08:00:00.000Z'],
-  ['a token that says nothing', { token: tokenWith({ iss: 'hunter2' }) }, undefined, undefined],
-  ['a token of another form', { token: 'a.b.c' }, undefined, undefined],
+  [
+    'a token with an exp claim',
+    { token: tokenWith({ exp: 1_800_000_000 }) },
+    'token',
+    '2027-01-15T08:00:00.000Z',
+  ],
+  ['a token without an exp claim', { token: tokenWith({ iss: 'hunter2' }) }, undefined, undefined],
+  ['a token that is not a JWT', { token: 'a.b.c' }, undefined, undefined],
   [
     'a client certificate',
     { 'client-certificate-data': base64(CERTIFICATE), 'client-key-data': base64(KEY_OF_CERTIFICATE) },
     'client certificate',
     '2027-01-01T00:00:00.000Z',
   ],
-])('the end of %s is known', (_, credentials, of, at) => {
+])('reads the expiry of %s', (_, credentials, of, at) => {
   const parsed = parseKubeconfig(text({ user: credentials }), fromSecret, IN_2026);
   const end = parsed.kind === 'valid' ? parsed.connection.end : undefined;
   expect([end?.of, end && toRfc3339(end.at)]).toEqual([of, at]);
@@ -116,12 +121,12 @@ test('a client certificate is refused outside its dates, with the date', () => {
   );
 });
 
-test('a key that does not belong to the certificate is found out', () => {
-  expect(messageOf(withCertificate(OTHER_KEY))).toContain('does not belong to');
+test('a key that does not match the certificate is rejected', () => {
+  expect(messageOf(withCertificate(OTHER_KEY))).toContain('does not match');
   expect(messageOf(withCertificate('hunter2'))).toBe('client-key-data is not a PEM private key');
 });
 
-test('a file of the operator with a provider of tokens that cannot renew them is told what can', () => {
+test('a local kubeconfig with the oidc provider is rejected, with the alternatives', () => {
   const config = text({ user: { 'auth-provider': { name: 'oidc', config: { 'id-token': 'hunter2' } } } });
   expect(parseKubeconfig(config, { kind: 'file', directory: '/' }, IN_2026)).toEqual({
     kind: 'invalid',
@@ -129,7 +134,7 @@ test('a file of the operator with a provider of tokens that cannot renew them is
   });
 });
 
-test('a file of the operator may refer to files beside it, and entries of other contexts are not touched', () => {
+test('a local kubeconfig may refer to relative files, and other contexts are ignored', () => {
   const directory = mkdtempSync(join(tmpdir(), 'antipode-kubeconfig-'));
   onTestFinished(() => rmSync(directory, { recursive: true }));
   writeFileSync(join(directory, 'token'), 'secret-token\n');
@@ -144,7 +149,7 @@ test('a file of the operator may refer to files beside it, and entries of other 
   });
 });
 
-test('a file that refers to a missing file is told as that', () => {
+test('a reference to a missing file is reported', () => {
   const config = text({
     cluster: { 'certificate-authority-data': undefined, 'certificate-authority': 'gone.crt' },
   });

@@ -1,9 +1,7 @@
 /**
- * Decides whether a kubeconfig can be used, before anything is connected. It
- * looks at the text itself first, because client-node opens `token-file` while
- * parsing and would run commands of `exec` entries: a kubeconfig that arrived in
- * a Secret must not make the operator read its own files or run programs.
- * No message repeats anything of the text but names of fields.
+ * Validates a kubeconfig before connecting. The text is checked before client-node loads it, because client-node
+ * opens `token-file` while parsing and runs `exec` commands. A kubeconfig from a Secret must not make the operator
+ * read its own files or run programs. Messages quote only field names, never values.
  */
 import { resolve } from 'node:path';
 import { KubeConfig } from '@kubernetes/client-node';
@@ -13,7 +11,7 @@ import type { Instant } from '../domain/time.ts';
 import { checkCertificates, type Validity } from './certificates.ts';
 import { type CredentialsEnd, credentialsEnd } from './credentials-end.ts';
 
-/** How to reach one cluster, with everything checked that can be without connecting. */
+/** The address and credentials of one cluster, validated as far as possible without connecting. */
 export interface Connection {
   /** `https://host:port`, with a path when the API is served below one; no trailing slash. */
   readonly server: string;
@@ -21,23 +19,22 @@ export interface Connection {
   readonly host: string;
   /** Does the authentication; holds credentials, never to be logged. */
   readonly kubeConfig: KubeConfig;
-  /** Its credentials stay as they are: no file is read and no command run for them. */
+  /** The credentials are static: they need no file and no command. */
   readonly fixed: boolean;
-  /** Of the client certificate; undefined for other credentials. */
+  /** The client certificate's validity period; undefined for other credentials. */
   readonly validity: Validity | undefined;
-  /** When the server will refuse the credentials; undefined when nothing in them says so. */
+  /** When the credentials expire; undefined if they do not state it. */
   readonly end: CredentialsEnd | undefined;
 }
 
 export type ParsedKubeconfig =
   | { readonly kind: 'valid'; readonly connection: Connection }
-  /** `message` is for people and holds no credentials. */
+  /** `message` is shown to users and contains no credentials. */
   | { readonly kind: 'invalid'; readonly message: string };
 
 /**
- * Where a kubeconfig came from decides what it may ask for: one from a Secret
- * must be self-contained, one from a file of the operator's own may refer to
- * files (relative to `directory`) and run credential plugins.
+ * The origin determines what a kubeconfig may do. One from a Secret must be self-contained. One from a local file
+ * may refer to other files (relative to `directory`) and run credential plugins.
  */
 export type KubeconfigOrigin =
   | { readonly kind: 'secret' }
@@ -50,28 +47,28 @@ interface Entries {
 
 /** Parses the current context of a kubeconfig. Other contexts are neither read nor checked. */
 export function parseKubeconfig(text: string, origin: KubeconfigOrigin, now: Instant): ParsedKubeconfig {
-  const found = currentEntries(text);
-  if (typeof found === 'string') return invalid(found);
+  const entries = currentEntries(text);
+  if (typeof entries === 'string') return invalid(entries);
   const problem =
-    omissionProblem(found) ??
-    clusterProblem(found.cluster) ??
-    oidcProblem(found.user, origin) ??
-    (origin.kind === 'secret' ? reachOutProblem(found) : undefined) ??
-    (hasCredentials(found.user) ? undefined : NO_CREDENTIALS);
+    redactionProblem(entries) ??
+    clusterProblem(entries.cluster) ??
+    oidcProblem(entries.user, origin) ??
+    (origin.kind === 'secret' ? externalAccessProblem(entries) : undefined) ??
+    (hasCredentials(entries.user) ? undefined : NO_CREDENTIALS);
   if (problem !== undefined) return invalid(problem);
   try {
-    const kubeConfig = loadChecked(found, origin);
+    const kubeConfig = loadChecked(entries, origin);
     const checked = checkCertificates(kubeConfig, now);
     if (checked.kind === 'invalid') return checked;
     const { server, host } = serverOf(kubeConfig);
-    const fixed = reachOutProblem(found) === undefined;
+    const fixed = externalAccessProblem(entries) === undefined;
     const { validity } = checked;
     const end = credentialsEnd(kubeConfig.getCurrentUser()?.token, validity);
     return { kind: 'valid', connection: { server, host, kubeConfig, fixed, validity, end } };
   } catch (error) {
     if (origin.kind === 'file' && textAt(error, 'syscall') !== undefined)
       return invalid('a file that the kubeconfig refers to cannot be read');
-    // The text of this error is not ours and may quote the kubeconfig.
+    // client-node's error message is omitted because it may quote the kubeconfig.
     return invalid('the kubeconfig cannot be loaded: an entry has a value of the wrong type');
   }
 }
@@ -86,20 +83,20 @@ function currentEntries(text: string): Entries | string {
   if (typeof document === 'string') return document;
   const current = textAt(document, 'current-context');
   if (current === undefined || current === '') return 'no current-context is set';
-  const context = named(document, 'contexts', current);
+  const context = findByName(document, 'contexts', current);
   if (context === undefined) return 'current-context names a context that is not among contexts';
-  const cluster = named(document, 'clusters', textAt(context, 'context', 'cluster'));
+  const cluster = findByName(document, 'clusters', textAt(context, 'context', 'cluster'));
   if (cluster === undefined) return 'the current context names a cluster that is not among clusters';
-  const user = named(document, 'users', textAt(context, 'context', 'user'));
+  const user = findByName(document, 'users', textAt(context, 'context', 'user'));
   if (user === undefined) return 'the current context names a user that is not among users';
   return { cluster: fieldsAt(cluster, 'cluster') ?? {}, user: fieldsAt(user, 'user') ?? {} };
 }
 
-/** In characters: hundreds of clusters with their certificates fit. */
-const LONGEST = 4 * 2 ** 20;
+/** In characters. This is enough for hundreds of clusters with their certificates. */
+const MAX_KUBECONFIG_LENGTH = 4 * 2 ** 20;
 
 function parseYaml(text: string): Fields | string {
-  if (text.length > LONGEST)
+  if (text.length > MAX_KUBECONFIG_LENGTH)
     return 'the text is longer than 4 MiB: keep only the context that is needed (kubectl config view --minify --flatten)';
   if (text.trim() === '') return 'the kubeconfig is empty';
   try {
@@ -108,7 +105,7 @@ function parseYaml(text: string): Fields | string {
     if (typeof document === 'string' && ENCODED.test(document)) return ENCODED_TWICE;
     return 'not a kubeconfig: the text is not a YAML mapping';
   } catch (error) {
-    // Only the line: the exception's own words quote the text around it.
+    // Report only the line number, because the exception's message quotes the surrounding text.
     const line = error instanceof YAMLException ? error.mark?.line : undefined;
     if (line === undefined) return 'not valid YAML';
     const isTabbed = /^ *\t/.test(text.split('\n')[line] ?? '');
@@ -119,17 +116,17 @@ function parseYaml(text: string): Fields | string {
 
 const ENCODED = /^[A-Za-z0-9+/\s]{64,}=*$/;
 const ENCODED_TWICE =
-  'not a kubeconfig but one encoded in base64 once too often: a Secret has the file itself under stringData, or encoded once under data';
+  'the kubeconfig is base64-encoded twice: put the plain file under stringData of the Secret, or encode it once under data';
 
-function named(document: Fields, list: string, name: string | undefined): unknown {
+function findByName(document: Fields, list: string, name: string | undefined): unknown {
   return arrayAt(document, list).find((entry) => name !== undefined && textAt(entry, 'name') === name);
 }
 
-/** `kubectl config view` shows these words in place of what it keeps to itself. */
-function omissionProblem({ cluster, user }: Entries): string | undefined {
+/** `kubectl config view` replaces credentials with these placeholders. */
+function redactionProblem({ cluster, user }: Entries): string | undefined {
   const values = [...Object.values(cluster), ...Object.values(user)];
   return values.some((value) => value === 'DATA+OMITTED' || value === 'REDACTED')
-    ? 'its credentials were left out when it was made: make it with kubectl config view --raw --flatten'
+    ? 'its credentials are redacted: export it with kubectl config view --raw --flatten'
     : undefined;
 }
 
@@ -147,8 +144,8 @@ function clusterProblem(cluster: Fields): string | undefined {
 }
 
 /**
- * client-node 2.0.1 hands openid-client the issuer in a form it refuses, so no token is ever renewed. The cluster
- * would answer until the id-token expires, and then look as if it were lost.
+ * client-node 2.0.1 passes the issuer to openid-client in a form that it rejects, so the token is never refreshed.
+ * The cluster would be reachable until the id-token expires, and then appear to be lost.
  */
 function oidcProblem(user: Fields, origin: KubeconfigOrigin): string | undefined {
   if (textAt(user, 'auth-provider', 'name') !== 'oidc') return undefined;
@@ -157,18 +154,18 @@ function oidcProblem(user: Fields, origin: KubeconfigOrigin): string | undefined
   return `the user of the current context has auth-provider oidc, whose token could not be renewed: ${remedy}`;
 }
 
-/** Anything that would make the operator read a file of its own or run a program. */
-function reachOutProblem({ cluster, user }: Entries): string | undefined {
+/** Reports any field that would make the operator read a local file or run a program. */
+function externalAccessProblem({ cluster, user }: Entries): string | undefined {
   const files = [
     ...['certificate-authority'].filter((field) => isSet(cluster, field)),
     ...['client-certificate', 'client-key', 'tokenFile', 'token-file'].filter((field) => isSet(user, field)),
   ];
   if (files.length > 0)
-    return `refers to a file (${files.join(', ')}): put the content in, as kubectl config view --flatten does`;
+    return `refers to a file (${files.join(', ')}): embed the content, as kubectl config view --flatten does`;
   if (isSet(user, 'exec'))
-    return 'asks to run a command (exec), which is refused for a kubeconfig in a Secret: use a token or a client certificate';
+    return 'runs a command (exec), which is not allowed for a kubeconfig in a Secret: use a token or a client certificate';
   if (isSet(user, 'auth-provider'))
-    return 'its auth-provider runs a command or reads a file, which is refused for a kubeconfig in a Secret';
+    return 'its auth-provider runs a command or reads a file, which is not allowed for a kubeconfig in a Secret';
   return undefined;
 }
 

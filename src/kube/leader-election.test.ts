@@ -55,7 +55,7 @@ interface Candidate {
   leadership: Leadership | undefined;
 }
 
-/** `stopsIn`: how long its work goes on after it was told to stop. */
+/** `stopsIn` is how long its work continues after its signal aborts. */
 function candidate(
   identity: string,
   lease: ReturnType<typeof sharedLease>,
@@ -115,7 +115,7 @@ test('a leader whose link hangs stops before the other may take over', async () 
   expect(leads(b)).toBe(true);
 });
 
-test('a renewal whose answer is lost is no loss of leadership', async () => {
+test('a lost renewal response does not end leadership', async () => {
   const [clock, lease] = [manualClock(), sharedLease()];
   const a = candidate('a', lease, clock);
   await clock.advance(seconds(5));
@@ -126,7 +126,7 @@ test('a renewal whose answer is lost is no loss of leadership', async () => {
   expect(leads(a)).toBe(true);
 });
 
-test('the lease is kept while work is still stopping, and given back only then', async () => {
+test('the lease is released only after the work has stopped', async () => {
   const [clock, lease] = [manualClock(), sharedLease()];
   const a = candidate('a', lease, clock, seconds(40));
   await clock.advance(seconds(5));
@@ -161,9 +161,9 @@ test('a lease deleted under its leader is not taken before the leader had time t
   expect([leads(a), leads(b)]).toEqual([false, true]);
 });
 
-const DEFECT = 'the work of the leader ended by an error when it was told to end';
+const FAILED_WHILE_STOPPING = "the leader's work failed while stopping";
 
-/** A candidate whose work is `lead`, and what came of it. */
+/** Starts a candidate that runs `lead`, and exposes the result. */
 function aTermOf(lead: (leadership: Leadership) => Promise<void>) {
   const [clock, lease, log, stop] = [manualClock(), sharedLease(), recordingLog(), new AbortController()];
   const deps = { lock: lease.lockFor('a'), identity: 'a', clock, random: () => 0.5, log };
@@ -179,7 +179,7 @@ function aTermOf(lead: (leadership: Leadership) => Promise<void>) {
   return { clock, lease, log, stop, end: () => end };
 }
 
-test('work that does not end is waited for as long as a lease lasts after it was lost, and no longer', async () => {
+test('stuck work is awaited for one lease duration after the lease is lost', async () => {
   const { clock, lease, end } = aTermOf(() => new Promise(() => undefined));
   await clock.advance(seconds(5));
   lease.links.set('a', 'hanging');
@@ -188,7 +188,7 @@ test('work that does not end is waited for as long as a lease lasts after it was
   await clock.advance(seconds(2));
   expect(end()).toMatchObject({
     code: 'WorkNotEnded',
-    message: 'what was begun as leader has not ended 15s after the lease was lost',
+    message: "the leader's work is still running 15s after the lease was lost",
   });
   expect(clock.sleeping()).toBe(0);
 });
@@ -196,7 +196,7 @@ test('work that does not end is waited for as long as a lease lasts after it was
 test.each([
   ['stops', 'stopped'],
   ['loses the lease', 'lost'],
-])('work that throws because its leader %s has ended, and not failed', async (what, expected) => {
+])('work that throws because its leader %s does not count as failed', async (what, expected) => {
   const waiting = (signal: AbortSignal) => orAborted(new Promise<never>(() => undefined), signal);
   const { clock, lease, log, stop, end } = aTermOf(({ signal }) => waiting(signal));
   await clock.advance(seconds(5));
@@ -204,27 +204,27 @@ test.each([
   else lease.links.set('a', 'hanging');
   await clock.advance(seconds(20));
   expect(end()).toBe(expected);
-  expect(log.lines.map(({ message }) => message)).not.toContain(DEFECT);
+  expect(log.lines.map(({ message }) => message)).not.toContain(FAILED_WHILE_STOPPING);
 });
 
-test('an error of work that was told to end is logged, and another is thrown', async () => {
-  const told = aTermOf(({ signal }) =>
+test('an error is logged if the work was stopping, and thrown otherwise', async () => {
+  const stopping = aTermOf(({ signal }) =>
     orAborted(new Promise<never>(() => undefined), signal).catch(() => {
       throw new TypeError('no such thing');
     }),
   );
-  await told.clock.advance(seconds(5));
-  told.stop.abort();
-  await told.clock.advance(seconds(5));
-  expect(told.end()).toBe('stopped');
-  expect(told.log.lines).toContainEqual({
+  await stopping.clock.advance(seconds(5));
+  stopping.stop.abort();
+  await stopping.clock.advance(seconds(5));
+  expect(stopping.end()).toBe('stopped');
+  expect(stopping.log.lines).toContainEqual({
     level: 'warn',
     fields: { error: 'TypeError: no such thing' },
-    message: DEFECT,
+    message: FAILED_WHILE_STOPPING,
   });
-  const untold = aTermOf(() => Promise.reject(new TypeError('no such thing')));
-  await untold.clock.advance(seconds(5));
-  expect(untold.end()).toBeInstanceOf(TypeError);
+  const failing = aTermOf(() => Promise.reject(new TypeError('no such thing')));
+  await failing.clock.advance(seconds(5));
+  expect(failing.end()).toBeInstanceOf(TypeError);
 });
 
 test('whatever the links do and whenever candidates stop, two never lead at a time', async () => {
@@ -238,7 +238,7 @@ test('whatever the links do and whenever candidates stop, two never lead at a ti
   await fc.assert(
     fc.asyncProperty(fc.array(step, { minLength: 5, maxLength: 25 }), async (steps) => {
       const [clock, lease] = [manualClock(), sharedLease()];
-      // Work goes on for up to the five seconds between renewDeadline and leaseDuration.
+      // Work continues for up to the five seconds between renewDeadline and leaseDuration.
       const candidates = new Map(
         ['a', 'b', 'c'].map((id) => [id, candidate(id, lease, clock, millis(4900))]),
       );
@@ -264,7 +264,7 @@ test('whatever the links do and whenever candidates stop, two never lead at a ti
   );
 });
 
-test('a term ends also when what is left of it is too little for the clock to count', async () => {
+test("a term ends even if its remainder is below the clock's resolution", async () => {
   const [clock, lease] = [manualClock(), sharedLease()];
   // Ten seconds later, the difference is rounded to a little less than ten seconds.
   await clock.advance(millis(26_000 / 3));

@@ -1,12 +1,10 @@
 /**
- * Decides which replica may act, with the algorithm of client-go: a record that
- * the leader keeps renewing, and that others may take when they have seen it
- * unchanged for its whole duration *on their own clock*. No moment of one
- * machine is ever compared with one of another.
+ * Leader election with the algorithm of client-go. The leader keeps renewing a lease, and another replica may take it
+ * after observing it unchanged for the lease duration *on its own clock*. Timestamps from different machines are
+ * never compared.
  *
- * Why a deposed leader has stopped in time: it counts from before it sent its
- * last successful renewal, others from after they saw it, so it is always ahead;
- * and it stops `leaseDuration - renewDeadline` before they may take over.
+ * A deposed leader always stops in time: it counts from before it sent its last successful renewal, while the others
+ * count from after they observed it, and it stops `leaseDuration - renewDeadline` before they may take over.
  */
 import {
   type Clock,
@@ -29,17 +27,17 @@ export interface ElectionTiming {
   readonly leaseDuration: Millis;
   /** The leader stops after this long without a renewal; less than the lease's duration. */
   readonly renewDeadline: Millis;
-  /** Between attempts. */
+  /** The pause between attempts. */
   readonly retryPeriod: Millis;
 }
 
-/** client-go's. */
+/** The defaults of client-go. */
 export const DEFAULT_ELECTION_TIMING: ElectionTiming = {
   leaseDuration: seconds(15),
   renewDeadline: seconds(10),
   retryPeriod: seconds(2),
 };
-/** Waits are lengthened by up to this share, so that candidates do not step on each other, as client-go. */
+/** Waits are extended by up to this fraction, as in client-go, so that candidates do not collide. */
 const JITTER = 0.2;
 
 export interface ElectionDeps {
@@ -52,7 +50,7 @@ export interface ElectionDeps {
   readonly timing: ElectionTiming;
 }
 
-/** Held by whoever acts as leader. */
+/** Passed to the code that runs as leader. */
 export interface Leadership {
   /** Aborts when leadership ends for whatever reason: all work must stop then. */
   readonly signal: AbortSignal;
@@ -61,31 +59,32 @@ export interface Leadership {
   assertLeading(): void;
 }
 
-/** An effect was refused because this replica is not, or no longer surely, the leader. */
+/** An action was refused because this replica is not the leader, or can no longer be sure that it is. */
 export class NotLeadingError extends Error {
   override readonly name = 'NotLeadingError';
   readonly code = 'NotLeading';
   readonly retry = 'never';
 }
 
-/** Only the end of the process can end it, and must: another replica leads. */
+/** The former leader's work is still running while another replica may lead. The process must exit to stop it. */
 export class WorkNotEndedError extends Error {
   override readonly name = 'WorkNotEndedError';
   readonly code = 'WorkNotEnded';
   readonly retry = 'never';
 
   constructor(waited: Millis) {
-    super(`what was begun as leader has not ended ${formatDuration(waited)} after the lease was lost`);
+    super(`the leader's work is still running ${formatDuration(waited)} after the lease was lost`);
   }
 }
 
 export type ElectionEnd = 'stopped' | 'lost';
 
 /**
- * Waits for leadership, runs `lead` while it lasts, and gives the lease back
- * once `lead` has ended. `lead` must end soon after its signal aborts.
- * @returns 'stopped' when `signal` aborted or `lead` ended by itself, 'lost' when leadership was lost
- * @throws what `lead` throws without being told to end; WorkNotEndedError when it goes on for another lease's duration after leadership was lost
+ * Waits for leadership, runs `lead`, and releases the lease once `lead` has ended. `lead` must end soon after its
+ * signal aborts.
+ * @returns 'stopped' if `signal` aborted or `lead` returned, 'lost' if leadership was lost
+ * @throws what `lead` throws before its signal aborts; WorkNotEndedError if it is still running one lease duration
+ *   after leadership was lost
  */
 export async function runAsLeader(
   deps: ElectionDeps,
@@ -99,14 +98,17 @@ export async function runAsLeader(
   const term: Term = { ...won, end: new AbortController(), lost: new AbortController() };
   const unfollow = follow(signal, term.end);
   const ended = new AbortController();
-  // Renewing goes on until the work has really ended, also after it was told to.
-  const keeping = Promise.all([renew(deps, term, ended.signal), fence(deps, term, ended.signal)]);
+  // The lease is renewed until the work has actually ended, even after its signal aborts.
+  const renewing = Promise.all([
+    renew(deps, term, ended.signal),
+    enforceRenewDeadline(deps, term, ended.signal),
+  ]);
   try {
-    await endOf(lead(leadershipOf(deps, term)), deps, term, ended.signal);
+    await awaitWork(lead(leadershipOf(deps, term)), deps, term, ended.signal);
   } finally {
     ended.abort();
     unfollow();
-    await keeping;
+    await renewing;
     if (!term.lost.signal.aborted) await release(deps, term);
   }
   return term.lost.signal.aborted ? 'lost' : 'stopped';
@@ -118,19 +120,19 @@ interface Moment {
   readonly wall: Instant;
 }
 
-/** A time of leading. */
+/** One period of leadership. */
 interface Term {
   /** As last written. */
   lease: ObservedLease;
   /** Just before the last successful write was sent. */
   since: Moment;
-  /** Tells the work to stop. */
+  /** Signals the work to stop. */
   readonly end: AbortController;
   readonly lost: AbortController;
 }
 
-/** Waits for the work, but not for ever once another may lead: some of it may be stuck. */
-async function endOf(
+/** Waits for the work to end. After leadership is lost the wait is limited, because the work may be stuck. */
+async function awaitWork(
   work: Promise<void>,
   { clock, timing, log }: ElectionDeps,
   term: Term,
@@ -147,14 +149,11 @@ async function endOf(
   try {
     await orAborted(work, overdue.signal);
   } catch (error) {
-    const { aborted: isTold, reason } = term.end.signal;
-    if (overdue.signal.aborted || !isTold) throw error;
-    // What waits for something ends by throwing when it is told to end, mostly the reason it was told.
+    const { aborted: isStopping, reason } = term.end.signal;
+    if (overdue.signal.aborted || !isStopping) throw error;
+    // Aborted work usually ends by throwing the abort reason. Any other error is logged.
     if (error !== reason)
-      log.warn(
-        { error: describeError(error) },
-        'the work of the leader ended by an error when it was told to end',
-      );
+      log.warn({ error: describeError(error) }, "the leader's work failed while stopping");
   } finally {
     undo();
   }
@@ -166,17 +165,17 @@ async function campaign(
   signal: AbortSignal,
 ): Promise<Pick<Term, 'lease' | 'since'> | undefined> {
   const { clock, timing, random, log, lock } = deps;
-  const seen: Seen = { version: undefined, at: undefined };
+  const observation: Observation = { version: undefined, at: undefined };
   while (!signal.aborted) {
     try {
       const since = momentOf(clock);
       const lease = await withDeadline(clock, attemptLimit(timing), signal, (bounded) =>
-        tryToTake(deps, seen, bounded),
+        tryToTake(deps, observation, bounded),
       );
       if (lease !== undefined) return { lease, since };
     } catch (error) {
       if (signal.aborted) return undefined;
-      log.warn({ lease: lock.name, error: describeError(error) }, 'the lease cannot be read or taken');
+      log.warn({ lease: lock.name, error: describeError(error) }, 'failed to read or acquire the lease');
     }
     const wait = millis(timing.retryPeriod * (1 + JITTER * random()));
     // Rejects only when stopped, which ends the loop.
@@ -185,32 +184,32 @@ async function campaign(
   return undefined;
 }
 
-/** What a candidate last saw, and when that began by its own clock. `version` '' means that there was no lease. */
-interface Seen {
+/** The lease version that a candidate last observed, and since when on its own clock. '' means no lease. */
+interface Observation {
   version: string | undefined;
   at: Tick | undefined;
 }
 
 async function tryToTake(
   { lock, identity, clock, timing }: ElectionDeps,
-  seen: Seen,
+  observation: Observation,
   signal: AbortSignal,
 ): Promise<ObservedLease | undefined> {
   const current = await lock.read(signal);
   const version = current?.version ?? '';
-  const firstLook = seen.version === undefined;
-  if (seen.version !== version || seen.at === undefined) {
-    seen.version = version;
-    seen.at = clock.tick();
+  const isFirstRead = observation.version === undefined;
+  if (observation.version !== version || observation.at === undefined) {
+    observation.version = version;
+    observation.at = clock.tick();
   }
   const record = current?.record;
   const vacant =
     record === undefined
-      ? // Deleted under a leader that may not know it yet: it gets the time to stop.
-        firstLook
+      ? // If the lease was deleted, its leader may not know yet and needs time to stop.
+        isFirstRead
       : record.holder === '' || record.holder === identity;
   const duration = Math.max(timing.leaseDuration, record?.leaseDuration ?? 0);
-  if (!vacant && elapsedBetween(seen.at, clock.tick()) < duration) return undefined;
+  if (!vacant && elapsedBetween(observation.at, clock.tick()) < duration) return undefined;
   const now = clock.now();
   return lock.write(
     {
@@ -225,7 +224,7 @@ async function tryToTake(
   );
 }
 
-/** Renews until `ended`; ends the term at once when another holds the lease. */
+/** Renews the lease until `ended`, and ends the term immediately if another replica holds it. */
 async function renew(deps: ElectionDeps, term: Term, ended: AbortSignal): Promise<void> {
   const { clock, timing, log, lock } = deps;
   while (!ended.aborted && !term.lost.signal.aborted) {
@@ -251,16 +250,16 @@ async function renewOnce(deps: ElectionDeps, term: Term, signal: AbortSignal): P
     term.since = since;
     return;
   }
-  // Somebody wrote since: we ourselves, when an answer was lost, or another holder.
+  // The lease changed: either our own write succeeded but its response was lost, or there is another holder.
   const current = await lock.read(signal);
   if (current?.record.holder === identity) term.lease = current;
   else lose(deps, term, current === undefined ? 'the lease was deleted' : 'another replica holds the lease');
 }
 
-/** Ends the term when it was not renewed in time, whatever the renewals are waiting for. */
-async function fence(deps: ElectionDeps, term: Term, ended: AbortSignal): Promise<void> {
+/** Ends the term at the renew deadline, even if a renewal is still in progress. */
+async function enforceRenewDeadline(deps: ElectionDeps, term: Term, ended: AbortSignal): Promise<void> {
   while (!ended.aborted && !term.lost.signal.aborted) {
-    // Rounded up: a rest that is too small for the clock to count would be waited for without end.
+    // Round up, or a remainder below the clock's resolution would make this loop forever.
     const left = Math.ceil(deps.timing.renewDeadline - age(deps.clock, term));
     if (left <= 0) lose(deps, term, 'the lease was not renewed in time');
     // Rejects only when ended, which ends the loop.
@@ -270,25 +269,25 @@ async function fence(deps: ElectionDeps, term: Term, ended: AbortSignal): Promis
 
 function lose({ log, lock, identity }: ElectionDeps, term: Term, reason: string): void {
   term.lost.abort();
-  log.warn({ lease: lock.name, identity, reason }, 'not leading any more');
-  term.end.abort(new NotLeadingError(`not leading any more: ${reason}`));
+  log.warn({ lease: lock.name, identity, reason }, 'leadership lost');
+  term.end.abort(new NotLeadingError(`leadership lost: ${reason}`));
 }
 
-/** Lets another replica take over at once. Best effort: without it, the lease runs out by itself. */
+/** Lets another replica take over immediately. Best effort: otherwise the lease expires. */
 async function release({ lock, clock, timing, log, identity }: ElectionDeps, term: Term): Promise<void> {
   try {
     await withDeadline(clock, attemptLimit(timing), new AbortController().signal, async (bounded) => {
-      const give = ({ record, version }: ObservedLease) => {
-        const given = { ...record, holder: '', leaseDuration: seconds(1), renewed: clock.now() };
-        return lock.write(given, version, bounded);
+      const clearHolder = ({ record, version }: ObservedLease) => {
+        const released = { ...record, holder: '', leaseDuration: seconds(1), renewed: clock.now() };
+        return lock.write(released, version, bounded);
       };
-      if ((await give(term.lease)) !== undefined) return;
-      // The last renewal may have been cut off after it was written.
+      if ((await clearHolder(term.lease)) !== undefined) return;
+      // The last renewal may have been aborted after the server stored it.
       const current = await lock.read(bounded);
-      if (current?.record.holder === identity) await give(current);
+      if (current?.record.holder === identity) await clearHolder(current);
     });
   } catch (error) {
-    log.warn({ lease: lock.name, error: describeError(error) }, 'the lease was not given back');
+    log.warn({ lease: lock.name, error: describeError(error) }, 'failed to release the lease');
   }
 }
 
@@ -309,8 +308,8 @@ function momentOf(clock: Clock): Moment {
 }
 
 /**
- * Time since the last renewal was sent: the larger of both clocks' answers,
- * because the monotonic one stands still while the machine is suspended.
+ * Returns the time since the last renewal was sent. It takes the larger of the monotonic and wall clock values,
+ * because the monotonic clock stops while the machine is suspended.
  */
 function age(clock: Clock, { since }: Term): Millis {
   return millis(Math.max(elapsedBetween(since.tick, clock.tick()), elapsed(since.wall, clock.now())));

@@ -1,4 +1,4 @@
-/** The record of leader election kept in a coordination.k8s.io Lease. */
+/** Stores the leader election record in a coordination.k8s.io Lease. */
 
 import { numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -8,7 +8,7 @@ import { KubeError } from './errors.ts';
 import type { LeaseLock, LeaseRecord, ObservedLease } from './lease.ts';
 import { LEASES } from './resource-types.ts';
 
-/** Of the operator's own lease, in its namespace. */
+/** The name of the operator's Lease, in the operator's namespace. */
 export const LEASE_NAME = 'antipode';
 
 export function leaseLock(
@@ -72,7 +72,7 @@ function observed(lease: KubeObject): ObservedLease {
   };
 }
 
-/** The API wants exactly six digits of a second. */
+/** The API's MicroTime requires exactly six fractional digits. */
 function microTime(moment: Instant): string {
   return toRfc3339(moment).replace('Z', '000Z');
 }

@@ -1,8 +1,8 @@
-/** The record that says which replica leads, and what a place to keep it must offer. */
+/** The leader election record and the interface to its storage. */
 import type { Instant, Millis } from '../domain/time.ts';
 
 export interface LeaseRecord {
-  /** '' when nobody holds it. */
+  /** '' if the lease is not held. */
   readonly holder: string;
   readonly leaseDuration: Millis;
   readonly acquired: Instant;
@@ -16,12 +16,12 @@ export interface ObservedLease {
   readonly version: string;
 }
 
-/** Where the record is kept. Writes succeed only when nobody wrote in between. */
+/** Stores the record. A write succeeds only if the record is unchanged since it was read. */
 export interface LeaseLock {
   /** For messages. */
   readonly name: string;
   read(signal: AbortSignal): Promise<ObservedLease | undefined>;
-  /** @returns what was written, or undefined when another was faster. `version` undefined: create. */
+  /** Creates the record if `version` is undefined. @returns the stored record, or undefined on a conflict */
   write(
     record: LeaseRecord,
     version: string | undefined,

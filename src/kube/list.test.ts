@@ -23,10 +23,10 @@ function answering(answers: readonly (object | KubeError)[]): Transport & { read
       return { kind: 'ok', text: JSON.stringify(next) };
     },
     stream: () => Promise.reject(new Error('not expected')),
-    pass: () => Promise.reject(new Error('not asked')),
-    relay: () => Promise.reject(new Error('not asked')),
+    pass: () => Promise.reject(new Error('not expected')),
+    relay: () => Promise.reject(new Error('not expected')),
     refusals: () => 0,
-    webSocket: () => Promise.reject(new Error('nothing here is upgraded')),
+    webSocket: () => Promise.reject(new Error('not expected')),
     close: () => Promise.resolve(),
     renew: () => undefined,
   };
@@ -36,7 +36,7 @@ const page = (resourceVersion: string, names: readonly string[], next?: string):
   items: names.map((name) => ({ metadata: { name } })),
 });
 
-test('a list whose continuation has expired is begun anew, and holds nothing of the first attempt', async () => {
+test('a list whose continue token expires is restarted, and discards the first attempt', async () => {
   const transport = answering([page('1', ['old'], 'more'), gone, page('7', ['a'], 'next'), page('7', ['b'])]);
   const list = await listAll(transport, type, { namespace: 'shop' }, 1, signal);
   expect(list).toEqual({
@@ -47,12 +47,12 @@ test('a list whose continuation has expired is begun anew, and holds nothing of 
   expect(transport.paths).toEqual([first, `${first}&continue=more`, first, `${first}&continue=next`]);
 });
 
-test('a list that expires again and again fails in the end', async () => {
+test('a list that keeps expiring eventually fails', async () => {
   const rounds = Array.from({ length: 4 }, () => [page('1', ['a'], 'more'), gone]).flat();
   await expect(listAll(answering(rounds), type, {}, 1, signal)).rejects.toBe(gone);
 });
 
-test('an answer that is no list is told as that, not as an empty list', async () => {
+test('a response that is not a list is an error, not an empty list', async () => {
   await expect(listAll(answering([{ items: [] }]), type, {}, 1, signal)).rejects.toMatchObject({
     code: 'Malformed',
   });

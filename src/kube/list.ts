@@ -1,4 +1,4 @@
-/** Lists read page by page, so that no answer is larger than servers and memory take well. */
+/** Lists objects page by page, to limit the memory that a response needs on the server and the client. */
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { type ApiRequest } from './api-request.ts';
@@ -10,16 +10,16 @@ import { apiVersionOf, collectionPath, parseFields, query, toObject } from './wi
 
 /** Objects per page of a list, as client-go. */
 export const PAGE_SIZE = 500;
-/** A list whose continuation expires is begun again this often before it fails. */
-const LIST_RESTARTS = 3;
+/** How often a list is restarted after its continue token expires. */
+const MAX_LIST_RESTARTS = 3;
 
 type Listing = ListOptions & Pick<ApiRequest, 'attempts'>;
 
-const asItCame = (object: KubeObject): KubeObject => object;
+const unchanged = (object: KubeObject): KubeObject => object;
 
 /**
- * All pages of a list, of one moment. The deadline is that of each page.
- * @param change applied to each object as it arrives: whatever it leaves out is never held for the whole list
+ * Returns all pages of a list as one consistent snapshot. The deadline applies to each page.
+ * @param change applied to each object as it arrives, so the fields that it drops are not kept in memory
  * @throws KubeError
  */
 export async function listAll(
@@ -28,16 +28,15 @@ export async function listAll(
   options: Listing,
   pageSize: number,
   signal: AbortSignal,
-  change: (object: KubeObject) => KubeObject = asItCame,
+  change: (object: KubeObject) => KubeObject = unchanged,
 ): Promise<ObjectList> {
   for (let restarts = 0; ; restarts += 1) {
     try {
       return await listOnce(transport, type, options, pageSize, signal, change);
     } catch (error) {
-      // Pages of one list are of one moment. When that has been compacted away
-      // half-way, only a new list is consistent.
+      // All pages share one resourceVersion. If it is compacted mid-list, only a new list is consistent.
       const expired = error instanceof KubeError && error.code === 'Gone';
-      if (!expired || restarts >= LIST_RESTARTS) throw error;
+      if (!expired || restarts >= MAX_LIST_RESTARTS) throw error;
     }
   }
 }
@@ -64,7 +63,7 @@ async function listOnce(
     const document = page.kind === 'ok' ? parseFields(page.text) : undefined;
     const resourceVersion = textAt(document, 'metadata', 'resourceVersion');
     if (document === undefined || resourceVersion === undefined)
-      throw malformed(context, 'the answer is not a list');
+      throw malformed(context, 'the response is not a list');
     for (const item of arrayAt(document, 'items')) {
       const object = toObject(item, fallback);
       if (object === undefined) throw malformed(context, 'the list has an item that is not an object');

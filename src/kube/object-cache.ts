@@ -1,4 +1,4 @@
-/** The objects of one kind by name. Says after every change whose keys changed; knows nothing of networks. */
+/** An in-memory cache of the objects of one kind. Each update returns references to the affected objects. */
 import { type KubeObject, type ObjectRef, refOf } from '../api/object.ts';
 import { type Key, keyText } from './reconciler.ts';
 
@@ -7,9 +7,9 @@ export interface ObjectCache {
   /** The same array until something changes. */
   list(): readonly KubeObject[];
   set(object: KubeObject): ObjectRef;
-  /** @returns undefined when there was none of its name */
+  /** @returns undefined if the object was not cached */
   remove(object: KubeObject): ObjectRef | undefined;
-  /** An object that is the same as before stays the very same value. @returns references to everything now present and to everything that is gone */
+  /** Unchanged objects keep their identity. @returns references to all present and all removed objects */
   replaceAll(objects: readonly KubeObject[]): readonly ObjectRef[];
 }
 
@@ -48,7 +48,7 @@ export function createObjectCache(): ObjectCache {
   };
 }
 
-/** A server gives every write a resourceVersion of its own, and every object a uid. */
+/** Every write gets a new resourceVersion, and every object has a unique UID. */
 function isSame({ metadata: known }: KubeObject, { metadata: read }: KubeObject): boolean {
   return (
     known.resourceVersion !== undefined &&

@@ -1,6 +1,6 @@
 /**
- * What this folder reports about its own work, for whoever keeps metrics. Called
- * synchronously on hot paths: an observer only counts, and never throws.
+ * The hooks through which this folder reports metrics. They are called synchronously on hot paths, so an observer
+ * must only count and must never throw.
  */
 import type { Millis } from '../domain/time.ts';
 

@@ -1,9 +1,9 @@
-/** Runs many calls at once, but never more than so many: a cluster in trouble must not be flooded. */
+/** Runs calls concurrently up to a limit, so that a struggling cluster is not flooded. */
 
 /**
- * @param limit calls under way at once
+ * @param limit the maximum number of concurrent calls
  * @returns results in the order of `items`
- * @throws the first error; no further call is started, those under way are awaited
+ * @throws the first error, after the calls in progress have ended; no further call is started
  */
 export async function inParallel<Item, Result>(
   items: readonly Item[],

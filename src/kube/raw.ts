@@ -1,4 +1,4 @@
-/** What an API server tells beside objects: the text at a path such as `/readyz`, and the time. */
+/** Reads non-resource data from an API server: the text at a path such as `/readyz`, and the server's time. */
 import { type Instant, instant } from '../domain/time.ts';
 import { KubeError } from './errors.ts';
 import type { Transport } from './transport.ts';
@@ -19,7 +19,7 @@ export async function raw(
   throw new KubeError('NotFound', `${cluster}: cannot get ${path}: no such object`, { cluster, status: 404 });
 }
 
-/** Whatever the server answers is dated. @throws KubeError when it does not answer */
+/** Reads the Date header, which every response has whatever its status. @throws KubeError if there is no response */
 export async function serverTime(transport: Transport, signal: AbortSignal): Promise<Instant | undefined> {
   const path = '/version';
   const request = { verb: 'get', method: 'GET', path, kind: path, repeat: 'once' } as const;

@@ -4,20 +4,20 @@
  */
 import type { Millis } from '../domain/time.ts';
 
-/** Namespace (absent for cluster-scoped kinds) and name: all a reconcile is told. Never the event. */
+/** The only input of a reconcile, which never receives the event. Cluster-scoped kinds have no namespace. */
 export interface Key {
   readonly namespace?: string;
   readonly name: string;
 }
 
-/** When to look again, if nothing changes before. */
+/** When to reconcile again if nothing changes in the meantime. */
 export type Next = { readonly kind: 'done' } | { readonly kind: 'after'; readonly delay: Millis };
 
 export const done: Next = { kind: 'done' };
 export const after = (delay: Millis): Next => ({ kind: 'after', delay });
 
 /**
- * Brings the world one step closer to what the object asks. Level-based: it
+ * Moves the actual state one step towards the object's desired state. Level-based: it
  * reads everything it needs and may be called at any time, any number of times.
  * @throws any error; the loop then retries with backoff
  */

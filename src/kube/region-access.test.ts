@@ -41,10 +41,10 @@ test('the Secret is the one the RegionHealth names, in the namespace of the oper
   expect(secretPlace(region, 'antipode')).toEqual(place);
 });
 
-test('a missing Secret is told with its name and the command that makes it', () => {
-  const found = kubeconfigText(undefined, place);
-  expect(found).toMatchObject({ kind: 'unavailable', reason: 'KubeconfigSecretNotFound' });
-  expect(found).toHaveProperty(
+test('a missing Secret is reported with its name and the command to create it', () => {
+  const result = kubeconfigText(undefined, place);
+  expect(result).toMatchObject({ kind: 'unavailable', reason: 'KubeconfigSecretNotFound' });
+  expect(result).toHaveProperty(
     'message',
     expect.stringContaining(
       'kubectl -n antipode create secret generic eu-west-kubeconfig --from-file=kubeconfig=',
@@ -52,11 +52,11 @@ test('a missing Secret is told with its name and the command that makes it', () 
   );
 });
 
-test('a Secret without the key is told with the keys it has, never their values', () => {
-  const found = kubeconfigText(secret({ config: base64('hunter2') }), place);
-  expect(found).toMatchObject({ kind: 'unavailable', reason: 'KubeconfigInvalid' });
-  expect(found).toHaveProperty('message', expect.stringContaining('has no key kubeconfig (it has config)'));
-  expect(JSON.stringify(found)).not.toContain(base64('hunter2'));
+test('a Secret without the key is reported with its keys, never their values', () => {
+  const result = kubeconfigText(secret({ config: base64('hunter2') }), place);
+  expect(result).toMatchObject({ kind: 'unavailable', reason: 'KubeconfigInvalid' });
+  expect(result).toHaveProperty('message', expect.stringContaining('has no key kubeconfig (it has config)'));
+  expect(JSON.stringify(result)).not.toContain(base64('hunter2'));
 });
 
 test('a kubeconfig that was saved on Windows is read', () => {
@@ -65,22 +65,22 @@ test('a kubeconfig that was saved on Windows is read', () => {
   expect(read).toEqual({ kind: 'text', text: kubeconfig });
 });
 
-test('an unusable kubeconfig is told with where it is and what is wrong', () => {
-  const found = regionConnection('hunter2', place, IN_2026);
-  expect(found).toHaveProperty(
+test('an invalid kubeconfig is reported with its location and the problem', () => {
+  const result = regionConnection('hunter2', place, IN_2026);
+  expect(result).toHaveProperty(
     'message',
     'the kubeconfig of RegionHealth eu-west (Secret antipode/eu-west-kubeconfig, key kubeconfig) cannot be used: ' +
-      'not a kubeconfig: the text is not a YAML mapping. Replace it in the Secret; it is picked up at once',
+      'not a kubeconfig: the text is not a YAML mapping. Replace it in the Secret; the change takes effect immediately',
   );
 });
 
 test('a certificate that was valid when it was read is noticed when it has expired', () => {
   const read = kubeconfigText(secret({ kubeconfig: base64(kubeconfig) }), place);
-  const found = read.kind === 'text' ? regionConnection(read.text, place, IN_2026) : read;
-  expect(found.kind).toBe('connection');
-  if (found.kind !== 'connection') return;
-  expect(expiry(found.connection, place, IN_2026)).toBeUndefined();
-  expect(expiry(found.connection, place, IN_2028)).toMatchObject({
+  const result = read.kind === 'text' ? regionConnection(read.text, place, IN_2026) : read;
+  expect(result.kind).toBe('connection');
+  if (result.kind !== 'connection') return;
+  expect(expiry(result.connection, place, IN_2026)).toBeUndefined();
+  expect(expiry(result.connection, place, IN_2028)).toMatchObject({
     reason: 'KubeconfigInvalid',
     message: expect.stringContaining('expired at 2027-01-01'),
   });

@@ -1,7 +1,6 @@
 /**
- * Decides, from a RegionHealth and the Secret it names, whether the region's
- * cluster can be reached and with which kubeconfig. Pure: reads no cluster. The
- * messages are for the person who has to mend it: what, where, and how.
+ * Finds and validates a region's kubeconfig, given its RegionHealth and the referenced Secret. Pure. Each message
+ * states the problem, where it is and how to fix it.
  */
 import { fieldsAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -32,7 +31,7 @@ export function regionNotFound(region: string): Unavailable {
   return unavailable('RegionNotFound', `there is no RegionHealth ${region}: create it, or correct the name`);
 }
 
-/** Where `region` says that its kubeconfig is. */
+/** Returns the Secret and key that `region` references. */
 export function secretPlace(region: KubeObject, namespace: string): SecretPlace | Unavailable {
   const { name } = region.metadata;
   const secretName = textAt(region, 'spec', 'clusterRef', 'secretName');
@@ -44,9 +43,9 @@ export function secretPlace(region: KubeObject, namespace: string): SecretPlace 
   );
 }
 
-/** The kubeconfig in `secret`, undefined when the Secret does not exist. */
-export function kubeconfigText(secret: KubeObject | undefined, place: SecretPlace): KubeconfigText {
-  const { region, namespace, secretName, key } = place;
+/** Extracts the kubeconfig. @param secret undefined if the Secret does not exist */
+export function kubeconfigText(secret: KubeObject | undefined, secretRef: SecretPlace): KubeconfigText {
+  const { region, namespace, secretName, key } = secretRef;
   if (secret === undefined)
     return unavailable(
       'KubeconfigSecretNotFound',
@@ -56,10 +55,10 @@ export function kubeconfigText(secret: KubeObject | undefined, place: SecretPlac
   const encoded = textAt(secret, 'data', key);
   if (encoded === undefined || encoded === '') {
     const keys = Object.keys(fieldsAt(secret, 'data') ?? {});
-    const found = keys.length === 0 ? 'it is empty' : `it has ${keys.join(', ')}`;
+    const existingKeys = keys.length === 0 ? 'it is empty' : `it has ${keys.join(', ')}`;
     return unavailable(
       'KubeconfigInvalid',
-      `Secret ${namespace}/${secretName} has no key ${key} (${found}): ` +
+      `Secret ${namespace}/${secretName} has no key ${key} (${existingKeys}): ` +
         `put the kubeconfig under it, or set spec.clusterRef.key of RegionHealth ${region}`,
     );
   }
@@ -67,33 +66,37 @@ export function kubeconfigText(secret: KubeObject | undefined, place: SecretPlac
 }
 
 /** Checks a kubeconfig that came from `place`. */
-export function regionConnection(text: string, place: SecretPlace, now: Instant): RegionConnection {
+export function regionConnection(text: string, secretRef: SecretPlace, now: Instant): RegionConnection {
   const parsed = parseKubeconfig(text, { kind: 'secret' }, now);
   return parsed.kind === 'valid'
     ? { kind: 'connection', connection: parsed.connection }
-    : unusable(place, parsed.message);
+    : unusable(secretRef, parsed.message);
 }
 
 /**
- * Whether two connections lead to the same cluster, as whomever: then a client may go over from one to the
- * other. Another authority at the same address may be a cluster that was built anew.
+ * Whether two connections point to the same cluster, so that a client can switch between their credentials.
+ * A different CA at the same address may mean that the cluster was rebuilt.
  */
-export function isSameServer(one: Connection, other: Connection): boolean {
-  const [a, b] = [one, other].map(({ kubeConfig }) => kubeConfig.getCurrentCluster());
-  return one.server === other.server && a?.caData === b?.caData && a?.tlsServerName === b?.tlsServerName;
+export function isSameServer(first: Connection, second: Connection): boolean {
+  const [a, b] = [first, second].map(({ kubeConfig }) => kubeConfig.getCurrentCluster());
+  return first.server === second.server && a?.caData === b?.caData && a?.tlsServerName === b?.tlsServerName;
 }
 
-/** Why a connection that was usable once is not any more; undefined while it is. */
-export function expiry({ validity }: Connection, place: SecretPlace, now: Instant): Unavailable | undefined {
+/** Reports a client certificate that is no longer valid. Returns undefined while the connection is usable. */
+export function expiry(
+  { validity }: Connection,
+  secretRef: SecretPlace,
+  now: Instant,
+): Unavailable | undefined {
   const problem = validity === undefined ? undefined : validityProblem(validity, now);
-  return problem === undefined ? undefined : unusable(place, problem);
+  return problem === undefined ? undefined : unusable(secretRef, problem);
 }
 
 function unusable({ region, namespace, secretName, key }: SecretPlace, problem: string): Unavailable {
   return unavailable(
     'KubeconfigInvalid',
     `the kubeconfig of RegionHealth ${region} (Secret ${namespace}/${secretName}, key ${key}) cannot be used: ` +
-      `${problem}. Replace it in the Secret; it is picked up at once`,
+      `${problem}. Replace it in the Secret; the change takes effect immediately`,
   );
 }
 

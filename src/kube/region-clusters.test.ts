@@ -15,7 +15,7 @@ import { CLOSE_GRACE } from './retired-clients.ts';
 const never = new AbortController().signal;
 const WEST = 'https://west.test:6443';
 
-/** What a client of a region was told to do. */
+/** Records the calls to a region's client. */
 interface Client {
   readonly cluster: RenewableCluster;
   readonly connections: Connection[];
@@ -25,7 +25,7 @@ interface Client {
 const kubeconfig = (token: string, server = WEST, authority = CERTIFICATE): string =>
   kubeconfigOf(server, { token }, authority);
 
-/** The objective with one RegionHealth and the Secret it names, each as the test sets it. */
+/** An objective cluster with one RegionHealth and its Secret, both controlled by the test. */
 async function world(first: string | undefined) {
   const clock = manualClock(instant(Date.parse('2026-06-01T00:00:00Z')));
   const stop = new AbortController();
@@ -101,7 +101,7 @@ const tokensOf = ({ connections }: Client) =>
   connections.map(({ kubeConfig }) => kubeConfig.getCurrentUser()?.token);
 const afterTheGrace = (clock: ManualClock): Promise<void> => clock.advance(millis(CLOSE_GRACE + seconds(1)));
 
-test('whoever holds the client of a region holds one that works, however often its kubeconfig is rotated', async () => {
+test("a region's client stays usable across kubeconfig rotations", async () => {
   const { clock, clients, access, put } = await world(kubeconfig('1'));
   const held = clusterOf(access());
   for (const token of ['2', '3', '4']) {
@@ -116,22 +116,19 @@ test('whoever holds the client of a region holds one that works, however often i
 test.each([
   ['another server', kubeconfig('1', 'https://east.test:6443')],
   ['a server with another certificate authority', kubeconfig('1', WEST, `${CERTIFICATE}\n`)],
-])(
-  '%s is another cluster at once, and the client of the former is closed after the grace',
-  async (_, other) => {
-    const { clock, clients, access, put } = await world(kubeconfig('1'));
-    const held = clusterOf(access());
-    put(other);
-    expect(clusterOf(access())).toBe(clients[1]?.cluster);
-    expect(clusterOf(access())).not.toBe(held);
-    await clock.advance(millis(CLOSE_GRACE - 1));
-    expect(clients.map(({ isOpen }) => isOpen)).toEqual([true, true]);
-    await clock.advance(millis(1));
-    expect(clients.map(({ isOpen }) => isOpen)).toEqual([false, true]);
-  },
-);
+])('%s gets a new client immediately, and the old one is closed after the grace period', async (_, other) => {
+  const { clock, clients, access, put } = await world(kubeconfig('1'));
+  const held = clusterOf(access());
+  put(other);
+  expect(clusterOf(access())).toBe(clients[1]?.cluster);
+  expect(clusterOf(access())).not.toBe(held);
+  await clock.advance(millis(CLOSE_GRACE - 1));
+  expect(clients.map(({ isOpen }) => isOpen)).toEqual([true, true]);
+  await clock.advance(millis(1));
+  expect(clients.map(({ isOpen }) => isOpen)).toEqual([false, true]);
+});
 
-test('a Secret that is deleted and made anew within the grace keeps its client; nothing can be reached meanwhile', async () => {
+test('a Secret that is recreated within the grace period keeps its client, and the region is unavailable meanwhile', async () => {
   const { clock, clients, access, put } = await world(kubeconfig('1'));
   expect(access().kind).toBe('available');
   put(undefined);
@@ -144,7 +141,7 @@ test('a Secret that is deleted and made anew within the grace keeps its client; 
   expect(clusterOf(access())).toBe(clients[0]?.cluster);
 });
 
-test('a RegionHealth that is gone for longer than the grace gets a new client when it comes back', async () => {
+test('a RegionHealth that is recreated after the grace period gets a new client', async () => {
   const { clock, clients, access, declare } = await world(kubeconfig('1'));
   expect(access().kind).toBe('available');
   declare(false);
@@ -155,7 +152,7 @@ test('a RegionHealth that is gone for longer than the grace gets a new client wh
   expect(clients.map(({ isOpen }) => isOpen)).toEqual([false, true]);
 });
 
-test('when everything stops all clients are closed at once, those in their grace too', async () => {
+test('shutdown closes all clients immediately, including retired ones', async () => {
   const { clock, clients, access, put, stop } = await world(kubeconfig('1'));
   expect(access().kind).toBe('available');
   put(kubeconfig('1', 'https://east.test:6443'));

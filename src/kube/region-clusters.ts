@@ -1,9 +1,7 @@
 /**
- * The clusters of the regions. Follows the RegionHealth objects and the Secrets
- * with their kubeconfigs. A kubeconfig that is rotated gives the region's client
- * other credentials, so that what holds it for hours goes on; one that leads to
- * another server gets another client. What is wrong with a kubeconfig is decided
- * in `region-access.ts`.
+ * Maintains a client for each region by watching the RegionHealth objects and their kubeconfig Secrets. When a
+ * kubeconfig is rotated, the existing client gets the new credentials, so long-running work continues. A kubeconfig
+ * for a different server gets a new client. `region-access.ts` validates the kubeconfigs.
  */
 import type { KubeObject } from '../api/object.ts';
 import { GROUP, VERSION } from '../api/v1alpha1/common.ts';
@@ -42,20 +40,20 @@ export interface RegionClustersDeps {
   readonly namespace: string;
   readonly clock: Clock;
   readonly log: Log;
-  /** Makes the client of a region; `name` is the RegionHealth's. */
+  /** Creates the client of a region. `name` is the name of the RegionHealth. */
   readonly connect: (connection: Connection, name: string) => RenewableCluster;
-  /** Told the name of a RegionHealth whose access may have changed. Only enqueue here. */
+  /** Called with the name of a RegionHealth whose access may have changed. Only enqueue here. */
   readonly onChange: (region: string) => void;
 }
 
 export interface RegionClusters extends Clusters {
-  /** Resolves when the RegionHealths and Secrets are known; before, every region is unavailable. */
+  /** Resolves once the RegionHealths and Secrets have been listed. Until then every region is unavailable. */
   synced(signal: AbortSignal): Promise<void>;
 }
 
 interface Entry {
   readonly place: SecretPlace;
-  /** The text that `state` was made from. */
+  /** The kubeconfig that `state` was derived from. */
   readonly text: string;
   readonly state: Unavailable | ({ readonly kind: 'connected' } & Connected);
 }
@@ -67,7 +65,7 @@ interface State extends RegionClustersDeps {
   readonly stopped: AbortSignal;
 }
 
-/** Starts following at once; when `signal` aborts, all clients of regions are closed. */
+/** Starts watching immediately. All region clients are closed when `signal` aborts. */
 export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSignal): RegionClusters {
   const { objective, namespace, clock, onChange } = deps;
   const entries = new Map<string, Entry>();
@@ -77,7 +75,7 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
   const refresh = (name: string): void => {
     const before = entries.get(name);
     refreshEntry(state, regions.get({ name }), name);
-    // Most changes of a RegionHealth are of its status, and concern nobody here.
+    // Most RegionHealth updates only change the status, which does not affect access.
     if (entries.get(name) !== before) onChange(name);
   };
   const regions: Informer = objective.informer(REGIONS, { onChange: ({ name }) => refresh(name) }, signal);
@@ -92,7 +90,7 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
     await Promise.all([regions.synced(waiting), secrets.synced(waiting)]);
     if (known) return;
     known = true;
-    // Whoever asked before was told to wait.
+    // Earlier callers were told that the region is unavailable, so notify them.
     for (const region of regions.list()) onChange(region.metadata.name);
   };
   // Rejects only when everything stops before the first list.
@@ -104,7 +102,7 @@ export function startRegionClusters(deps: RegionClustersDeps, signal: AbortSigna
       if (!known) return NOT_KNOWN_YET;
       const region = regions.get({ name });
       if (region === undefined) return regionNotFound(name);
-      // Also makes good what was missed, such as a certificate that has become valid.
+      // This also picks up changes that have no event, such as a certificate that has become valid.
       refreshEntry(state, region, name);
       return accessOf(entries.get(name), clock, name);
     },
@@ -126,7 +124,7 @@ function accessOf(entry: Entry | undefined, clock: Clock, name: string): Cluster
   return expiry(connection, place, clock.now()) ?? available;
 }
 
-/** Brings the entry of one region in step with its RegionHealth and Secret. */
+/** Updates the entry of one region from its RegionHealth and Secret. */
 function refreshEntry(state: State, region: KubeObject | undefined, name: string): void {
   const { entries, retired, stopped } = state;
   const before = entries.get(name);
@@ -153,16 +151,16 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
   const { name } = region.metadata;
   const place = secretPlace(region, namespace);
   if ('kind' in place) {
-    const nowhere = { region: name, namespace, secretName: '', key: '' };
-    return { place: nowhere, text: '', state: place };
+    const emptyRef = { region: name, namespace, secretName: '', key: '' };
+    return { place: emptyRef, text: '', state: place };
   }
   const read = kubeconfigText(secretOf(place.secretName), place);
   if (read.kind === 'unavailable') return { place, text: '', state: read };
-  // The same bytes keep their client and its connections.
+  // An unchanged kubeconfig keeps its client and connections.
   if (before?.text === read.text && before.state.kind === 'connected') return before;
-  const found = regionConnection(read.text, place, clock.now());
-  if (found.kind === 'unavailable') return { place, text: read.text, state: found };
-  const { connection } = found;
+  const result = regionConnection(read.text, place, clock.now());
+  if (result.kind === 'unavailable') return { place, text: read.text, state: result };
+  const { connection } = result;
   log.info({ cluster: name, server: connection.host }, 'using a new kubeconfig');
   return {
     place,
@@ -171,7 +169,7 @@ function entryFor(state: State, region: KubeObject, before: Entry | undefined): 
   };
 }
 
-/** The client that the region has, or had a moment ago, if the kubeconfig leads to the same server. */
+/** Reuses the region's current or recently retired client if the server is the same, or creates a new one. */
 function connected(
   { connect, retired }: State,
   connection: Connection,

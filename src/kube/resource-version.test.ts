@@ -17,12 +17,15 @@ test.each(['', '-1', '012', '1.5', 'abc', ' 1'])('%j has no order', (text) => {
 });
 
 test.each(['Gone', 'Unavailable', 'Malformed', 'Invalid'] as const)(
-  'after %s the version is in doubt',
+  'after %s the version may be outdated',
   (code) => {
     expect(mayBeOutdated(code)).toBe(true);
   },
 );
 
-test.each(['Unreachable', 'TooManyRequests'] as const)('%s says nothing of the version', (code) => {
-  expect(mayBeOutdated(code)).toBe(false);
-});
+test.each(['%s does not invalidate the version', 'TooManyRequests'] as const)(
+  '%s says nothing of the version',
+  (code) => {
+    expect(mayBeOutdated(code)).toBe(false);
+  },
+);

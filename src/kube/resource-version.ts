@@ -1,25 +1,23 @@
 /**
- * The order of resourceVersions. They are opaque but for one promise, made for
- * what one API server keeps in one etcd: as decimal numbers they grow with time
- * (KEP-5504; etcd's revisions have always been so). Whether two of them are of
- * one etcd cannot be seen from the numbers: who compares must have found out.
+ * Compares resourceVersions. They are opaque, except that within one API server and etcd they are increasing decimal
+ * numbers (KEP-5504; etcd revisions always have been). The numbers do not reveal which etcd they come from, so the
+ * caller must ensure that it is the same.
  */
 import type { KubeErrorCode } from './errors.ts';
 
 const DECIMAL = /^(0|[1-9][0-9]{0,38})$/;
 
-/** Negative when `a` was written before `b`; undefined when either is no decimal number and so has no order. */
+/** Negative if `a` was written before `b`; undefined if either is not a decimal number. */
 export function compareVersions(a: string, b: string): number | undefined {
   if (!DECIMAL.test(a) || !DECIMAL.test(b)) return undefined;
-  // Of numbers without leading zeros the longer one is larger, and text of one length sorts as numbers do.
+  // Without leading zeros, the longer number is larger, and numbers of equal length sort as text.
   if (a.length !== b.length) return a.length - b.length;
   return a < b ? -1 : a > b ? 1 : 0;
 }
 
 /**
- * Whether a watch that ended so may have ended because of the version it began at, and only a new list
- * helps. A lost connection says nothing of it; nor does a server that is too busy for a watch, to which
- * a list is many times the work.
+ * Whether a watch that failed with this code may have an outdated resourceVersion, so that a relist is needed.
+ * A lost connection does not suggest that. Neither does an overloaded server, for which a list costs far more.
  */
 export const mayBeOutdated = (code: KubeErrorCode): boolean =>
   code !== 'Unreachable' && code !== 'TooManyRequests';

@@ -1,7 +1,6 @@
 /**
- * Clients of regions that have no use just now: the kubeconfig is gone, cannot
- * be used, or leads elsewhere. Each stays open for a grace, for the calls under
- * way, and because a Secret that is deleted and made anew was only rotated.
+ * Holds region clients whose kubeconfig was deleted, became invalid or now points to another server. Each stays open
+ * for a grace period, so that calls in progress can finish and a Secret that is recreated counts as a rotation.
  */
 import { type Clock, seconds } from '../domain/time.ts';
 import { follow } from './deadline.ts';
@@ -19,13 +18,13 @@ export interface Connected {
 }
 
 export interface RetiredClients {
-  /** Closes the client after {@link CLOSE_GRACE}, or when everything stops, unless it is taken back before. */
+  /** Closes the client after {@link CLOSE_GRACE} or at shutdown, unless it is reused first. */
   retire(connected: Connected): void;
-  /** The client of that region to the server of `connection`, if it is still open; with the credentials it had. */
+  /** Returns the region's retired client for the server of `connection`, with its old credentials, if still open. */
   takeBack(region: string, connection: Connection): RenewableCluster | undefined;
 }
 
-/** @param stopped ends every grace */
+/** @param stopped ends every grace period */
 export function createRetiredClients(
   { clock, log }: { readonly clock: Clock; readonly log: Log },
   stopped: AbortSignal,
@@ -33,24 +32,24 @@ export function createRetiredClients(
   const retired = new Map<Connected, AbortController>();
   const close = async (connected: Connected): Promise<void> => {
     const { cluster } = connected;
-    const over = new AbortController();
-    const unfollow = follow(stopped, over);
-    retired.set(connected, over);
-    // Rejects when everything stops, or the client was taken back, and then is not in the map any more.
-    await clock.sleep(CLOSE_GRACE, over.signal).catch(() => undefined);
+    const graceTimer = new AbortController();
+    const unfollow = follow(stopped, graceTimer);
+    retired.set(connected, graceTimer);
+    // Rejects at shutdown, or when the client is reused, in which case it is no longer in the map.
+    await clock.sleep(CLOSE_GRACE, graceTimer.signal).catch(() => undefined);
     unfollow();
     if (!retired.delete(connected)) return;
     await cluster.close().catch((error: unknown) => {
-      log.warn({ cluster: cluster.name, error: describeError(error) }, 'a replaced client was not closed');
+      log.warn({ cluster: cluster.name, error: describeError(error) }, 'failed to close a replaced client');
     });
   };
   return {
     retire: (connected) => void close(connected),
     takeBack: (region, connection) => {
-      for (const [connected, over] of retired) {
+      for (const [connected, graceTimer] of retired) {
         if (connected.cluster.name !== region || !isSameServer(connected.connection, connection)) continue;
         retired.delete(connected);
-        over.abort(new Error('the client is in use again'));
+        graceTimer.abort(new Error('the client is in use again'));
         return connected.cluster;
       }
       return undefined;

@@ -1,10 +1,10 @@
-/** Secrets, and reading those of one namespace one by one: for what is needed rarely and must be current when it is. */
+/** Reads Secrets of one namespace without a cache, for values that are rarely needed and must be current. */
 
 import { type Fields, fieldsAt } from '../api/fields.ts';
 import type { Cluster } from './cluster.ts';
 import { SECRETS } from './resource-types.ts';
 
-/** @returns a reader of a Secret's data, base64 as it is; undefined when there is no such Secret. It throws KubeError. */
+/** The reader returns the base64-encoded data, or undefined if the Secret does not exist. It throws KubeError. */
 export function secretReader(
   cluster: Pick<Cluster, 'get'>,
   namespace: string,

@@ -43,13 +43,13 @@ test.each([
   ],
   ['pods "web" is forbidden: violates PodSecurity "restricted:latest"', 'admission'],
   ['unable to create new content in namespace shop because it is being terminated', 'admission'],
-])('a refusal says what denied it: %s', (message, denial) => {
+])('a denial is classified by its cause: %s', (message, denial) => {
   const error = errorFromResponse(403, status({ reason: 'Forbidden', message }), context);
   expect(error.denial).toBe(denial);
   expect(error.message).toBe(`eu-west: cannot apply Deployment shop/web: ${message}`);
 });
 
-test('a denial by a webhook is one whatever status the webhook chose', () => {
+test('a webhook denial is Forbidden whatever status the webhook chose', () => {
   const message = 'admission webhook "deny.example.com" denied the request: not on a Friday';
   for (const code of [400, 403, 422, 500]) {
     const error = errorFromResponse(code, status({ message }), context);
@@ -57,7 +57,7 @@ test('a denial by a webhook is one whatever status the webhook chose', () => {
   }
 });
 
-test('what a server says about a Secret is reduced to the names of fields', () => {
+test("the server's message about a Secret is reduced to field names", () => {
   const body = status({
     reason: 'Invalid',
     message: 'Secret "db" is invalid: data[password]: Invalid value: "hunter2"',
@@ -69,7 +69,7 @@ test('what a server says about a Secret is reduced to the names of fields', () =
   expect(error.message).toBe('eu-west: cannot apply Secret shop/db: Invalid (data[password])');
 });
 
-test('values that server-side apply quotes are cut out', () => {
+test('values that server-side apply quotes are removed', () => {
   const message =
     '.data.x: expected string, got &value.valueUnstructured{Value:map[string]interface {}{"a":"hunter2"}}';
   const error = errorFromResponse(
@@ -103,19 +103,19 @@ test.each([
   expect(error.message).toContain(words);
 });
 
-test('a passed deadline says how long was waited', () => {
+test('an exceeded deadline is reported with its duration', () => {
   const error = errorFromFailure(new DeadlineExceededError(seconds(10)), context);
   expect(error.message).toBe('eu-west: cannot apply Deployment shop/web: no answer within 10s');
 });
 
-test('a failing credential command is told without its words', () => {
+test('a failing credential command is reported without its output', () => {
   const failure = new CredentialsError({ cause: new Error('token=hunter2') });
   const error = errorFromFailure(failure, context);
   expect(error.code).toBe('Unauthorized');
   expect(JSON.stringify([error.message, error.cause])).not.toContain('hunter2');
 });
 
-test('a missing object is told apart from a missing kind', () => {
+test('a missing object is distinguished from a missing kind', () => {
   const missing = status({ reason: 'NotFound', details: { name: 'web', kind: 'deployments' } });
   expect(saysObjectMissing(404, missing)).toBe(true);
   expect(saysObjectMissing(404, '404 page not found')).toBe(false);

@@ -1,8 +1,7 @@
 /**
- * Turns what a server answered, or the failure to get an answer, into a
- * {@link KubeError} with a short message. This is where secrecy is decided: the
- * server's own words are shown, cut and cleaned, except for Secrets, whose
- * refusals may quote the refused value; headers and bodies never are.
+ * Converts an error response or a connection failure into a {@link KubeError} with a short message. The server's
+ * message is included, truncated and sanitised, except for Secrets, where it may quote the rejected value. Headers
+ * and bodies are never included.
  */
 import { arrayAt, isFields, parseJson, textAt } from '../api/fields.ts';
 import { cut } from '../api/fitted.ts';
@@ -11,7 +10,7 @@ import { CredentialsError } from './connection-pool.ts';
 import { DeadlineExceededError } from './deadline.ts';
 import { KubeError, type KubeErrorCode } from './errors.ts';
 
-/** What a call is about, for its messages. */
+/** Identifies a call in error messages. */
 export interface CallContext {
   readonly cluster: string;
   /** `get`, `list`, `apply`… */
@@ -21,17 +20,17 @@ export interface CallContext {
   readonly name?: string;
 }
 
-/** Longest text of a server that is repeated, in characters. */
-const LONGEST_MESSAGE = 1024;
+/** The server's message is truncated to this many characters. */
+const MAX_MESSAGE_LENGTH = 1024;
 
 /** For a status outside 200..299. `body` is the server's Status object as JSON, or whatever came instead. */
 export function errorFromResponse(status: number, body: string, context: CallContext): KubeError {
   const answer = parseStatus(body);
   const code = codeOf(status, answer);
   const hide = context.kind === 'Secret' && mayQuoteValues(code, answer.message);
-  const words = hide ? answer.withoutValues : clean(answer.message);
-  const nothing = `HTTP status ${status}${hide ? ', for a reason that is not shown for Secrets' : ''}`;
-  const message = code === 'Unauthorized' ? UNAUTHORIZED : words === '' ? nothing : words;
+  const detail = hide ? answer.withoutValues : clean(answer.message);
+  const fallback = `HTTP status ${status}${hide ? ', for a reason that is not shown for Secrets' : ''}`;
+  const message = code === 'Unauthorized' ? UNAUTHORIZED : detail === '' ? fallback : detail;
   return new KubeError(code, `${about(context)}: ${message}`, {
     cluster: context.cluster,
     status,
@@ -40,7 +39,7 @@ export function errorFromResponse(status: number, body: string, context: CallCon
   });
 }
 
-/** For a call that got no answer at all. `error` is whatever the connection threw. */
+/** For a call that got no response. `error` is whatever the connection threw. */
 export function errorFromFailure(error: unknown, context: CallContext): KubeError {
   if (error instanceof KubeError) return error;
   if (error instanceof CredentialsError)
@@ -51,7 +50,7 @@ export function errorFromFailure(error: unknown, context: CallContext): KubeErro
   return new KubeError(code, `${about(context)}: ${message}`, { cluster: context.cluster });
 }
 
-/** For an answer that is not what was asked for. */
+/** For a response that does not have the expected form. */
 export function malformed(context: CallContext, problem: string): KubeError {
   return new KubeError('Malformed', `${about(context)}: ${problem}`, { cluster: context.cluster });
 }
@@ -61,32 +60,32 @@ export function about({ cluster, verb, kind, name }: CallContext): string {
   return `${cluster}: cannot ${verb} ${kind}${name === undefined ? '' : ` ${name}`}`;
 }
 
-/** True when a 404 says that the object is missing, not that its kind or path is. */
+/** True if a 404 is about a missing object, and not about an unknown kind or path. */
 export function saysObjectMissing(status: number, body: string): boolean {
   if (status !== 404) return false;
   const answer = parseJson(body);
   return textAt(answer, 'reason') === 'NotFound' && textAt(answer, 'details', 'name') !== undefined;
 }
 
-interface StatusAnswer {
+interface ParsedStatus {
   readonly reason: string;
   readonly message: string;
-  /** What can be said when the message may quote a secret value: names of fields only. */
+  /** The reason and field names only, for use when the message may quote a secret value. */
   readonly withoutValues: string;
-  /** Names of fields that cannot be changed any more. */
+  /** The names of the immutable fields that were rejected. */
   readonly unchangeable: readonly string[];
 }
 
 /**
- * The server has no machine-readable word for an immutable field. These are its phrases: `field is
+ * The server has no machine-readable reason for an immutable field. These are its phrases: `field is
  * immutable` (apimachinery), `may not change once set` (Service), `updates to … are forbidden`
  * (StatefulSet, StorageClass), `cannot change roleRef` (bindings), `may not be changed in an update`
- * (PriorityClass), `pod updates may not change fields` (Pod), and what rules of definitions usually say.
+ * (PriorityClass), `pod updates may not change fields` (Pod), and the usual messages of CRD validation rules.
  */
-const UNCHANGEABLE =
+const IMMUTABLE_FIELD =
   /immutable|\b(may not|can ?not) (be )?(chang|unset|modif|updat)|updates? to .* (is|are) forbidden|updates may not change/i;
 
-function parseStatus(body: string): StatusAnswer {
+function parseStatus(body: string): ParsedStatus {
   const answer = parseJson(body);
   if (!isFields(answer)) return { reason: '', message: '', withoutValues: '', unchangeable: [] };
   const reason = textAt(answer, 'reason') ?? '';
@@ -94,7 +93,9 @@ function parseStatus(body: string): StatusAnswer {
   const fieldsOf = (some: readonly unknown[]): readonly string[] =>
     some.map((cause) => textAt(cause, 'field')).filter((field) => field !== undefined);
   const fields = fieldsOf(causes);
-  const unchangeable = fieldsOf(causes.filter((cause) => UNCHANGEABLE.test(textAt(cause, 'message') ?? '')));
+  const unchangeable = fieldsOf(
+    causes.filter((cause) => IMMUTABLE_FIELD.test(textAt(cause, 'message') ?? '')),
+  );
   const where = fields.length === 0 ? '' : ` (${clean(fields.join(', '))})`;
   const withoutValues = `${clean(reason)}${where}`;
   return { reason, message: textAt(answer, 'message') ?? '', withoutValues, unchangeable };
@@ -113,7 +114,7 @@ const BY_STATUS: Readonly<Record<number, KubeErrorCode>> = {
   429: 'TooManyRequests',
 };
 
-/** Whether these words were made with the content of the object in hand; others speak of its name only. */
+/** Whether the message may be derived from the object's content. Other messages mention only its name. */
 function mayQuoteValues(code: KubeErrorCode, message: string): boolean {
   if (code === 'Forbidden') return denialOf(message) === 'admission' && !message.endsWith(TERMINATING);
   return code === 'Invalid' || code === 'Unavailable' || code === 'Malformed';
@@ -128,7 +129,7 @@ const UNREADABLE_OBJECT =
 /** A webhook chooses the status of its denial, and the API server answers 400 when it chose none. */
 const DENIED_BY_WEBHOOK = /^admission webhook "[^"]+" denied the request/;
 
-function codeOf(status: number, { reason, message }: StatusAnswer): KubeErrorCode {
+function codeOf(status: number, { reason, message }: ParsedStatus): KubeErrorCode {
   if (reason === 'AlreadyExists' || reason === 'Gone') return reason;
   // A 410 of a watch or of a continued list carries this reason.
   if (reason === 'Expired') return 'Gone';
@@ -137,24 +138,24 @@ function codeOf(status: number, { reason, message }: StatusAnswer): KubeErrorCod
   return BY_STATUS[status] ?? (status >= 500 ? 'Unavailable' : 'Malformed');
 }
 
-/** The server has no machine-readable word for this: these are its phrases, stable since Kubernetes 1.8. */
+/** The server has no machine-readable reason for a denial. These phrases have been stable since Kubernetes 1.8. */
 function denialOf(message: string): 'rbac' | 'quota' | 'admission' {
   if (/exceeded quota|failed quota|insufficient quota/.test(message)) return 'quota';
   if (/ cannot \S+ (resource|path) "/.test(message) || OWNER_NOT_ALLOWED.test(message)) return 'rbac';
   return 'admission';
 }
 
-/** Words of the admission plugin OwnerReferencesPermissionEnforcement, which asks for rights and refuses nothing else. */
+/** The message of the OwnerReferencesPermissionEnforcement admission plugin, which only checks RBAC permissions. */
 const OWNER_NOT_ALLOWED =
   /^[^"]*"[^"]*" is forbidden: cannot set (an ownerRef|blockOwnerDeletion) .*you can't /;
 
-/** One line, cut, and without the values that server-side apply quotes from the object it was sent. */
+/** Returns one truncated line, without the values that server-side apply quotes from the submitted object. */
 function clean(text: string): string {
   const line = text
     .replace(/&value\.valueUnstructured\{.*$/s, 'a value of another type')
     .replaceAll(/[\p{Cc}\s]+/gu, ' ')
     .trim();
-  return cut(line, LONGEST_MESSAGE);
+  return cut(line, MAX_MESSAGE_LENGTH);
 }
 
 const UNAUTHORIZED = 'the server does not accept the credentials of the kubeconfig (expired or revoked?)';

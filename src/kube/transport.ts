@@ -108,8 +108,8 @@ export function createTransport(connection: Connection, options: TransportOption
     call: (request, signal) =>
       observed(caller, request, signal, () => callWithRetries(caller, request, signal)),
     stream: (request, signal) => observed(caller, request, signal, () => openStream(caller, request, signal)),
-    pass: (request, longest, signal) =>
-      observed(caller, request, signal, () => pass(caller, request, longest, signal)),
+    pass: (request, maxBytes, signal) =>
+      observed(caller, request, signal, () => pass(caller, request, maxBytes, signal)),
     relay: (request, signal) => observed(caller, request, signal, () => relay(caller, request, signal)),
     refusals: () => caller.refusals,
     webSocket: (request, protocol, signal) =>
@@ -168,8 +168,8 @@ async function callWithRetries(caller: Caller, request: ApiRequest, signal: Abor
       const wait = millis(Math.max(backoffDelay(RETRY, attempt, random), outcome.after ?? 0));
       const left = limit - elapsedBetween(start, clock.tick());
       // If the wait would pass the deadline, throw now: a timeout would hide the real error.
-      const pointless = wait >= left || (outcome.unanswered && attempt + 1 >= attempts);
-      if (pointless) throw outcome.error;
+      const shouldGiveUp = wait >= left || (outcome.unanswered && attempt + 1 >= attempts);
+      if (shouldGiveUp) throw outcome.error;
       await clock.sleep(wait, bounded);
     }
   });
@@ -240,7 +240,7 @@ async function exchange(caller: Caller, request: ApiRequest, signal: AbortSignal
 function pass(
   caller: Caller,
   request: ApiRequest,
-  longest: number,
+  maxBytes: number,
   signal: AbortSignal,
 ): Promise<PassedAnswer> {
   return withDeadline(caller.options.clock, limitOf(caller, request), signal, async (bounded) => {
@@ -251,9 +251,9 @@ function pass(
       chunks.push(chunk);
       length += chunk.length;
       // Leaving the loop ends the request.
-      if (length >= longest) break;
+      if (length >= maxBytes) break;
     }
-    const text = Buffer.concat(chunks).subarray(0, longest).toString('utf8');
+    const text = Buffer.concat(chunks).subarray(0, maxBytes).toString('utf8');
     return { status: statusCode, text, date: textAt(headers, 'date') };
   });
 }

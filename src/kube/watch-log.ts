@@ -1,48 +1,47 @@
 /**
- * This log serves all watches of one cluster. Each watch of an unreachable region
- * fails every few seconds, and has nothing new to say: the first of the same
- * trouble is told at once, then one at growing intervals.
+ * A logger that throttles repeated warnings. Every watch on an unreachable region fails every few seconds with the
+ * same error, so the first occurrence is logged immediately and later ones at increasing intervals.
  */
 import { textAt } from '../api/fields.ts';
 import { between, type Clock, type Millis, millis, minutes, type Tick } from '../domain/time.ts';
 import type { Log } from './log.ts';
 
-const FIRST_PAUSE = minutes(1);
-const LONGEST_PAUSE = minutes(60);
-/** Trouble that was not heard of for so long is over: the next is new. */
-const OVER_AFTER = minutes(5);
+const INITIAL_INTERVAL = minutes(1);
+const MAX_INTERVAL = minutes(60);
+/** A warning that has not occurred for this long is logged as new. */
+const RESET_AFTER = minutes(5);
 
-interface Told {
+interface LoggedWarning {
   readonly at: Tick;
   readonly pause: Millis;
   lastHeard: Tick;
-  /** It was repeated so often since it was told. */
+  /** The number of occurrences suppressed since the warning was last logged. */
   repeated: number;
 }
 
-/** The kind does not matter: all watches of a cluster that is unreachable, or starts, fail alike. */
-const troubleOf = (fields: object): string => textAt(fields, 'reason') ?? '';
+/** The kind is ignored, because all watches of an unreachable or starting cluster fail in the same way. */
+const reasonOf = (fields: object): string => textAt(fields, 'reason') ?? '';
 
-export const watchLog = (log: Log, clock: Clock): Log => sparingLog(log, clock, troubleOf);
+export const watchLog = (log: Log, clock: Clock): Log => sparingLog(log, clock, reasonOf);
 
 /**
- * Logs in the same way whatever else fails again and again.
- * @param about warnings with the same answer and words are the same trouble
+ * Throttles any repeating warning.
+ * @param keyOf returns a key; warnings with the same key and message count as repeats
  */
-export function sparingLog(log: Log, clock: Clock, about: (fields: object) => string): Log {
-  const told = new Map<string, Told>();
+export function sparingLog(log: Log, clock: Clock, keyOf: (fields: object) => string): Log {
+  const logged = new Map<string, LoggedWarning>();
   const warn = (fields: object, message: string): void => {
-    const trouble = `${message} ${about(fields)}`;
+    const key = `${message} ${keyOf(fields)}`;
     const now = clock.tick();
-    const known = told.get(trouble);
-    const before = known !== undefined && between(known.lastHeard, now) <= OVER_AFTER ? known : undefined;
+    const known = logged.get(key);
+    const before = known !== undefined && between(known.lastHeard, now) <= RESET_AFTER ? known : undefined;
     if (before !== undefined && between(before.at, now) < before.pause) {
       before.lastHeard = now;
       before.repeated += 1;
       return;
     }
-    const pause = before === undefined ? FIRST_PAUSE : millis(Math.min(2 * before.pause, LONGEST_PAUSE));
-    told.set(trouble, { at: now, pause, lastHeard: now, repeated: 0 });
+    const pause = before === undefined ? INITIAL_INTERVAL : millis(Math.min(2 * before.pause, MAX_INTERVAL));
+    logged.set(key, { at: now, pause, lastHeard: now, repeated: 0 });
     log.warn(before === undefined ? fields : { ...fields, repeated: before.repeated }, message);
   };
   return {

@@ -29,7 +29,7 @@ async function read(chunks: readonly Uint8Array[]): Promise<WatchEvent[]> {
   return events;
 }
 
-test('events are the same wherever the bytes are cut', async () => {
+test('events are the same however the stream is chunked', async () => {
   const all = Buffer.from(`${lines.join('\n')}\n`);
   await fc.assert(
     fc.asyncProperty(fc.array(fc.nat(all.length), { maxLength: 20 }), async (cuts) => {
@@ -40,7 +40,7 @@ test('events are the same wherever the bytes are cut', async () => {
   );
 });
 
-test('a last line that was cut off is no event', async () => {
+test('an incomplete last line is dropped', async () => {
   const events = await read([Buffer.from(`${lines[0]}\n{"type":"ADDED","obj`)]);
   expect(events).toEqual(expected.slice(0, 1));
 });

@@ -1,4 +1,4 @@
-/** Reads the events of a watch from its bytes: one JSON document per line. Knows nothing of caches. */
+/** Parses the byte stream of a watch, which has one JSON event per line. */
 import { type Fields, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { parseFields, toObject } from './wire.ts';
@@ -21,7 +21,7 @@ export async function* watchEvents(bytes: AsyncIterable<Uint8Array>): AsyncGener
     rest = lines.pop() ?? '';
     for (const line of lines) if (line.trim() !== '') yield parseEvent(line);
   }
-  // A half line is an event cut off: the next watch begins before it.
+  // An incomplete last line is dropped. The next watch resumes before that event.
 }
 
 function parseEvent(line: string): WatchEvent {

@@ -1,7 +1,6 @@
 /**
- * From text on the wire to objects, and from types to paths. Dates stay the
- * strings the server wrote; items of lists get the apiVersion and kind that the
- * server leaves out.
+ * Parses API responses into objects and builds request paths. Timestamps stay strings. List items get the apiVersion
+ * and kind that the server omits.
  */
 import { type Fields, fieldsAt, isFields, parseJson, textAt } from '../api/fields.ts';
 import type { KubeObject, ObjectMeta } from '../api/object.ts';
@@ -11,7 +10,7 @@ import type { Key } from './reconciler.ts';
 /** @returns undefined when `text` is not JSON for a mapping. */
 export const parseFields = (text: string): Fields | undefined => fieldsAt(parseJson(text));
 
-/** @returns undefined when `value` has no metadata.name, so is no object. */
+/** @returns undefined if `value` lacks apiVersion, kind or metadata.name */
 export function toObject(
   value: unknown,
   type?: { readonly apiVersion: string; readonly kind: string },
@@ -24,7 +23,7 @@ export function toObject(
   return { ...value, apiVersion, kind, metadata };
 }
 
-/** As toObject; but a review of who asks, or of what they may, is stored nowhere and comes back without a name. */
+/** Like toObject, but also accepts SelfSubject reviews, which are not stored and have no name. */
 export function toAnswer(text: string): KubeObject | undefined {
   const fields = parseFields(text);
   const isReview = textAt(fields, 'kind')?.startsWith('SelfSubject') === true;
@@ -51,7 +50,7 @@ export function objectPath(type: ResourceType, key: Key): string {
   return `${collectionPath(type, key.namespace)}/${encodeURIComponent(key.name)}`;
 }
 
-/** `?a=b&c=d` from what is defined; '' from nothing. */
+/** Builds `?a=b&c=d` from the defined parameters, or '' if there are none. */
 export function query(parameters: Readonly<Record<string, string | number | boolean | undefined>>): string {
   const search = new URLSearchParams();
   for (const [name, value] of Object.entries(parameters))
@@ -60,7 +59,7 @@ export function query(parameters: Readonly<Record<string, string | number | bool
   return text === '' ? '' : `?${text}`;
 }
 
-/** Without managedFields: half of a typical object, and of no use to a cache. */
+/** Drops managedFields, which make up half of a typical object and are useless in a cache. */
 export function withoutManagedFields(object: KubeObject): KubeObject {
   if (fieldsAt(object, 'metadata') === undefined || !('managedFields' in object.metadata)) return object;
   const { managedFields: _, ...metadata } = object.metadata;

@@ -68,7 +68,7 @@ test('the backoff of a key doubles up to its maximum, on its own, until it is fo
   expect(await waitFor('a')).toBe(1000);
 });
 
-test('the time a key was ready before it was taken is told', async () => {
+test('reports how long a key waited before it was taken', async () => {
   const { clock, queue } = queueOn();
   queue.add('a');
   await clock.advance(seconds(7));

@@ -1,8 +1,6 @@
 /**
- * Keys to be worked on, with the semantics of client-go's queue: a key waits at
- * most once, is never worked on twice at a time, and one that is added while
- * being worked on comes back when that is done. What to do with a key, and how
- * many at a time, is the business of `controller-loop.ts`.
+ * A work queue with the semantics of client-go's: a key is queued at most once, is never processed concurrently, and
+ * is queued again after processing if it was added in the meantime. `controller-loop.ts` consumes the keys.
  */
 import {
   type Clock,
@@ -25,9 +23,9 @@ export interface Taken {
 }
 
 export interface WorkQueue {
-  /** Makes a key ready; nothing when it is ready already. */
+  /** Queues a key, unless it is already queued. */
   add(key: string): void;
-  /** Makes a key ready after `delay`; of several delays of one key the earliest end counts. */
+  /** Queues a key after `delay`. If the key has several delays, the one that ends first applies. */
   addAfter(key: string, delay: Millis): void;
   /** Makes a key ready after its backoff, which grows each time until {@link forget}. */
   addRateLimited(key: string): void;
@@ -35,9 +33,9 @@ export interface WorkQueue {
   forget(key: string): void;
   /** Waits for a ready key; undefined once the queue is shut down and empty. Ends with {@link done}. */
   take(): Promise<Taken | undefined>;
-  /** Every taken key must be given back, or it is never handed out again. */
+  /** Must be called for every taken key, or the key is never handed out again. */
   done(key: string): void;
-  /** Nothing is added any more; takers get what is ready, then undefined. */
+  /** Ignores further additions. Consumers receive the remaining keys, then undefined. */
   shutDown(): void;
   /** Number of ready keys. */
   depth(): number;
@@ -59,14 +57,14 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
   /** Taken and not done. */
   const processing = new Set<string>();
   /** Added while processing. */
-  const again = new Set<string>();
+  const dirty = new Set<string>();
   const failures = new Map<string, number>();
   /** Per key, what cancels its delay and when that ends. */
   const delayed = new Map<string, { readonly at: number; readonly cancel: AbortController }>();
   const takers: ((taken: Taken | undefined) => void)[] = [];
-  let shut = false;
+  let isShutDown = false;
 
-  const hand = (): void => {
+  const dispatch = (): void => {
     while (takers.length > 0 && ready.size > 0) {
       const [first] = ready;
       const taker = takers.shift();
@@ -76,18 +74,18 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
       processing.add(key);
       taker({ key, waited: elapsedBetween(since, clock.tick()) });
     }
-    if (shut && ready.size === 0) for (const taker of takers.splice(0)) taker(undefined);
+    if (isShutDown && ready.size === 0) for (const taker of takers.splice(0)) taker(undefined);
     observer.depth(name, ready.size);
   };
   const add = (key: string): void => {
-    if (shut || ready.has(key) || again.has(key)) return;
+    if (isShutDown || ready.has(key) || dirty.has(key)) return;
     observer.added(name);
-    if (processing.has(key)) again.add(key);
+    if (processing.has(key)) dirty.add(key);
     else ready.set(key, clock.tick());
-    hand();
+    dispatch();
   };
   const addAfter = (key: string, delay: Millis): void => {
-    if (shut) return;
+    if (isShutDown) return;
     if (delay <= 0) {
       add(key);
       return;
@@ -102,7 +100,7 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
       delayed.delete(key);
       add(key);
     };
-    // Rejects only when an earlier moment or the end of the queue replaced it.
+    // Rejects only if an earlier delay replaces this one or the queue shuts down.
     clock.sleep(delay, cancel.signal).then(arrive, () => undefined);
   };
 
@@ -121,19 +119,19 @@ export function createWorkQueue(options: QueueOptions): WorkQueue {
     take: () =>
       new Promise((resolve) => {
         takers.push(resolve);
-        hand();
+        dispatch();
       }),
     done: (key) => {
       processing.delete(key);
-      if (!again.delete(key) || shut) return;
+      if (!dirty.delete(key) || isShutDown) return;
       ready.set(key, clock.tick());
-      hand();
+      dispatch();
     },
     shutDown: () => {
-      shut = true;
+      isShutDown = true;
       for (const { cancel } of delayed.values()) cancel.abort();
       delayed.clear();
-      hand();
+      dispatch();
     },
     depth: () => ready.size,
   };

@@ -1,7 +1,6 @@
 /**
- * A self-signed certificate for tests, valid in the year 2026, and keys that do
- * and do not belong to it; a certificate of a server on this machine, which does
- * not run out. Made for this file; they open nothing.
+ * Test-only credentials: a self-signed client certificate valid in 2026, a matching and a non-matching key, and a
+ * long-lived server certificate for localhost. They grant access to nothing.
  */
 
 export const CERTIFICATE = `-----BEGIN CERTIFICATE-----

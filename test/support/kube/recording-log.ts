@@ -1,4 +1,4 @@
-/** A log that keeps its lines, for tests that look at what was said. */
+/** A logger that records its lines for assertions. */
 import type { Log } from '../../../src/kube/log.ts';
 
 export interface LogLine {
