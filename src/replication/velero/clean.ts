@@ -1,8 +1,7 @@
 /**
- * Takes back what this engine has made. A backup is deleted by Velero itself
- * where its record still is, since only Velero also deletes its snapshots and
- * the data its mover stored; files are removed directly where it is not.
- * Nothing without our marks is ever touched.
+ * Deletes what the Velero engine has created. While the Backup object exists, Velero is asked to delete the backup,
+ * because only Velero also deletes its snapshots and data mover data. Otherwise the files are deleted directly.
+ * Objects without Antipode's labels are never touched.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -29,11 +28,11 @@ export interface CleanDeps {
 }
 
 /**
- * Unpublishes a point and has everything of it removed but its record in the
- * recovery region, see {@link forgetCopiesOfNone}. While Velero in the source cannot be asked the files stay:
- * it forgets a backup whose files are gone, and its snapshots with it. They are found later as an orphan's.
- * @param source undefined while it cannot be reached
- * @throws StoreError when it cannot be unpublished
+ * Unpublishes a point and deletes its backup, except the Backup object in the recovery region (see
+ * {@link removeStaleBackupCopies}). While the source is unreachable the files are kept, because Velero forgets a backup
+ * whose files are gone and would leak its snapshots. They are deleted later as orphans.
+ * @param source undefined while it is unreachable
+ * @throws StoreError if the point cannot be unpublished
  */
 export async function removePoint(
   name: string,
@@ -43,13 +42,14 @@ export async function removePoint(
   signal: AbortSignal,
 ): Promise<void> {
   await deps.store.remove(manifestKey(name), signal);
-  const isAsked =
-    source && (await attempt(deps, name, () => askDeletion(name, scenario, source, deps, signal), signal));
-  if (isAsked === true) await deps.store.remove(claimKey(name), signal);
-  if (isAsked === false) await erasePoint(deps.store, name, signal);
+  const isRequested =
+    source &&
+    (await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal));
+  if (isRequested === true) await deps.store.remove(claimKey(name), signal);
+  if (isRequested === false) await erasePoint(deps.store, name, signal);
 }
 
-/** Has a backup deleted that is not to become a point; what fails now is found later as an orphan. */
+/** Requests the deletion of a backup that will not become a point. On failure it is deleted later as an orphan. */
 export async function discardBackup(
   name: string,
   scenario: ScenarioIdentity,
@@ -57,13 +57,12 @@ export async function discardBackup(
   deps: CleanDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  await attempt(deps, name, () => askDeletion(name, scenario, source, deps, signal), signal);
+  await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal);
 }
 
 /**
- * Has those backups of the scenario deleted that ended and that no point names:
- * what captures that failed or were killed have left.
- * @param isNeeded of a name: a capture of this process needs it, or it is listed as a point, whose manifest may come back
+ * Requests the deletion of the scenario's finished backups that have no point, which failed or killed captures leave.
+ * @param isNeeded true for a backup that a running capture uses, or for a listed point whose manifest may reappear
  * @returns names of all backups of the scenario that the source has
  * @throws KubeError, VeleroProblem, StoreError
  */
@@ -81,18 +80,17 @@ export async function removeOrphans(
   const published = await publishedOf(scenario, deps.store, signal);
   for (const item of items) {
     const { name } = item.metadata;
-    if (published.has(name) || isNeeded(name) || !isOver(item)) continue;
+    if (published.has(name) || isNeeded(name) || !isFinished(item)) continue;
     if (textAt(item, 'status', 'phase') !== 'Deleting')
-      deps.log.info({ backup: name, cluster: source.name }, 'deleting a backup that is no recovery point');
-    await askDeletion(name, scenario, source, deps, signal);
+      deps.log.info({ backup: name, cluster: source.name }, 'deleting an orphaned backup');
+    await requestDeletion(name, scenario, source, deps, signal);
   }
   return new Set(items.map(({ metadata }) => metadata.name));
 }
 
 /**
- * Removes what restores that were killed have left in the recovery cluster:
- * ended Restores of ours, the backups made for them, and records of such
- * backups whose Restore and files are gone already.
+ * Removes the leftovers of interrupted restores from the recovery cluster: our finished Restores, their temporary
+ * backups, and Backup objects whose Restore and files are already gone.
  * @param busy names of restores that this process still reads
  * @throws KubeError, VeleroProblem, StoreError
  */
@@ -109,23 +107,23 @@ export async function removeOldWaves(
   const { items } = await recovery.list(restores, { namespace, labelSelector }, signal);
   const names = new Set(items.map(({ metadata }) => metadata.name));
   for (const item of items)
-    if (!busy.has(item.metadata.name) && isOver(item))
+    if (!busy.has(item.metadata.name) && isFinished(item))
       await removeWave(item.metadata.name, recovery, deps, signal);
   const backups = await veleroType(recovery, 'Backup', signal);
   const records = await recovery.list(backups, { namespace, labelSelector }, signal);
   for (const { metadata } of records.items) {
     const { name } = metadata;
-    // With its files it may be one that is being made: those have a claim, and go when that is old.
+    // If its files exist, it may still be in creation. It has an ownership marker and is removed when that expires.
     if (names.has(name) || (await deps.store.get(backupKey(name), signal)) !== undefined) continue;
     await recovery.remove(backups, { namespace, name }, signal);
   }
 }
 
 /**
- * What it says of the claims is noted on them first. Then the files go: Velero
- * would make records for them again. The Restore is removed by its server, which
- * may take a moment and needs the record for it.
- * @param name of one that has ended
+ * Removes a Restore and its temporary backup. The restore results are recorded on the PVCs first. The files are
+ * deleted next, or Velero would recreate the objects from them. The Velero server finalizes the Restore, which may take
+ * a moment and needs the Backup object.
+ * @param name the name of a finished Restore
  * @throws KubeError, StoreError
  */
 export async function removeWave(
@@ -136,7 +134,7 @@ export async function removeWave(
 ): Promise<void> {
   await noteClaims(name, target, store, signal);
   for (const key of await store.list(`velero/restores/${name}/`, signal)) await store.remove(key, signal);
-  // Its files only: deleted by Velero, it would take the snapshots of the point with it.
+  // Delete only the files. A deletion through Velero would also delete the recovery point's snapshots.
   await erasePoint(store, name, signal);
   const restores = await veleroType(target, 'Restore', signal);
   await target.remove(restores, { namespace, name }, signal);
@@ -145,9 +143,8 @@ export async function removeWave(
 }
 
 /**
- * Forgets the copied records in the recovery cluster of backups that are no points;
- * the files belong to the source's. Velero there makes them again for a backup that is being deleted in the
- * source, as long as its files are there. Only the records go.
+ * Removes the Backup objects in the recovery cluster that have no published point. Their files belong to the source's
+ * backup and are kept. Velero recreates such objects for as long as the files exist.
  * @throws KubeError, VeleroProblem, StoreError
  */
 export async function forgetCopiesOfNone(
@@ -175,16 +172,16 @@ async function publishedOf(
 }
 
 /**
- * A completed one may be published by the next capture; it is an orphan only for prune, which runs after that.
- * So is one that is being deleted: it stays that when its deletion has failed.
+ * Whether the backup has finished. The next capture may still publish a completed one, but pruning runs after that.
+ * A backup in phase Deleting also counts, because it stays in that phase if its deletion fails.
  */
-const isOver = (backup: KubeObject): boolean => isEnd(stageOf(backup));
+const isFinished = (backup: KubeObject): boolean => isEnd(stageOf(backup));
 
-/** How long after a deletion that failed Velero is asked again. */
-const ASK_AGAIN_AFTER = minutes(10);
+/** The delay before a failed deletion is requested again. */
+const DELETION_RETRY_DELAY = minutes(10);
 
-/** @returns false when the source has no such backup of ours. @throws KubeError, VeleroProblem */
-async function askDeletion(
+/** @returns false if the source has no such backup with our labels. @throws KubeError, VeleroProblem */
+async function requestDeletion(
   name: string,
   scenario: ScenarioIdentity,
   source: Cluster,
@@ -197,15 +194,12 @@ async function askDeletion(
   const requests = await veleroType(source, 'DeleteBackupRequest', signal);
   const before = await source.get(requests, { namespace, name }, signal);
   if (before !== undefined) {
-    const askedAt = fromRfc3339(before.metadata.creationTimestamp ?? '');
-    const isRecent = askedAt !== undefined && elapsed(askedAt, clock.now()) < ASK_AGAIN_AFTER;
+    const requestedAt = fromRfc3339(before.metadata.creationTimestamp ?? '');
+    const isRecent = requestedAt !== undefined && elapsed(requestedAt, clock.now()) < DELETION_RETRY_DELAY;
     if (isRecent || textAt(before, 'status', 'phase') !== 'Processed') return true;
-    // It was processed, and the backup is there still.
+    // The request was processed, but the backup still exists.
     const errors = arrayAt(before, 'status', 'errors');
-    log.warn(
-      { backup: name, cluster: source.name, errors },
-      'Velero could not delete a backup; asking again',
-    );
+    log.warn({ backup: name, cluster: source.name, errors }, 'Velero could not delete a backup; retrying');
     await source.remove(requests, { namespace, name }, signal);
   }
   const labels = marks(scenario, 'Point');
@@ -232,7 +226,7 @@ async function attempt<Result>(
     const isExpected =
       error instanceof KubeError || error instanceof VeleroProblem || error instanceof StoreError;
     if (!isExpected || signal.aborted) throw error;
-    log.warn({ backup: name, problem: error.message }, 'what is left of a backup is removed later');
+    log.warn({ backup: name, problem: error.message }, 'failed to clean up a backup, will retry later');
     return undefined;
   }
 }

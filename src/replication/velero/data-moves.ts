@@ -1,8 +1,6 @@
 /**
- * The data that is on its way for one Backup or Restore, as the records of the
- * data mover tell. A mover is a program of its own, and Velero waits for it for
- * hours without a word: which claim is waited for, and that nobody works on it,
- * is found here.
+ * Reads the DataUploads or DataDownloads of a Backup or Restore. A data mover is a separate program, and Velero waits
+ * for it for hours without reporting anything. This module finds the pending PVCs and detects an idle mover.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -11,13 +9,13 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { GROUP, labelValue } from './settings.ts';
 
-/** As Velero's v2alpha1 kinds have it. */
-interface Move {
+/** A summary of a Velero v2alpha1 DataUpload or DataDownload. */
+interface Transfer {
   /** `namespace/name`. */
   readonly claim: string;
   readonly mover: string;
   readonly state: 'untaken' | 'moving' | 'ended';
-  /** Of the Backup or Restore it is for, as a label. */
+  /** The name of its Backup or Restore, as a label value. */
   readonly of: string | undefined;
 }
 
@@ -28,86 +26,85 @@ export interface Moved {
 }
 
 /**
- * What is waited for.
- * @returns undefined when nothing is, or when that cannot be seen
+ * Describes the pending data transfers.
+ * @returns undefined if there are none, or they cannot be listed
  * @throws KubeError
  */
 export async function describeMoves(
-  of: Moved,
+  owner: Moved,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  return describe(openOf(await movesFor(of, cluster, signal), of));
+  return describe(pendingTransfers(await listTransfers(owner, cluster, signal), owner));
 }
 
 /**
- * As describeMoves, when the data mover works on nothing at all.
- * @returns undefined while it does
+ * Describes the pending data transfers if their data mover is idle.
+ * @returns undefined while the data mover is working
  * @throws KubeError
  */
 export async function idleMoves(
-  of: Moved,
+  owner: Moved,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const all = await movesFor(of, cluster, signal);
+  const all = await listTransfers(owner, cluster, signal);
   const busy = new Set(all.filter(({ state }) => state === 'moving').map(({ mover }) => mover));
-  const open = openOf(all, of);
-  // One that is busy may have a queue, also of others.
-  return open.some(({ mover }) => busy.has(mover)) ? undefined : describe(open);
+  const pending = pendingTransfers(all, owner);
+  // A busy mover may have a queue, which can include other backups.
+  return pending.some(({ mover }) => busy.has(mover)) ? undefined : describe(pending);
 }
 
-const openOf = (all: readonly Move[], { name }: Moved): readonly Move[] =>
-  all.filter((move) => move.of === labelValue(name) && move.state !== 'ended');
+const pendingTransfers = (all: readonly Transfer[], { name }: Moved): readonly Transfer[] =>
+  all.filter((transfer) => transfer.of === labelValue(name) && transfer.state !== 'ended');
 
-/** Named at most. */
-const NAMED = 5;
+const MAX_LISTED_TRANSFERS = 5;
 
-function describe(open: readonly Move[]): string | undefined {
-  if (open.length === 0) return undefined;
-  const moves = open.map(({ claim, mover, state }) => `${claim} ${sayState(state, mover)}`);
-  return firstFew(moves, NAMED, '; ');
+function describe(pending: readonly Transfer[]): string | undefined {
+  if (pending.length === 0) return undefined;
+  const moves = pending.map(({ claim, mover, state }) => `${claim} ${describeState(state, mover)}`);
+  return firstFew(moves, MAX_LISTED_TRANSFERS, '; ');
 }
 
-const sayState = (state: Move['state'], mover: string): string =>
+const describeState = (state: Transfer['state'], mover: string): string =>
   state === 'untaken'
-    ? `is not taken up by the data mover ${mover}: see that it runs`
-    : `is moved by the data mover ${mover}`;
+    ? `has not been picked up by the data mover ${mover}: check that it is running`
+    : `is being transferred by the data mover ${mover}`;
 
-async function movesFor(
+async function listTransfers(
   { kind, namespace }: Moved,
   cluster: Cluster,
   signal: AbortSignal,
-): Promise<readonly Move[]> {
+): Promise<readonly Transfer[]> {
   const type = await cluster.typeFor(
     { group: GROUP, kind: kind === 'Backup' ? 'DataUpload' : 'DataDownload' },
     signal,
   );
   if (type === undefined) return [];
   try {
-    return (await cluster.list(type, { namespace }, signal)).items.map((object) => moveOf(object, kind));
+    return (await cluster.list(type, { namespace }, signal)).items.map((object) => toTransfer(object, kind));
   } catch (error) {
-    // Without the right to see them, the move itself goes on all the same.
+    // The transfer continues even if RBAC does not allow listing these objects.
     if (error instanceof KubeError && error.code === 'Forbidden') return [];
     throw error;
   }
 }
 
-function moveOf(object: KubeObject, kind: Moved['kind']): Move {
+function toTransfer(object: KubeObject, kind: Moved['kind']): Transfer {
   const [namespace, name] =
     kind === 'Backup'
       ? [textAt(object, 'spec', 'sourceNamespace'), textAt(object, 'spec', 'sourcePVC')]
       : [textAt(object, 'spec', 'targetVolume', 'namespace'), textAt(object, 'spec', 'targetVolume', 'pvc')];
-  const named = textAt(object, 'spec', 'datamover') ?? '';
+  const configuredMover = textAt(object, 'spec', 'datamover') ?? '';
   return {
     claim: `PersistentVolumeClaim/${namespace}/${name}`,
-    mover: named === '' ? 'velero' : named,
+    mover: configuredMover === '' ? 'velero' : configuredMover,
     state: stateOf(textAt(object, 'status', 'phase') ?? ''),
     of: object.metadata.labels?.[`velero.io/${kind.toLowerCase()}-name`],
   };
 }
 
-function stateOf(phase: string): Move['state'] {
+function stateOf(phase: string): Transfer['state'] {
   if (phase === '' || phase === 'New') return 'untaken';
   return ['Completed', 'Failed', 'Canceled'].includes(phase) ? 'ended' : 'moving';
 }

@@ -1,8 +1,7 @@
 /**
- * The Velero engine: points are Velero's backups, made and restored by the
- * Velero servers of both regions, with a manifest of ours beside them. What
- * needs no Velero (reading, proving and checking a point) is the native engine's,
- * as both keep their points in the same form. This file only joins the parts.
+ * Assembles the Velero engine. Its recovery points are Velero backups with an Antipode manifest next to them, created
+ * and restored by the Velero servers of both regions. Both engines use the same format, so reading, verifying and
+ * checking a point is delegated to the native engine.
  */
 import type { Clock } from '../../domain/time.ts';
 import type { Clusters } from '../../kube/cluster.ts';
@@ -21,7 +20,7 @@ import type { Waves } from './restore/waves.ts';
 import type { VeleroSettings } from './settings.ts';
 
 export interface VeleroEngineDeps {
-  /** On the same store. */
+  /** The native engine for the same store. */
   readonly native: Engine;
   readonly store: Store;
   readonly clusters: Pick<Clusters, 'region'>;
@@ -43,7 +42,7 @@ export function veleroEngine(given: VeleroEngineDeps, settings: VeleroSettings):
       capture(deps, scenario, spec, regions, signal).catch(asIncomplete),
     prune: (scenario, request, signal) => prune(deps, scenario, request, signal),
     remove: (scenario, name, signal) => removeOne(deps, scenario, name, signal),
-    // Of a listed point only the record could go here, and that Velero makes again from its files.
+    // For a listed point only the Backup object could be removed here, and Velero recreates that from the files.
     collectGarbage: (scenario, region, _listed, signal) => collectGarbage(deps, scenario, region, signal),
     preflight: async (point, scenario, target, signal) => {
       const obstacles = await native.preflight(point, scenario, target, signal);
@@ -51,10 +50,10 @@ export function veleroEngine(given: VeleroEngineDeps, settings: VeleroSettings):
         await checkLocation(target, settings, 'read', signal);
         return obstacles;
       } catch (error) {
-        return [...obstacles, asObstacle(error, settings)];
+        return [...obstacles, asBlocked(error, settings)];
       }
     },
-    // Velero restores what is absent, and cannot change single objects back.
+    // Velero only creates missing objects. It cannot overwrite individual existing ones.
     restore: (point, keys, scenario, target, options, signal) =>
       options.overwrites === undefined
         ? restore(deps, point, keys, scenario, target, options, signal)
@@ -62,14 +61,14 @@ export function veleroEngine(given: VeleroEngineDeps, settings: VeleroSettings):
   };
 }
 
-/** @throws what is no VeleroProblem */
+/** Rethrows any error other than a VeleroProblem. */
 function asIncomplete(error: unknown): CaptureResult {
   if (error instanceof VeleroProblem) return { kind: 'incomplete', messages: [error.message] };
   throw error;
 }
 
-/** @throws what is no VeleroProblem */
-function asObstacle(error: unknown, { namespace, storageLocation }: VeleroSettings): ApplyOutcome {
+/** Rethrows any error other than a VeleroProblem. */
+function asBlocked(error: unknown, { namespace, storageLocation }: VeleroSettings): ApplyOutcome {
   if (!(error instanceof VeleroProblem)) throw error;
   const key = `BackupStorageLocation.velero.io/${namespace}/${storageLocation}`;
   return { kind: 'blocked', key, message: error.message };

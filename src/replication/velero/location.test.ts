@@ -23,12 +23,12 @@ const location = (objectStorage: object, rest: object = {}): KubeObject => ({
 const problemOf = (object: KubeObject | undefined, use: 'read' | 'write' = 'write') =>
   locationProblem(object, settings, 'eu-west', use);
 
-test('a location on the bucket and folder of the store is fine, slashes around its prefix or not', () => {
+test("accepts a location with the store's bucket and prefix, ignoring surrounding slashes", () => {
   expect(problemOf(location({ bucket: 'points', prefix: 'dr/velero' }))).toBeUndefined();
   expect(problemOf(location({ bucket: 'points', prefix: '/dr/velero/' }))).toBeUndefined();
 });
 
-test('one that is not there is said with what to create', () => {
+test('reports a missing location with the settings to create it', () => {
   const problem = problemOf(undefined);
 
   expect(problem?.code).toBe('LocationMissing');
@@ -39,7 +39,7 @@ test('one that is not there is said with what to create', () => {
 test.each([
   [{ bucket: 'other', prefix: 'dr/velero' }, 'bucket other with prefix dr/velero'],
   [{ bucket: 'points' }, 'bucket points without prefix'],
-])('one on %o is said with both places', (objectStorage, there) => {
+])('reports a location on %o with the actual and the required bucket', (objectStorage, there) => {
   const problem = problemOf(location(objectStorage));
 
   expect(problem?.code).toBe('LocationMismatch');
@@ -47,14 +47,14 @@ test.each([
   expect(problem?.message).toContain('bucket points with prefix dr/velero');
 });
 
-test('a read-only one serves for restores and not for backups', () => {
+test('accepts a read-only location for restores but not for backups', () => {
   const readOnly = location({ bucket: 'points', prefix: 'dr/velero' }, { accessMode: 'ReadOnly' });
 
   expect(problemOf(readOnly, 'read')).toBeUndefined();
   expect(problemOf(readOnly)?.code).toBe('LocationUnusable');
 });
 
-test('an unavailable one is said with what Velero says of it', () => {
+test("reports an unavailable location with Velero's message", () => {
   const unreachable = {
     ...location({ bucket: 'points', prefix: 'dr/velero' }),
     status: { phase: 'Unavailable', message: 'connection refused' },

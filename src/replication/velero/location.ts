@@ -1,7 +1,6 @@
 /**
- * This file finds Velero in a cluster, and whether its BackupStorageLocation is the place the
- * scenario's points are kept in. A backup that went elsewhere would be one that the other
- * region never sees.
+ * Checks that Velero is installed in a cluster and that its BackupStorageLocation matches the scenario's store. The
+ * other region would never see a backup that was written elsewhere.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -26,7 +25,7 @@ export async function veleroType(
 }
 
 /**
- * @param use `write` where Velero is to make or delete backups; a restore only reads, though its log goes there
+ * @param use `write` to create or delete backups; a restore needs only `read`, although its log is written there
  * @throws VeleroProblem, KubeError
  */
 export async function checkLocation(
@@ -42,47 +41,44 @@ export async function checkLocation(
   if (problem !== undefined) throw problem;
 }
 
-/**
- * Says what is wrong with a location; undefined when nothing is. It is pure.
- * @param location as the cluster has it
- */
+/** Returns the problem with a BackupStorageLocation, or undefined if it is usable. Pure. */
 export function locationProblem(
   location: KubeObject | undefined,
   { namespace, storageLocation, bucket, prefix }: VeleroSettings,
   cluster: string,
   use: 'read' | 'write',
 ): VeleroProblem | undefined {
-  const what = `BackupStorageLocation ${namespace}/${storageLocation} in ${cluster}`;
+  const subject = `BackupStorageLocation ${namespace}/${storageLocation} in ${cluster}`;
   if (location === undefined)
     return new VeleroProblem(
       'LocationMissing',
-      `there is no ${what}: create it on bucket ${bucket} with prefix ${prefix}, or correct replication.velero`,
+      `there is no ${subject}: create it on bucket ${bucket} with prefix ${prefix}, or correct replication.velero`,
     );
-  const there = place(textAt(location, 'spec', 'objectStorage', 'bucket'), prefixOf(location));
-  const wanted = place(bucket, prefix);
-  if (there !== wanted)
+  const actual = describeBucket(textAt(location, 'spec', 'objectStorage', 'bucket'), prefixOf(location));
+  const wanted = describeBucket(bucket, prefix);
+  if (actual !== wanted)
     return new VeleroProblem(
       'LocationMismatch',
-      `${what} is on ${there}, and replication.store.s3 needs it on ${wanted}: make them one`,
+      `${subject} uses ${actual}, but replication.store.s3 requires ${wanted}: change one of them to match`,
     );
   if (use === 'write' && textAt(location, 'spec', 'accessMode') === 'ReadOnly')
     return new VeleroProblem(
       'LocationUnusable',
-      `${what} is ReadOnly: set its accessMode to ReadWrite, no backup can be made there`,
+      `${subject} is ReadOnly, so backups cannot be created: set its accessMode to ReadWrite`,
     );
   if (textAt(location, 'status', 'phase') !== 'Unavailable') return undefined;
   const message = textAt(location, 'status', 'message') ?? 'Velero gives no reason';
   return new VeleroProblem(
     'LocationUnusable',
-    `${what} is Unavailable: ${message}; see that Velero reaches the bucket with its credentials`,
+    `${subject} is Unavailable: ${message}; check that Velero can access the bucket with its credentials`,
   );
 }
 
-/** Velero takes slashes at both ends for none. */
+/** Velero ignores leading and trailing slashes. */
 const prefixOf = (location: KubeObject): string =>
   (textAt(location, 'spec', 'objectStorage', 'prefix') ?? '').replaceAll(/^\/+|\/+$/g, '');
 
-function place(bucket: string | undefined, prefix: string): string {
+function describeBucket(bucket: string | undefined, prefix: string): string {
   const name = bucket ?? 'no bucket';
   return prefix === '' ? `bucket ${name} without prefix` : `bucket ${name} with prefix ${prefix}`;
 }

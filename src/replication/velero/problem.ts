@@ -1,16 +1,16 @@
 /**
- * What stands in Velero's way, in words for whoever runs it. Thrown inside this
- * folder; engine.ts makes outcomes of it, since each is to be expected.
+ * The expected failures of Velero operations, with messages for administrators. They are thrown inside this folder
+ * and converted to outcomes in engine.ts.
  */
 
 export type VeleroProblemCode =
   | 'NotInstalled' // the cluster does not serve Velero's kinds
   | 'LocationMissing' // no BackupStorageLocation of that name
-  | 'LocationMismatch' // it is on another bucket or folder than the scenario's store
-  | 'LocationUnusable' // Unavailable, or ReadOnly where something is to be written
-  | 'ClassMissing' // the source has no VolumeSnapshotClass of the name that the scenario gives
-  | 'Silent' // nobody takes up what was asked for: the server, or its data mover, does not run
-  | 'Stalled' // it was taken up, and nothing moves any more
+  | 'LocationMismatch' // its bucket or prefix differs from the scenario's store
+  | 'LocationUnusable' // it is Unavailable, or ReadOnly when a write is needed
+  | 'ClassMissing' // the configured VolumeSnapshotClass does not exist in the source
+  | 'Silent' // the request was not picked up: the Velero server or data mover is not running
+  | 'Stalled' // the request was picked up but makes no progress
   | 'Failed'; // Velero gave up on it
 
 export class VeleroProblem extends Error {

@@ -27,12 +27,12 @@ async function captured(): Promise<string> {
 }
 
 const has = async (key: string): Promise<boolean> => (await world.store.get(key, signal)) !== undefined;
-const asked = () =>
+const deletionRequests = () =>
   world.source.objects
     .filter(({ kind }) => kind === 'DeleteBackupRequest')
     .map(({ metadata }) => metadata.name);
 
-test('a point whose deletion Velero cannot be asked for is unpublished and keeps its files, since Velero would forget its snapshots with them; the next prune asks again', async () => {
+test('if the deletion request fails, the point is unpublished, keeps its files so that snapshots do not leak, and is retried', async () => {
   const old = await captured();
   await captured();
   const refused = new KubeError('TooManyRequests', 'eu-west: asks for less', { cluster: 'eu-west' });
@@ -42,10 +42,10 @@ test('a point whose deletion Velero cannot be asked for is unpublished and keeps
 
   expect(await has(manifestKey(old))).toBe(false);
   expect(await has(archiveKey(old))).toBe(true);
-  expect(asked()).toEqual([]);
+  expect(deletionRequests()).toEqual([]);
   world.source.refusal = undefined;
   await world.engine().prune(shop, keepOne, signal);
-  expect(asked()).toEqual([old]);
+  expect(deletionRequests()).toEqual([old]);
 });
 
 test('the files of a point that Velero in the source does not know are removed directly', async () => {
@@ -60,7 +60,7 @@ test('the files of a point that Velero in the source does not know are removed d
   expect(await has(archiveKey(old))).toBe(false);
 });
 
-test('a backup whose manifest the bucket has lost is not deleted while its point is listed, and told; it is once the point is given up', async () => {
+test('a backup whose manifest is lost is reported as missing, and deleted only once its point is no longer listed', async () => {
   const old = await captured();
   await captured();
   await world.store.remove(manifestKey(old), signal);
@@ -68,13 +68,13 @@ test('a backup whose manifest the bucket has lost is not deleted while its point
   const { missing } = await world.engine().prune(shop, { ...keepOne, listed: [{ name: old }] }, signal);
 
   expect(missing?.points).toEqual([old]);
-  expect(asked()).toEqual([]);
+  expect(deletionRequests()).toEqual([]);
   expect(await has(archiveKey(old))).toBe(true);
   expect((await world.engine().prune(shop, keepOne, signal)).missing).toBeUndefined();
-  expect(asked()).toEqual([old]);
+  expect(deletionRequests()).toEqual([old]);
 });
 
-test('a listed point whose backup was deleted through Velero is cleared away and not told as missing', async () => {
+test('a listed point whose backup was deleted through Velero is removed and not reported as missing', async () => {
   const old = await captured();
   await captured();
   for (const key of await world.store.list(`velero/backups/${old}/`, signal))
@@ -89,32 +89,32 @@ test('a listed point whose backup was deleted through Velero is cleared away and
   expect(await has(manifestKey(old))).toBe(false);
 });
 
-test('a deletion that Velero could not carry out is asked for again after ten minutes, though the backup still says that it is being deleted', async () => {
+test('a failed deletion is requested again after ten minutes, although the backup is still in phase Deleting', async () => {
   const old = await captured();
   await captured();
   await world.engine().prune(shop, keepOne, signal);
   const creationTimestamp = new Date(world.clock.now()).toISOString();
   const errors = ['the bucket is read-only'];
-  const ofOld = world.source.objects.filter(({ metadata }) => metadata.name === old);
-  for (const { kind } of ofOld)
-    say(kind, old, kind === 'Backup' ? { phase: 'Deleting' } : { phase: 'Processed', errors }, {
+  const oldObjects = world.source.objects.filter(({ metadata }) => metadata.name === old);
+  for (const { kind } of oldObjects)
+    setStatus(kind, old, kind === 'Backup' ? { phase: 'Deleting' } : { phase: 'Processed', errors }, {
       creationTimestamp,
     });
 
   await world.engine().prune(shop, keepOne, signal);
-  expect(asked()).toEqual([old]);
+  expect(deletionRequests()).toEqual([old]);
   expect(requestOf(old)?.['status']).toMatchObject({ errors });
   await world.clock.advance(minutes(11));
   await world.engine().prune(shop, keepOne, signal);
 
-  expect(asked()).toEqual([old]);
+  expect(deletionRequests()).toEqual([old]);
   expect(requestOf(old)?.['status']).toBeUndefined();
 });
 
 const requestOf = (name: string) =>
   world.source.objects.find(({ kind, metadata }) => kind === 'DeleteBackupRequest' && metadata.name === name);
 
-function say(kind: string, name: string, status: object, metadata: object): void {
+function setStatus(kind: string, name: string, status: object, metadata: object): void {
   const { objects } = world.source;
   const index = objects.findIndex((object) => object.kind === kind && object.metadata.name === name);
   const object = objects[index];

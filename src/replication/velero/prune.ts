@@ -1,4 +1,4 @@
-/** Removes points beyond retention and what was left behind, with Velero's help where it knows of them. */
+/** Removes expired recovery points and leftovers. Backups that Velero knows are deleted through Velero. */
 
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
@@ -36,15 +36,15 @@ export async function prune(
   const listed = new Set(request.listed.map(({ name }) => name));
   const isNeeded = (name: string) => deps.busy.has(name) || listed.has(name);
   if (source !== undefined) await collect(deps, owner, source, isNeeded, signal);
-  const found = await surveyWithHolds(store, scenario, manifests, log, signal);
-  // A manifest whose archive is gone stands for nothing: who deletes a backup through Velero deletes its data too.
-  const archived = request.listed.filter(({ name }) => found.damaged.every((point) => point.name !== name));
-  const missing = await missingPoints(archived, found, scenario, store, signal);
+  const survey = await surveyWithHolds(store, scenario, manifests, log, signal);
+  // A manifest without its archive is useless: deleting a backup through Velero also deletes its volume data.
+  const archived = request.listed.filter(({ name }) => survey.damaged.every((point) => point.name !== name));
+  const missing = await missingPoints(archived, survey, scenario, store, signal);
   const remove = (name: string) => removePoint(name, scenario, source, deps, signal);
-  return pruneSurveyed(found, owner, request, { log, now: clock.now(), remove, missing }, signal);
+  return pruneSurveyed(survey, owner, request, { log, now: clock.now(), remove, missing }, signal);
 }
 
-/** Undefined while it cannot be reached. */
+/** Returns the source cluster, or undefined while it is unavailable. */
 function sourceOf({ clusters, settings }: PruneDeps): Cluster | undefined {
   const access = clusters.region(settings.sourceRegion);
   return access.kind === 'available' ? access.cluster : undefined;
@@ -62,7 +62,7 @@ export async function removeOne(
   return true;
 }
 
-/** While the source cannot be asked, nobody knows which files Velero still writes: they are left alone. */
+/** Needs the source cluster: without it, files that Velero is still writing cannot be told from leftovers. */
 async function collect(
   deps: PruneDeps,
   scenario: Owner,
@@ -73,16 +73,17 @@ async function collect(
   const { store, clock, log } = deps;
   const problem = await orProblem(async () => {
     const known = await removeOrphans(scenario, source, isNeeded, deps, signal);
-    const isLeft = (name: string) => known.has(name) || isNeeded(name);
-    const { removed, problems } = await collectHalfWritten(store, scenario, isLeft, clock.now(), signal);
+    const isKept = (name: string) => known.has(name) || isNeeded(name);
+    const { removed, problems } = await collectHalfWritten(store, scenario, isKept, clock.now(), signal);
     if (removed.length > 0)
-      log.info({ backups: removed, store: store.location }, 'removed backups never published');
-    for (const left of problems) log.warn({ problem: left }, 'what captures left behind is collected later');
+      log.info({ backups: removed, store: store.location }, 'removed unpublished backups');
+    for (const message of problems)
+      log.warn({ problem: message }, 'failed to clean up after captures, will retry later');
   }, signal);
-  if (problem !== undefined) log.warn({ problem }, 'what captures left behind is collected later');
+  if (problem !== undefined) log.warn({ problem }, 'failed to clean up after captures, will retry later');
 }
 
-/** See Engine.collectGarbage: what the source has is removed by Velero with its backup, so {@link prune} sees to it. */
+/** See Engine.collectGarbage. In the source, Velero deletes everything with the backup, which {@link prune} requests. */
 export async function collectGarbage(
   deps: PruneDeps,
   scenario: ScenarioIdentity,
@@ -96,7 +97,7 @@ export async function collectGarbage(
   }, signal);
 }
 
-/** @returns what stood in the way. @throws whatever is not expected to */
+/** @returns the message of an expected error. Other errors are rethrown. */
 async function orProblem(work: () => Promise<void>, signal: AbortSignal): Promise<string | undefined> {
   try {
     await work();

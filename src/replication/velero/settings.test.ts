@@ -24,7 +24,7 @@ test('without a bucket there are no settings', () => {
   expect(settingsOf(specWith({ filesystem: { path: '/points' } }))).toBeUndefined();
 });
 
-test('a wave is named by its objects, in whatever order they are asked for', () => {
+test("a wave's name depends on its objects but not on their order", () => {
   const keys = fc.uniqueArray(fc.string(), { minLength: 1 });
   fc.assert(
     fc.property(keys, (some) => {
@@ -34,7 +34,7 @@ test('a wave is named by its objects, in whatever order they are asked for', () 
   );
 });
 
-test('what is marked for one scenario or purpose is not for another', () => {
+test('owner labels distinguish scenarios and purposes', () => {
   const shop = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
   const object = {
     apiVersion: 'velero.io/v1',

@@ -1,6 +1,6 @@
 /**
- * This file says what a scenario tells the Velero engine, and how that names and marks
- * everything it makes in a cluster: only what bears its marks is ever removed.
+ * The Velero engine's settings, and the names and labels of the objects that it creates. The engine only ever deletes
+ * objects that have these labels.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
@@ -11,20 +11,14 @@ import type { ScenarioIdentity } from '../scenario.ts';
 export const GROUP = 'velero.io';
 export const API_VERSION = `${GROUP}/v1`;
 
-/**
- * Its value is the uid of the scenario: one that was deleted and made again is another, and
- * its orphans are not ours.
- */
+/** The scenario's UID. A recreated scenario has a new UID and does not own the orphans of the old one. */
 const SCENARIO_UID_LABEL = 'antipode.dev/scenario-uid';
-/**
- * It is `Point` on what a recovery point is made of, and `Wave` on what exists only while
- * objects are restored.
- */
+/** `Point` on the objects of a recovery point, and `Wave` on the temporary objects of a restore. */
 export const PURPOSE_LABEL = 'antipode.dev/purpose';
 export type Purpose = 'Point' | 'Wave';
-/** On a Backup, it says the instant (RFC 3339) before which nothing can be missing from it. */
+/** The capture time (RFC 3339) of a Backup, which contains every change before that time. */
 export const INSTANT_ANNOTATION = 'antipode.dev/captured-at';
-/** On a Backup, it says what was asked for, so that one made for another request is not taken for it. */
+/** The hash of a Backup's request, so that a Backup created for a different request is not adopted. */
 export const REQUEST_ANNOTATION = 'antipode.dev/wish';
 
 export interface VeleroSettings {
@@ -33,16 +27,16 @@ export interface VeleroSettings {
   /** The BackupStorageLocation has this name in both clusters. */
   readonly storageLocation: string;
   readonly bucket: string;
-  /** The location must have this prefix: it is Antipode's own folder, and in it the one that Velero knows. */
+  /** The prefix that the location must have: the `velero` folder inside Antipode's store prefix. */
   readonly prefix: string;
   readonly sourceRegion: string;
   readonly recoveryRegion: string;
 }
 
-/** Velero accepts nothing but its own folders below its prefix, so what is Antipode's is beside it. */
+/** Velero accepts only its own folders under its prefix, so Antipode's files are stored next to this folder. */
 const VELERO_FOLDER = 'velero';
 
-/** @returns undefined when the scenario names no bucket: the engine cannot work without. */
+/** @returns undefined if the scenario has no S3 bucket, which the engine requires */
 export function settingsOf({ replication, source, recovery }: DRScenarioSpec): VeleroSettings | undefined {
   const { velero, store } = replication;
   if (store.s3 === undefined) return undefined;
@@ -66,17 +60,14 @@ export function marks(scenario: ScenarioIdentity, purpose: Purpose): Readonly<Re
   };
 }
 
-/** Returns the selector for listing what {@link marks} was put on. */
+/** Returns the label selector that matches {@link ownerLabels}. */
 export function selectorFor(scenario: ScenarioIdentity, purpose: Purpose): string {
   return Object.entries(marks(scenario, purpose))
     .map(([label, value]) => `${label}=${value}`)
     .join(',');
 }
 
-/**
- * Tells whether an object was made for a scenario of this name, also before that was deleted
- * and made again.
- */
+/** Whether the object was created for a scenario of this name, including an earlier one that was since recreated. */
 export function isMarked(object: KubeObject, scenario: ScenarioIdentity, purpose: Purpose): boolean {
   const { labels = {} } = object.metadata;
   return labels[SCENARIO_LABEL] === scenarioLabel(scenario) && labels[PURPOSE_LABEL] === purpose;
@@ -84,14 +75,14 @@ export function isMarked(object: KubeObject, scenario: ScenarioIdentity, purpose
 
 const HASH_LENGTH = 16;
 
-/** Returns the point that a name of {@link waveName} is of. */
+/** Extracts the recovery point's name from a {@link waveName}. */
 export const pointOfWave = (wave: string): string => wave.slice(0, -(HASH_LENGTH + 1));
 
-/** Returns the key of a file that Velero keeps of a Restore. */
+/** Returns the store key of one of Velero's files for a Restore. */
 export const restoreFile = (restore: string, file: string): string =>
   `velero/restores/${restore}/restore-${restore}-${file}`;
 
-/** Kubernetes allows so many characters in values of labels. */
+/** The maximum length of a Kubernetes label value. */
 const LABEL_LIMIT = 63;
 const LABEL_HASH_LENGTH = 6;
 

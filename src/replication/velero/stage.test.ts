@@ -29,7 +29,7 @@ test.each([
   expect(stageOf(withStatus(status)).kind).toBe(kind);
 });
 
-test('what Velero refuses is said with its reasons', () => {
+test('a validation failure is described with its errors', () => {
   const refused = stageOf(
     withStatus({ phase: 'FailedValidation', validationErrors: ['no such location', 'bad filter'] }),
   );
@@ -37,7 +37,7 @@ test('what Velero refuses is said with its reasons', () => {
   expect(describeStage(refused)).toContain('no such location; bad filter');
 });
 
-test('progress is told in objects, and in volumes once objects are done', () => {
+test('progress is reported in objects, and in volumes once the objects are done', () => {
   const objects = { phase: 'InProgress', progress: { itemsBackedUp: 12, totalItems: 40 } };
   const volumes = {
     phase: 'WaitingForPluginOperations',
@@ -55,7 +55,7 @@ test('progress is told in objects, and in volumes once objects are done', () => 
   expect(describeStage(stageOf(withStatus(restored, 'Restore')))).toBe('1 of 2 volumes');
 });
 
-test('only what Velero is done with is an end', () => {
+test('only terminal phases count as finished', () => {
   const phases = ['', 'Queued', 'InProgress', 'Completed', 'PartiallyFailed', 'Failed'];
 
   expect(phases.filter((phase) => isEnd(stageOf(withStatus({ phase }))))).toEqual([
@@ -65,7 +65,7 @@ test('only what Velero is done with is an end', () => {
   ]);
 });
 
-test('moving the data of volumes may take hours, an item no longer than its snapshot and some minutes', () => {
+test('a data transfer may take hours, and an object the snapshot timeout plus ten minutes', () => {
   const running = stageOf(withStatus({ phase: 'InProgress' }));
   const moving = stageOf(withStatus({ phase: 'WaitingForPluginOperations' }));
 

@@ -1,17 +1,17 @@
 /**
- * How far a Backup or Restore is, from its status, and how long it may stay
- * there. Pure. Phases are those of Velero 1.18 for both kinds.
+ * Derives the stage of a Backup or Restore from its status, and the timeout of each stage. Pure. The phases are those
+ * of Velero 1.18.
  */
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Millis, minutes } from '../../domain/time.ts';
 
 export type Stage =
-  /** Nobody has looked at it yet. */
+  /** Velero has not picked it up yet. */
   | { readonly kind: 'untaken' }
-  /** Velero does one backup at a time (or a few): it waits for others. */
+  /** It is waiting for other backups, because Velero runs only one or a few at a time. */
   | { readonly kind: 'queued'; readonly position: number | undefined }
-  /** `objects`: items are written; `volumes`: items are, the data of volumes is on its way. */
+  /** `objects`: the objects are being written. `volumes`: the objects are done and volume data is being transferred. */
   | {
       readonly kind: 'running';
       readonly part: 'objects' | 'volumes';
@@ -19,7 +19,7 @@ export type Stage =
       readonly total: number | undefined;
     }
   | { readonly kind: 'completed' }
-  /** Some items could not be written; its results say which. */
+  /** Some items could not be written. The results file lists them. */
   | { readonly kind: 'partially-failed' }
   | { readonly kind: 'failed'; readonly reason: string };
 
@@ -47,7 +47,7 @@ export function stageOf(object: KubeObject): Stage {
         reason: textAt(object, 'status', 'failureReason') ?? 'Velero gives no reason',
       };
     case 'FailedValidation':
-      return { kind: 'failed', reason: `Velero refuses it: ${validationErrors(object)}` };
+      return { kind: 'failed', reason: `validation failed: ${validationErrors(object)}` };
     case 'Deleting':
       return { kind: 'failed', reason: 'it is being deleted' };
     default:
@@ -69,20 +69,20 @@ const itemsDone = (object: KubeObject): number | undefined =>
 
 function operations(object: KubeObject): readonly [number | undefined, number | undefined] {
   const stem = object.kind === 'Restore' ? 'restoreItemOperations' : 'backupItemOperations';
-  const of = (what: string) => numberAt(object, 'status', `${stem}${what}`);
-  return [(of('Completed') ?? 0) + (of('Failed') ?? 0), of('Attempted')];
+  const count = (suffix: string) => numberAt(object, 'status', `${stem}${suffix}`);
+  return [(count('Completed') ?? 0) + (count('Failed') ?? 0), count('Attempted')];
 }
 
 function validationErrors(object: KubeObject): string {
   const errors = arrayAt(object, 'status', 'validationErrors').filter((error) => typeof error === 'string');
-  return errors.length === 0 ? 'it gives no reason' : errors.join('; ');
+  return errors.length === 0 ? 'no reason given' : errors.join('; ');
 }
 
-/** What of it is written into a message: `12 of 40 objects`. */
+/** Describes the stage for a message, such as `12 of 40 objects`. */
 export function describeStage(stage: Stage): string {
   switch (stage.kind) {
     case 'untaken':
-      return 'not taken up yet';
+      return 'not started yet';
     case 'queued':
       return stage.position === undefined ? 'queued' : `number ${stage.position} in the queue`;
     case 'running':
@@ -96,30 +96,30 @@ export function describeStage(stage: Stage): string {
   }
 }
 
-/** A server that runs takes up what is new within seconds. */
-const UNTAKEN: Millis = minutes(1);
+/** A running Velero server picks up new requests within seconds. */
+const PICKUP_TIMEOUT: Millis = minutes(1);
 /** How long a backup may wait for others. */
 export const QUEUED: Millis = minutes(60);
-/** One item may wait for its snapshot; Velero itself gives up on a volume operation after ITEM_OPERATION_TIMEOUT. */
-const RUNNING: Millis = minutes(10);
+/** The time allowed per object, in addition to the snapshot timeout. */
+const ITEM_TIMEOUT: Millis = minutes(10);
 /** Velero's own default for moving the data of one volume, in hours; written into every Backup and Restore. */
 export const ITEM_OPERATION_HOURS = 4;
 
 /**
- * How long nothing may change before it counts as stalled.
+ * Returns how long a stage may show no progress before it counts as stalled.
  * @param snapshots how long snapshots may take: spec.replication.volumes.snapshotTimeout
  * @param queued how long it may wait for others
  */
 export function patience(stage: Stage, snapshots: Millis, queued: Millis = QUEUED): Millis {
   switch (stage.kind) {
     case 'untaken':
-      return UNTAKEN;
+      return PICKUP_TIMEOUT;
     case 'queued':
       return queued;
     case 'running':
       return stage.part === 'volumes'
         ? minutes(ITEM_OPERATION_HOURS * 60 + 10)
-        : minutes((RUNNING + snapshots) / 60_000);
+        : minutes((ITEM_TIMEOUT + snapshots) / 60_000);
     case 'completed':
     case 'partially-failed':
     case 'failed':

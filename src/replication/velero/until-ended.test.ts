@@ -17,7 +17,7 @@ const type = {
   verbs: [],
 };
 
-function following(look: () => object | undefined, atMost?: number, calls: Partial<Cluster> = {}) {
+function following(readStatus: () => object | undefined, atMost?: number, calls: Partial<Cluster> = {}) {
   const clock = manualClock();
   const object = (status: object): KubeObject => ({
     apiVersion: 'velero.io/v1',
@@ -27,18 +27,18 @@ function following(look: () => object | undefined, atMost?: number, calls: Parti
   });
   const cluster = partialCluster('eu-west', {
     get: async () => {
-      const status = look();
+      const status = readStatus();
       return status && object(status);
     },
     ...calls,
   });
-  const patience = { snapshots: minutes(5), ...(atMost === undefined ? {} : { atMost: millis(atMost) }) };
+  const options = { snapshots: minutes(5), ...(atMost === undefined ? {} : { atMost: millis(atMost) }) };
   const followed = { cluster, type, namespace: 'velero', name: 'b' };
-  const end = untilEnded(followed, patience, { clock, log: silent }, signal);
+  const end = untilEnded(followed, options, { clock, log: silent }, signal);
   return { clock, end: end.catch((error: unknown) => error) };
 }
 
-test('a backup is followed until Velero is done with it', async () => {
+test('waits until Velero has finished the backup', async () => {
   let phase = 'InProgress';
   const { clock, end } = following(() => ({ phase }));
   await clock.advance(seconds(30));
@@ -48,14 +48,17 @@ test('a backup is followed until Velero is done with it', async () => {
   expect(await end).toMatchObject({ stage: { kind: 'completed' } });
 });
 
-test('one that nobody takes up for a minute means that no server runs', async () => {
+test('reports that the server is not running if the backup is not picked up within a minute', async () => {
   const { clock, end } = following(() => ({}));
   await clock.advance(seconds(70));
 
-  expect(await end).toMatchObject({ code: 'Silent', message: expect.stringContaining('see that it runs') });
+  expect(await end).toMatchObject({
+    code: 'Silent',
+    message: expect.stringContaining('check that it is running'),
+  });
 });
 
-test('one that moves is waited for, however long it takes', async () => {
+test('waits indefinitely while the backup makes progress', async () => {
   let done = 0;
   const { clock, end } = following(() => ({
     phase: done < 5 ? 'InProgress' : 'Completed',
@@ -67,7 +70,7 @@ test('one that moves is waited for, however long it takes', async () => {
   expect(await end).toMatchObject({ stage: { kind: 'completed' } });
 });
 
-test('one that stands still is given up, with where it stands', async () => {
+test('reports a stalled backup with its progress', async () => {
   const { clock, end } = following(() => ({
     phase: 'InProgress',
     progress: { itemsBackedUp: 3, totalItems: 9 },
@@ -92,7 +95,7 @@ function withUploads(...items: readonly KubeObject[]) {
   });
 }
 
-test('data that no data mover takes up within minutes is told with its claim and the mover', async () => {
+test('reports a transfer that is not picked up within minutes, with its PVC and data mover', async () => {
   const { clock, end } = withUploads(
     anUpload('b', 'ours', undefined),
     anUpload('other', 'velero', 'InProgress'),
@@ -102,14 +105,14 @@ test('data that no data mover takes up within minutes is told with its claim and
   expect(await end).toMatchObject({
     code: 'Silent',
     message:
-      'Backup velero/b in eu-west waits: PersistentVolumeClaim/shop/data is not taken up by the data mover ours: see that it runs',
+      'Backup velero/b in eu-west is waiting: PersistentVolumeClaim/shop/data has not been picked up by the data mover ours: check that it is running',
   });
 });
 
 test.each([
-  ['with its data', [anUpload('b', undefined, 'InProgress')]],
-  ['with other data first', [anUpload('b', undefined, 'New'), anUpload('other', '', 'Prepared')]],
-  ['with nothing that can be seen', []],
+  ['with this transfer', [anUpload('b', undefined, 'InProgress')]],
+  ['with another transfer first', [anUpload('b', undefined, 'New'), anUpload('other', '', 'Prepared')]],
+  ['with no visible transfers', []],
 ])('a data mover that is busy %s is waited for', async (_, uploads) => {
   const { clock, end } = withUploads(...uploads);
   await clock.advance(minutes(21));
@@ -117,13 +120,13 @@ test.each([
   expect(await end).toMatchObject({ stage: { kind: 'running', part: 'volumes' } });
 });
 
-test('one that is deleted has failed', async () => {
+test('reports a deleted backup as failed', async () => {
   const { end } = following(() => undefined);
 
   expect(await end).toMatchObject({ code: 'Failed', message: expect.stringContaining('was deleted') });
 });
 
-test('a turn ends with the stage it is in', async () => {
+test('returns the current stage when the maximum wait has passed', async () => {
   const { clock, end } = following(() => ({ phase: 'InProgress' }), 15_000);
   await clock.advance(seconds(20));
 

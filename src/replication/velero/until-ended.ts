@@ -1,8 +1,6 @@
 /**
- * Follows one Backup or Restore until Velero is done with it. By asking again
- * and again, not by a watch: a watch on a cluster that dies is as silent for a
- * minute as one on which nothing happens, and a capture of a dying region must
- * end soon.
+ * Waits for a Backup or Restore to finish. It polls instead of watching: a watch on a failing cluster looks idle for a
+ * minute, and a capture from a failing region must end quickly.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { between, type Clock, type Millis, millis, minutes } from '../../domain/time.ts';
@@ -24,26 +22,26 @@ export interface Patience {
   readonly snapshots: Millis;
   /** How long it may stay in the queue. Default: an hour. */
   readonly queued?: Millis | undefined;
-  /** Return after this long even when it has not ended. Default: follow it to the end. */
+  /** Returns after this time even if it has not finished. By default there is no limit. */
   readonly atMost?: Millis;
-  /** Return in this stage too. Default: follow it to the end. */
+  /** Also returns in any stage that satisfies this predicate. */
   readonly enough?: (stage: Stage) => boolean;
 }
 
 export interface Ended {
   readonly stage: Stage;
-  /** As last seen. */
+  /** The object as last read. */
   readonly object: KubeObject;
 }
 
-const FIRST_PAUSE = millis(200);
-const LONGEST_PAUSE = millis(2000);
+const MIN_POLL_INTERVAL = millis(200);
+const MAX_POLL_INTERVAL = millis(2000);
 
-/** A data mover that runs takes up what is new within seconds, unless it is busy. */
-const MOVER_SILENT = minutes(5);
+/** A running data mover that is not busy picks up new transfers within seconds. */
+const MOVER_PICKUP_TIMEOUT = minutes(5);
 
 /**
- * @returns the stage it ended in, or is in after `atMost`, or that is `enough`
+ * @returns the final stage, the stage after `maxWait`, or the first stage that satisfies `stopAt`
  * @throws VeleroProblem 'Silent', 'Stalled', or 'Failed' when it is gone; KubeError
  */
 export async function untilEnded(
@@ -56,29 +54,32 @@ export async function untilEnded(
   let movedAt = startedAt;
   let askedAt = startedAt;
   let last = '';
-  for (let pause: Millis = FIRST_PAUSE; ; pause = millis(Math.min(pause * 1.5, LONGEST_PAUSE))) {
-    const object = await look(followed, signal);
+  for (let pause: Millis = MIN_POLL_INTERVAL; ; pause = millis(Math.min(pause * 1.5, MAX_POLL_INTERVAL))) {
+    const object = await readObject(followed, signal);
     const stage = stageOf(object);
     if (isEnd(stage) || enough(stage)) return { stage, object };
     const now = clock.tick();
     const said = describeStage(stage);
     if (said !== last) {
-      log.debug({ cluster: followed.cluster.name, name: followed.name, stage: said }, 'Velero is at work');
+      log.debug(
+        { cluster: followed.cluster.name, name: followed.name, stage: said },
+        'Velero operation in progress',
+      );
       movedAt = now;
       last = said;
     }
-    if (between(movedAt, now) > patience(stage, snapshots, queued)) throw overdue(followed, stage);
-    if (between(movedAt, now) > MOVER_SILENT && between(askedAt, now) > MOVER_SILENT) {
+    if (between(movedAt, now) > patience(stage, snapshots, queued)) throw timeoutProblem(followed, stage);
+    if (between(movedAt, now) > MOVER_PICKUP_TIMEOUT && between(askedAt, now) > MOVER_PICKUP_TIMEOUT) {
       askedAt = now;
-      await refuseIdle(followed, stage, signal);
+      await failIfMoverIdle(followed, stage, signal);
     }
     if (atMost !== undefined && between(startedAt, now) > atMost) return { stage, object };
     await clock.sleep(pause, signal);
   }
 }
 
-/** Velero waits for hours for a data mover that is not there. @throws VeleroProblem 'Silent', KubeError */
-async function refuseIdle(
+/** Fails early, because Velero waits hours for a missing data mover. @throws VeleroProblem 'Silent', KubeError */
+async function failIfMoverIdle(
   { cluster, type, namespace, name }: Followed,
   stage: Stage,
   signal: AbortSignal,
@@ -87,24 +88,27 @@ async function refuseIdle(
   const kind = type.kind === 'Restore' ? 'Restore' : 'Backup';
   const idle = await idleMoves({ kind, namespace, name }, cluster, signal);
   if (idle !== undefined)
-    throw new VeleroProblem('Silent', `${kind} ${namespace}/${name} in ${cluster.name} waits: ${idle}`);
+    throw new VeleroProblem('Silent', `${kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
 }
 
-async function look({ cluster, type, namespace, name }: Followed, signal: AbortSignal): Promise<KubeObject> {
+async function readObject(
+  { cluster, type, namespace, name }: Followed,
+  signal: AbortSignal,
+): Promise<KubeObject> {
   const object = await cluster.get(type, { namespace, name }, signal);
   if (object !== undefined) return object;
   throw new VeleroProblem('Failed', `${type.kind} ${namespace}/${name} was deleted from ${cluster.name}`);
 }
 
-function overdue({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
-  const what = `${type.kind} ${namespace}/${name}`;
+function timeoutProblem({ cluster, type, namespace, name }: Followed, stage: Stage): VeleroProblem {
+  const subject = `${type.kind} ${namespace}/${name}`;
   if (stage.kind === 'untaken')
     return new VeleroProblem(
       'Silent',
-      `no Velero server in ${cluster.name} takes up ${what}: see that it runs (kubectl -n ${namespace} get deployment,pods) and is not busy with another`,
+      `no Velero server in ${cluster.name} has picked up ${subject}: check that it is running (kubectl -n ${namespace} get deployment,pods) and is not busy with another operation`,
     );
   return new VeleroProblem(
     'Stalled',
-    `${what} in ${cluster.name} does not get on (${describeStage(stage)}): see velero ${type.kind.toLowerCase()} describe ${name} --details`,
+    `${subject} in ${cluster.name} is stuck (${describeStage(stage)}): run velero ${type.kind.toLowerCase()} describe ${name} --details`,
   );
 }

@@ -1,4 +1,4 @@
-/** For tests: a region in memory with a Velero that ends each Backup at once, as the test says. */
+/** An in-memory region whose fake Velero finishes each Backup immediately, with the status that the test sets. */
 import { gzipSync } from 'node:zlib';
 import { groupOf, type KubeObject, objectKey } from '../../../src/api/object.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../../src/kube/cluster.ts';
@@ -13,13 +13,13 @@ import { partialCluster } from '../region.ts';
 
 export interface VeleroRegion {
   readonly cluster: Cluster;
-  /** Velero's own too. */
+  /** Includes Velero's own objects. */
   readonly objects: KubeObject[];
-  /** APIs that nobody can see. */
+  /** APIs whose discovery fails. */
   failed: readonly FailedApi[];
-  /** What Velero says of each Backup. */
+  /** The status that each Backup gets. */
   status: object;
-  /** Left in the bucket beside each archive: by the end of its name, what is packed in it. */
+  /** The files stored next to each archive: their uncompressed content by file name suffix. */
   files: Readonly<Record<string, string>>;
   /** Thrown by every call, or by those of one verb. */
   refusal: { readonly verb?: 'create' | 'get'; readonly error: KubeError } | undefined;
@@ -34,7 +34,7 @@ export function veleroRegion(name: string, store: Store, ...objects: readonly Ku
     spec: { objectStorage: { bucket: BUCKET, prefix: 'velero' } },
     status: { phase: 'Available' },
   });
-  const ask = (verb: 'create' | 'get' | 'list'): void => {
+  const failIfRefused = (verb: 'create' | 'get' | 'list'): void => {
     const { refusal } = region;
     if (refusal !== undefined && (refusal.verb ?? verb) === verb) throw refusal.error;
   };
@@ -46,33 +46,33 @@ export function veleroRegion(name: string, store: Store, ...objects: readonly Ku
     refusal: undefined,
     cluster: partialCluster(name, {
       discover: async (_signal, { onFailed } = {}) => {
-        ask('list');
+        failIfRefused('list');
         for (const api of region.failed) onFailed?.(api);
         return typesIn(region);
       },
       typeFor: async ({ apiVersion, group, kind }) => {
-        ask('get');
-        const of = group ?? groupOf(apiVersion ?? '');
-        return typesIn(region).find((type) => type.kind === kind && type.group === of);
+        failIfRefused('get');
+        const wantedGroup = group ?? groupOf(apiVersion ?? '');
+        return typesIn(region).find((type) => type.kind === kind && type.group === wantedGroup);
       },
       get: async (type, key) => {
-        ask('get');
-        return region.objects.find((object) => isOf(type, object) && isNamed(key, object));
+        failIfRefused('get');
+        return region.objects.find((object) => isOfType(type, object) && isNamed(key, object));
       },
       list: async (type, { namespace }) => {
-        ask('list');
+        failIfRefused('list');
         const items = region.objects.filter(
           (object) =>
-            isOf(type, object) && (namespace === undefined || namespace === object.metadata.namespace),
+            isOfType(type, object) && (namespace === undefined || namespace === object.metadata.namespace),
         );
         return { items, resourceVersion: '1' };
       },
       remove: async (type, key) => {
-        const index = region.objects.findIndex((object) => isOf(type, object) && isNamed(key, object));
+        const index = region.objects.findIndex((object) => isOfType(type, object) && isNamed(key, object));
         return index !== -1 && region.objects.splice(index, 1).length === 1;
       },
       create: async (object) => {
-        ask('create');
+        failIfRefused('create');
         const isBackup = object.kind === 'Backup' && object['status'] === undefined;
         const created = isBackup ? await backedUp(object, region, store) : object;
         region.objects.push(created);
@@ -87,7 +87,7 @@ async function backedUp(backup: KubeObject, region: VeleroRegion, store: Store):
   const { signal } = new AbortController();
   const { name } = backup.metadata;
   const archived = region.objects.flatMap((object) => {
-    const type = typesIn(region).find((one) => isOf(one, object));
+    const type = typesIn(region).find((candidate) => isOfType(candidate, object));
     return type === undefined || type.group === GROUP ? [] : [{ object, type }];
   });
   await store.put(archiveKey(name), await writeArchive(archived), signal);
@@ -98,7 +98,7 @@ async function backedUp(backup: KubeObject, region: VeleroRegion, store: Store):
 
 const ownKinds = ['Backup', 'BackupStorageLocation', 'DeleteBackupRequest'];
 
-/** Kinds whose API is down are served by nobody. */
+/** Omits the kinds whose API is down. */
 function typesIn({ objects, failed }: VeleroRegion): readonly ResourceType[] {
   const own = ownKinds.map((kind) => anObject(kind, 'velero/any', { apiVersion: API_VERSION }));
   const types = new Map(
@@ -107,7 +107,7 @@ function typesIn({ objects, failed }: VeleroRegion): readonly ResourceType[] {
   return [...types.values()].map(typeOf).filter(({ group }) => failed.every((api) => api.group !== group));
 }
 
-const isOf = (type: ResourceType, { apiVersion, kind }: KubeObject): boolean =>
+const isOfType = (type: ResourceType, { apiVersion, kind }: KubeObject): boolean =>
   type.kind === kind && type.group === groupOf(apiVersion);
 
 const isNamed = (key: { readonly namespace?: string; readonly name: string }, object: KubeObject): boolean =>

@@ -1,4 +1,4 @@
-/** For tests: two regions with Velero, a small application in the source, and the engine on a store of its own. */
+/** A test fixture: two regions with Velero, a small application in the source, and an engine with a temporary store. */
 import { mkdtemp, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -22,7 +22,7 @@ export interface VeleroWorld {
   readonly clock: ManualClock;
   readonly source: VeleroRegion;
   readonly recovery: VeleroRegion;
-  /** Remembers nothing, as after a restart. */
+  /** Returns a new engine without cached state, as after a restart. */
   readonly engine: () => Engine;
   readonly capture: (spec?: DRScenarioSpec) => Promise<CaptureResult>;
   readonly remove: () => Promise<void>;

@@ -1,7 +1,6 @@
 /**
- * The objects of a backup, seen as a collection sees the source: so that what
- * belongs to a scenario is found in it by the very code that finds it in the
- * live cluster.
+ * Presents the objects of a backup as a SourceReader, so that the same code selects a scenario's objects from an
+ * archive and from the live cluster.
  */
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import { kindName } from '../../../domain/graph/kinds.ts';
@@ -12,9 +11,9 @@ import type { SourceReader } from '../../source/reader.ts';
 export interface Archived {
   /** By refKey. */
   readonly objects: ReadonlyMap<string, KubeObject>;
-  /** Kinds of the cluster it was made in, as far as known: those of objects in it are found by themselves. */
+  /** The known kinds of the source cluster. Other kinds are inferred from the archived objects. */
   readonly types: readonly ResourceType[];
-  /** Objects that are not to be seen, by refKey. */
+  /** The refKeys of objects that the reader omits. */
   readonly hidden: ReadonlySet<string>;
 }
 
@@ -32,7 +31,7 @@ export function archiveReader({ objects, types, hidden }: Archived): SourceReade
     list: async (type, namespace) => ({
       items: [...visible.values()].filter(
         (object) =>
-          isOf(object, type) && (namespace === undefined || object.metadata.namespace === namespace),
+          isOfType(object, type) && (namespace === undefined || object.metadata.namespace === namespace),
       ),
       resourceVersion: '',
     }),
@@ -43,10 +42,10 @@ function refFor({ group, kind, namespaced }: ResourceType, { namespace, name }: 
   return namespaced && namespace !== undefined ? { group, kind, namespace, name } : { group, kind, name };
 }
 
-const isOf = ({ apiVersion, kind }: KubeObject, type: ResourceType): boolean =>
+const isOfType = ({ apiVersion, kind }: KubeObject, type: ResourceType): boolean =>
   kind === type.kind && groupOf(apiVersion) === type.group;
 
-/** As it reads from an object alone; whoever collects never asks for the plural name. */
+/** Infers a type from an object. The plural name is a guess, which collection never uses. */
 export function typeOf({ apiVersion, kind, metadata }: KubeObject): ResourceType {
   return {
     group: groupOf(apiVersion),

@@ -1,8 +1,6 @@
 /**
- * Makes the manifest of a point from a Velero backup: what of the archive
- * belongs to the scenario, in which order it goes back, and how the data of its
- * claims is kept. The archive itself stays as Velero wrote it, with whatever
- * else is in it.
+ * Builds the manifest of a recovery point from a Velero backup: the archived objects that belong to the scenario,
+ * their restore order, and how the data of each PVC is stored. The archive is not modified and may contain more.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -28,25 +26,24 @@ export interface BackupContents {
   readonly name: string;
   /** The tar.gz as Velero wrote it. */
   readonly archive: Uint8Array;
-  /** What `<backup>-volumeinfo.json.gz` holds. */
+  /** The content of `<backup>-volumeinfo.json.gz`. */
   readonly volumeInfo: unknown;
   /**
-   * The source as it was when the backup was asked for, which knows more than
-   * an archive of chosen kinds: the kinds it serves, and the owners that tell
-   * what to leave out. Undefined when nobody looked.
+   * The state of the source when the backup was requested. It adds what the archive lacks: the kinds that the
+   * cluster serves, and the owners that determine which objects to exclude. Undefined for an imported backup.
    */
   readonly live:
     | Pick<Collection, 'included' | 'listed' | 'leftOut' | 'notChosen' | 'kinds' | 'injectors'>
     | undefined;
-  /** Of the source, and of what was done around the backup. */
+  /** Warnings about the source and the hooks. */
   readonly warnings?: readonly string[];
-  /** The point before it. Default: none. */
+  /** The previous recovery point, if any. */
   readonly before?: PointManifest | undefined;
-  /** Whether its region is. Default: that is not known. */
+  /** Whether the source region is known to be healthy. Default false. */
   readonly isHealthy?: boolean;
   /** Uid of the objective cluster, when known. */
   readonly objective?: string | undefined;
-  /** Nothing older than this is missing. */
+  /** The backup contains every change before this time. */
   readonly capturedAt: Instant;
 }
 
@@ -72,13 +69,13 @@ export async function assemble(
   const types = live?.kinds.all ?? [];
   const objects = await readArchive(archive);
   const hidden = new Set(leftOut.map(({ key }) => key));
-  const found = await collectFrom(spec, archiveReader({ objects, types, hidden }), signal);
+  const selected = await collectFrom(spec, archiveReader({ objects, types, hidden }), signal);
   const collection = {
-    ...found,
+    ...selected,
     resourceVersions: {},
-    listed: live?.listed ?? found.listed,
-    leftOut: union(leftOut, found.leftOut),
-    notChosen: live?.notChosen ?? found.notChosen,
+    listed: live?.listed ?? selected.listed,
+    leftOut: union(leftOut, selected.leftOut),
+    notChosen: live?.notChosen ?? selected.notChosen,
     injectors: live?.injectors ?? [],
   };
   const included = [...collection.included.values()].map(({ object }) => object);
@@ -104,8 +101,8 @@ export async function assemble(
   });
   const isBlock = (key: string): boolean =>
     textAt(collection.included.get(key)?.object, 'spec', 'volumeMode') === 'Block';
-  const claims = draft.volumesWithoutData.map((key) => ({ key, isBlock: isBlock(key) }));
-  const volumes = volumesOf(claims, contents.volumeInfo, wantsData(spec)).map((volume) => {
+  const pvcs = draft.volumesWithoutData.map((key) => ({ key, isBlock: isBlock(key) }));
+  const volumes = volumesOf(pvcs, contents.volumeInfo, wantsData(spec)).map((volume) => {
     const claim = collection.included.get(volume.claim)?.object;
     return withSource(volume, objects.get(`PersistentVolume/${textAt(claim, 'spec', 'volumeName')}`), spec);
   });
@@ -126,9 +123,8 @@ export async function assemble(
 }
 
 /**
- * Whether Velero has changed an object on its way into the archive, as it
- * raises the size of a claim to that of its snapshot. Without a version it is
- * not taken for a copy that went wrong.
+ * Whether Velero modified an object while archiving it, for example by raising a PVC's size to that of its snapshot.
+ * The caller clears the resourceVersion of such an object, so that it is not mistaken for a corrupt copy.
  */
 function isEdited({ key, digest, resourceVersion }: PointObject, live: BackupContents['live']): boolean {
   const before = live?.included.get(key)?.object;

@@ -50,7 +50,7 @@ test('names whole kinds, each once, by their scope', () => {
   });
 });
 
-test('moves data only when data is wanted and moving is asked for', () => {
+test('moves data only if volumes are included and snapshotMoveData is set', () => {
   const moving = { velero: { snapshotMoveData: true, dataMover: 'ours' } };
   const excluded = { ...moving, volumes: { strategy: 'Exclude' } };
 
@@ -60,7 +60,7 @@ test('moves data only when data is wanted and moving is asked for', () => {
   expect(backupFor(request(excluded))['spec']).toMatchObject({ snapshotMoveData: false });
 });
 
-test('tells Velero the snapshot class to use for its driver, and is another request with it', () => {
+test('passes the snapshot class for its driver, which makes it a different request', () => {
   const snapshotClass = { name: 'fast', driver: 'EBS.csi.example.com' };
   const backup = backupFor({ ...request(), snapshotClass });
 
@@ -85,7 +85,7 @@ test('the same request of another region is another one', () => {
   expect(isSameRequest(backupFor(west), backupFor(north))).toBe(false);
 });
 
-test('a copy is Completed, whatever the original was, and bears nothing of its cluster', () => {
+test('a copy is always Completed and has no cluster-specific metadata', () => {
   const backup = backupFor(request());
   const original = {
     ...backup,

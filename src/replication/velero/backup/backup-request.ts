@@ -1,8 +1,7 @@
 /**
- * This file makes the Backup that is asked for: it says which kinds of which namespaces are
- * taken, and how the data of volumes is. It is pure. Velero selects by kind and label only,
- * never by name, and its label selector would leave out what selected objects refer to; so
- * whole kinds are taken, and what belongs to the point is chosen from the archive afterwards.
+ * Builds the Velero Backup for a capture: its namespaces, kinds and volume settings. Pure. Velero selects only by kind
+ * and label, never by name, and a label selector would omit the dependencies of the selected objects. So whole kinds
+ * are backed up, and the objects of the recovery point are selected from the archive afterwards.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -19,7 +18,7 @@ import {
 } from '../settings.ts';
 import { ITEM_OPERATION_HOURS } from '../stage.ts';
 
-/** Velero deletes what is expired; which points are kept is Antipode's decision, so they expire ten years on. */
+/** Velero deletes expired backups. Antipode manages retention itself, so the TTL is ten years. */
 const LIFETIME_HOURS = 10 * 365 * 24;
 
 export interface BackupRequest {
@@ -27,13 +26,13 @@ export interface BackupRequest {
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
   readonly settings: VeleroSettings;
-  /** These namespaces of the selection exist. */
+  /** The selected namespaces that exist. */
   readonly namespaces: readonly string[];
-  /** Everything that belongs to the point is of these kinds. */
+  /** The kinds of all objects in the recovery point. */
   readonly types: readonly ResourceType[];
-  /** Velero is to cut snapshots of its driver with this class. Default: Velero chooses. */
+  /** The VolumeSnapshotClass to use for its driver. By default Velero chooses. */
   readonly snapshotClass?: SnapshotClass | undefined;
-  /** The time is in RFC 3339. */
+  /** RFC 3339. */
   readonly capturedAt: string;
 }
 
@@ -45,7 +44,7 @@ export interface SnapshotClass {
 export function backupFor(request: BackupRequest): KubeObject {
   const { name, scenario, settings, capturedAt, snapshotClass } = request;
   const spec = backupSpec(request);
-  // Velero shows the backups of one region in the other too, which is the source once copying has turned round.
+  // The region is hashed too: Velero syncs backups to the other region, which is the source once replication reverses.
   const requested = { spec, snapshotClass, region: request.spec.source.region };
   return {
     apiVersion: API_VERSION,
@@ -80,9 +79,9 @@ function backupSpec({ spec, settings, namespaces, types }: BackupRequest): objec
     includedNamespaceScopedResources: names(types.filter(({ namespaced }) => namespaced)),
     includedClusterScopedResources: names(types.filter(({ namespaced }) => !namespaced)),
     snapshotVolumes: takesData,
-    // A node agent would keep the data beside the objects, out of reach of a snapshot's instant.
+    // A file system backup by the node agent is not a point-in-time copy, unlike a snapshot.
     defaultVolumesToFsBackup: false,
-    // This is said in any case: Velero's server may have another default.
+    // Always set explicitly, because the Velero server may have a different default.
     snapshotMoveData: takesData && velero.snapshotMoveData,
     ...(velero.dataMover === undefined ? {} : { datamover: velero.dataMover }),
     csiSnapshotTimeout: goDuration(spec.replication.volumes.snapshotTimeout),
@@ -90,7 +89,7 @@ function backupSpec({ spec, settings, namespaces, types }: BackupRequest): objec
   };
 }
 
-/** Velero cannot leave out the data of single claims: it copies all or none. */
+/** Velero cannot exclude the data of individual PVCs: it copies all or none. */
 export const wantsData = ({ replication }: DRScenarioSpec): boolean =>
   replication.volumes.strategy !== 'Exclude';
 
@@ -101,15 +100,15 @@ function names(types: readonly ResourceType[]): readonly string[] {
 
 const goDuration = (text: string): string => formatDuration(parseDuration(text) ?? minutes(5));
 
-/** Tells whether a Backup that exists was made for the same request, whenever that was. */
+/** Whether an existing Backup was created for the same request, at any time. */
 export function isSameRequest(existing: KubeObject, requested: KubeObject): boolean {
-  const of = (object: KubeObject) => object.metadata.annotations?.[REQUEST_ANNOTATION];
-  return of(existing) !== undefined && of(existing) === of(requested);
+  const requestHash = (object: KubeObject) => object.metadata.annotations?.[REQUEST_ANNOTATION];
+  return requestHash(existing) !== undefined && requestHash(existing) === requestHash(requested);
 }
 
 /**
- * Makes a Completed Backup as another cluster is given it: with its status, which Velero
- * keeps, and without what only its own cluster knows.
+ * Returns a completed Backup for creation in another cluster: with its status, which Velero preserves, and without
+ * cluster-specific metadata.
  */
 export function copyOf(backup: KubeObject): KubeObject {
   const { name, namespace, labels, annotations } = backup.metadata;
@@ -123,7 +122,7 @@ export function copyOf(backup: KubeObject): KubeObject {
       ...(annotations === undefined ? {} : { annotations }),
     },
     spec: backup['spec'],
-    // Any other phase would be taken for work to do, and a new backup be made over the old one.
+    // Velero would process any other phase, and overwrite the backup with a new one.
     status: { ...statusOf(backup), phase: 'Completed' },
   };
 }

@@ -20,10 +20,10 @@ async function captured(spec?: DRScenarioSpec) {
 
 const backups = () => world.source.objects.filter(({ kind }) => kind === 'Backup').length;
 
-describe('an API of the source that nobody can see any more', () => {
+describe('a source API whose discovery fails', () => {
   const failed = [{ group: 'shop.test', version: 'v1', message: 'its server does not answer' }];
 
-  test('stops the capture when an earlier point holds a kind of it, before anything is asked of Velero', async () => {
+  test('stops the capture before a backup is requested, if an earlier point has one of its kinds', async () => {
     const earlier = await captured();
     expect(earlier.objects.map(({ key }) => key)).toContain('Widget.shop.test/shop/gadget');
     world.source.failed = failed;
@@ -35,7 +35,7 @@ describe('an API of the source that nobody can see any more', () => {
     expect(backups()).toBe(1);
   });
 
-  test('is told of in a point whose selection never held any of it', async () => {
+  test('is a warning if no earlier point has its kinds', async () => {
     world.source.failed = failed;
 
     const { warnings } = await captured();
@@ -43,7 +43,7 @@ describe('an API of the source that nobody can see any more', () => {
     expect(warnings).toEqual([expect.stringContaining('shop.test/v1')]);
   });
 
-  test('is not missed when the selection leaves its kinds out', async () => {
+  test('does not stop the capture if its kinds are excluded', async () => {
     await captured();
     world.source.failed = failed;
 
@@ -60,26 +60,26 @@ describe('a recovery region', () => {
   };
 
   test.each<KubeErrorCode>(['Unreachable', 'Unavailable', 'UntrustedCertificate'])(
-    'that does not answer (%s) holds up no point, and the point says so',
+    'that is unreachable (%s) adds a warning and does not block the capture',
     async (code) => {
       refuseAll(code);
 
       const { warnings } = await captured();
 
       expect(warnings).toEqual([
-        `whether Velero in eu-north can restore this point is not known: eu-north: ${code}`,
+        `cannot check that Velero in eu-north can restore this point: eu-north: ${code}`,
       ]);
     },
   );
 
-  test('whose Velero may not be looked at stops the capture: nobody could restore the point', async () => {
+  test('that denies access to Velero stops the capture, because the point could not be restored', async () => {
     refuseAll('Forbidden');
 
     await expect(world.capture()).rejects.toMatchObject({ code: 'Forbidden', cluster: 'eu-north' });
     expect(backups()).toBe(0);
   });
 
-  test('that answers is given the record of the backup', async () => {
+  test('that is reachable receives a copy of the Backup object', async () => {
     await captured();
 
     expect(world.recovery.objects).toContainEqual(
@@ -88,30 +88,30 @@ describe('a recovery region', () => {
   });
 });
 
-describe('what is asked for by name of the data of volumes', () => {
-  const claim = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
+describe('explicit volume settings', () => {
+  const pvc = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
   const byName = specWith({ volumes: { strategy: 'SnapshotHandle' } });
 
-  test('is missed when Velero took no snapshot, with the claim', async () => {
-    world.source.objects.push(claim);
+  test('fail the capture, naming the PVC, if Velero took no snapshot', async () => {
+    world.source.objects.push(pvc);
 
     expect(await world.capture(byName)).toEqual({
       kind: 'incomplete',
       messages: [
         expect.stringMatching(
-          /^PersistentVolumeClaim\/shop\/data is to be copied by SnapshotHandle: Velero took no snapshot/,
+          /^PersistentVolumeClaim\/shop\/data was not copied with the configured strategy SnapshotHandle: Velero took no snapshot/,
         ),
       ],
     });
   });
 
-  test('is not missed of a claim that has no volume yet', async () => {
-    world.source.objects.push({ ...claim, spec: {} });
+  test('do not apply to an unbound PVC', async () => {
+    world.source.objects.push({ ...pvc, spec: {} });
 
     expect((await captured(byName)).volumesWithoutData).toEqual(['PersistentVolumeClaim/shop/data']);
   });
 
-  test('the snapshot class is told to Velero with its driver', async () => {
+  test('pass the snapshot class and its driver to Velero', async () => {
     const driver = 'ebs.csi.example.com';
     const fast = { apiVersion: 'snapshot.storage.k8s.io/v1', driver };
     world.source.objects.push(anObject('VolumeSnapshotClass', 'fast', fast));
@@ -124,7 +124,7 @@ describe('what is asked for by name of the data of volumes', () => {
     });
   });
 
-  test('a snapshot class that the source does not have is said, before a backup is asked for', async () => {
+  test('report a missing snapshot class before a backup is requested', async () => {
     expect(await world.capture(specWith({ volumes: { snapshotClass: 'fast' } }))).toEqual({
       kind: 'incomplete',
       messages: [expect.stringContaining('eu-west has no VolumeSnapshotClass fast')],
@@ -133,29 +133,33 @@ describe('what is asked for by name of the data of volumes', () => {
   });
 });
 
-describe('data that the newest point has', () => {
+describe('volume data that is in the newest point', () => {
   const name = 'PersistentVolumeClaim/shop/data';
-  const claim = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
+  const pvc = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
   const entry = { pvcNamespace: 'shop', pvcName: 'data' };
   const csiSnapshotInfo = { snapshotHandle: 'snap-1', driver: 'csi.example.com', vscName: 'vsc-1' };
-  /** What Velero writes of the volume of the claim. Default: nothing */
-  const say = (info?: object) => {
+  /** Sets Velero's volume info for the PVC. Without `info` there is no entry. */
+  const setVolumeInfo = (info?: object) => {
     const infos = info === undefined ? [] : [{ ...entry, ...info }];
     world.source.files = { 'volumeinfo.json.gz': JSON.stringify(infos) };
   };
 
   beforeEach(async () => {
-    world.source.objects.push(claim);
-    say({ csiSnapshotInfo });
+    world.source.objects.push(pvc);
+    setVolumeInfo({ csiSnapshotInfo });
     const { volumes } = await captured();
     if (volumes?.[0]?.strategy !== 'SnapshotHandle') throw new Error('the first point is to have the data');
     await world.clock.advance(minutes(5));
   });
 
   test.each([
-    ['says nothing of it any more', () => say(), /took no snapshot.*EnableCSI/],
-    ['skips it by a resource policy', () => say({ skipped: true, skippedReason: 'by policy' }), /by policy/],
-  ])('is never left out because Velero %s: there is no new point', async (_, begin, reason) => {
+    ['no longer reports it', () => setVolumeInfo(), /took no snapshot.*EnableCSI/],
+    [
+      'skips it by a resource policy',
+      () => setVolumeInfo({ skipped: true, skippedReason: 'by policy' }),
+      /by policy/,
+    ],
+  ])('fails the capture if Velero %s', async (_, begin, reason) => {
     begin();
 
     const result = await world.capture();
@@ -168,8 +172,8 @@ describe('data that the newest point has', () => {
     expect(await world.engine().points(shop, new AbortController().signal)).toHaveLength(1);
   });
 
-  test('is left out when the user excludes the data of all claims, and from then on', async () => {
-    say();
+  test('is omitted once the user excludes all volume data, and from then on', async () => {
+    setVolumeInfo();
 
     expect((await captured(specWith({ volumes: { strategy: 'Exclude' } }))).volumesWithoutData).toEqual([
       name,
@@ -178,15 +182,15 @@ describe('data that the newest point has', () => {
     expect((await captured()).volumesWithoutData).toEqual([name]);
   });
 
-  test('is not missed of a claim that was made anew and has no volume yet', async () => {
-    say();
-    world.source.objects.splice(world.source.objects.indexOf(claim), 1, { ...claim, spec: {} });
+  test('is not required for a recreated PVC that is still unbound', async () => {
+    setVolumeInfo();
+    world.source.objects.splice(world.source.objects.indexOf(pvc), 1, { ...pvc, spec: {} });
 
     expect((await captured()).volumesWithoutData).toEqual([name]);
   });
 
-  test('is not missed for another recovery region: it is not there', async () => {
-    say();
+  test('is not required for a different recovery region, which never had it', async () => {
+    setVolumeInfo();
 
     const south = { ...specWith(), recovery: { region: 'eu-south' } };
 
@@ -194,11 +198,11 @@ describe('data that the newest point has', () => {
   });
 });
 
-describe('a backup that ends badly', () => {
+describe('an unsuccessful backup', () => {
   const logOf = (...messages: readonly string[]) =>
     messages.map((msg) => `time="2026-01-02T03:04:05Z" level=error msg="${msg}"\n`).join('');
 
-  test('is told with the reason of Velero and the last errors of its log', async () => {
+  test("is reported with Velero's reason and the last errors in its log", async () => {
     world.source.status = { phase: 'Failed', failureReason: 'error uploading the backup' };
     world.source.files = { 'logs.gz': logOf('no space left in the bucket') };
 
@@ -206,13 +210,13 @@ describe('a backup that ends badly', () => {
       kind: 'incomplete',
       messages: [
         expect.stringMatching(
-          /failed: error uploading the backup; the last errors of its log: no space left in the bucket$/,
+          /failed: error uploading the backup; last errors in its log: no space left in the bucket$/,
         ),
       ],
     });
   });
 
-  test('with all of the point in it is a point, which warns of the first errors', async () => {
+  test('that contains the whole point is published, with a warning about the errors', async () => {
     const errors = {
       namespaces: { other: [' resource: /secrets name: /key message: /Error backing up item'] },
     };
@@ -223,14 +227,14 @@ describe('a backup that ends badly', () => {
 
     expect(warnings).toEqual([
       expect.stringMatching(
-        /is PartiallyFailed with 7 errors; nothing of the point is missing from it: Error backing up item$/,
+        /is PartiallyFailed with 7 errors; the recovery point is complete: Error backing up item$/,
       ),
     ]);
   });
 
-  test('with something missing names it, and tells what else the log says', async () => {
-    const claim = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
-    world.source.objects.push(claim);
+  test('that is incomplete is reported with what is missing and the other errors in its log', async () => {
+    const pvc = anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeName: 'pv-1' } });
+    world.source.objects.push(pvc);
     const failed = { pvcNamespace: 'shop', pvcName: 'data', result: 'failed' };
     world.source.status = { phase: 'PartiallyFailed', errors: 1 };
     world.source.files = {
@@ -241,13 +245,13 @@ describe('a backup that ends badly', () => {
     expect(await world.capture()).toEqual({
       kind: 'incomplete',
       messages: [
-        'PersistentVolumeClaim/shop/data: Velero failed to copy its data; the last errors of its log: no snapshot class for driver x',
+        'PersistentVolumeClaim/shop/data: Velero failed to copy its data; last errors in its log: no snapshot class for driver x',
       ],
     });
   });
 });
 
-test('a point that is made after a clock was found to be ahead counts as the newer one', async () => {
+test('a point captured after the clock was set back counts as the newer one', async () => {
   const ahead = minutes(30);
   world.clock.setWall(instant(world.clock.now() + ahead));
   const first = await captured();
@@ -261,13 +265,13 @@ test('a point that is made after a clock was found to be ahead counts as the new
   expect(points.map(({ name }) => name)).toEqual([second.name, first.name]);
 });
 
-test('a backup that was asked for after a clock was found to be ahead is gone on with, and no other asked for', async () => {
+test('a backup requested after the clock was set back is resumed instead of requesting another', async () => {
   const ahead = minutes(30);
   world.clock.setWall(instant(world.clock.now() + ahead));
   await captured();
   world.clock.setWall(instant(world.clock.now() - ahead));
   const { name } = await captured();
-  // The operator ended before it published.
+  // Simulates an operator that exited before publishing the point.
   const { signal } = new AbortController();
   await world.store.remove(manifestKey(name), signal);
   const { objects } = world.source;

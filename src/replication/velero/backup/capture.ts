@@ -1,7 +1,6 @@
 /**
- * This file makes a recovery point with Velero: it looks at the source to know which kinds
- * belong to it, has Velero back them up, and publishes a manifest of what is in the archive.
- * Published means, as for every point, that the manifest is there.
+ * Captures a recovery point with Velero: scans the source for the kinds to include, requests a backup, and publishes
+ * a manifest of the archive. As with every engine, a point is published once its manifest is in the store.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { buildGraph } from '../../../domain/graph/order.ts';
@@ -35,10 +34,10 @@ export async function capture(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { settings, clock, store } = deps;
-  // This comes first, since Velero's own word says more of a bucket that both use.
+  // Check the location first, because Velero's status explains problems with the shared bucket better.
   await checkLocation(source, settings, 'write', signal);
   await tryWriting(store, scenario, signal);
-  const ofRecovery = await checkRecovery(recovery, settings, signal);
+  const recoveryWarnings = await checkRecovery(recovery, settings, signal);
   const capturedAt = toRfc3339(clock.now());
   const live = await collectKnown(spec, scenario, source, deps, signal);
   const refusal = refusalOf(live, spec);
@@ -48,10 +47,10 @@ export async function capture(
   const snapshotClass = await requestedClass(spec, source, signal);
   const backupRequest = { scenario, spec, settings, types, namespaces, snapshotClass, capturedAt };
   const owner = { ...scenario, objective: deps.objective };
-  const asked: string[] = [];
+  const requestedNames: string[] = [];
   const request = async (): Promise<Requested> => {
     const requested = await requestBackup(backupRequest, owner, source, store, signal);
-    asked.push(requested.name);
+    requestedNames.push(requested.name);
     deps.busy.add(requested.name);
     return requested;
   };
@@ -60,20 +59,20 @@ export async function capture(
     if (copied.kind === 'done') {
       const { value: requested } = copied;
       const withheld = withheldWarnings(live.withheld, spec.source.region);
-      const seen = [...live.strange, ...withheld, ...failedApiWarnings(live.kinds)];
-      const warnings = [...ofRecovery, ...seen, ...copied.warnings];
+      const sourceWarnings = [...live.strange, ...withheld, ...failedApiWarnings(live.kinds)];
+      const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy };
       const result = await carryThrough(run, deps, signal);
       return result.kind === 'captured' && requested.isAdopted ? { ...result, isResumed: true } : result;
     }
-    for (const name of asked) await discardBackup(name, scenario, source, deps, signal);
+    for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
     return { kind: 'incomplete', messages: copied.messages };
   } finally {
-    for (const name of asked) deps.busy.delete(name);
+    for (const name of requestedNames) deps.busy.delete(name);
   }
 }
 
-/** @throws KubeError, also when a kind that the newest point holds cannot be seen any more; StoreError, InvalidRulesError */
+/** @throws KubeError, also if discovery fails for a kind in the newest point; StoreError, InvalidRulesError */
 async function collectKnown(
   spec: DRScenarioSpec,
   scenario: ScenarioIdentity,
@@ -89,8 +88,8 @@ async function collectKnown(
   return live;
 }
 
-/** Nobody in that cluster has answered: nothing is known of Velero there. */
-const UNANSWERED: ReadonlySet<KubeErrorCode> = new Set([
+/** These errors reveal nothing about the state of Velero in the cluster. */
+const INCONCLUSIVE_ERRORS: ReadonlySet<KubeErrorCode> = new Set([
   'Unreachable',
   'Unavailable',
   'TooManyRequests',
@@ -99,9 +98,9 @@ const UNANSWERED: ReadonlySet<KubeErrorCode> = new Set([
 ]);
 
 /**
- * A point that the other region could not restore is none; but one that does not answer for a while
- * is restored to when it does, so it holds up none.
- * @returns what is to be said of it in the point
+ * Fails the capture if Velero in the recovery region could not restore the point. A temporarily unreachable region
+ * does not block the capture, because it can restore the point once it is back.
+ * @returns warnings to record in the point
  * @throws VeleroProblem, KubeError
  */
 async function checkRecovery(
@@ -114,14 +113,14 @@ async function checkRecovery(
     await checkLocation(recovery, settings, 'read', signal);
     return [];
   } catch (error) {
-    if (!(error instanceof KubeError && UNANSWERED.has(error.code)) || signal.aborted) throw error;
-    return [`whether Velero in ${recovery.name} can restore this point is not known: ${error.message}`];
+    if (!(error instanceof KubeError && INCONCLUSIVE_ERRORS.has(error.code)) || signal.aborted) throw error;
+    return [`cannot check that Velero in ${recovery.name} can restore this point: ${error.message}`];
   }
 }
 
 /**
- * The hooks hold until Velero has read everything and cut the snapshots: nothing need stay
- * frozen while their data is moved elsewhere.
+ * Keeps the application quiesced only until Velero has read all objects and taken the snapshots. It need not stay
+ * frozen while the snapshot data is uploaded.
  */
 async function copyBetweenHooks(
   request: () => Promise<Requested>,
@@ -131,10 +130,10 @@ async function copyBetweenHooks(
   deps: VeleroDeps,
   signal: AbortSignal,
 ): Promise<Surrounded<Requested>> {
-  const around = hooks.filter(({ when }) => when !== 'AfterRestore');
-  if (around.length === 0) return { kind: 'done', value: await request(), warnings: [] };
+  const captureHooks = hooks.filter(({ when }) => when !== 'AfterRestore');
+  if (captureHooks.length === 0) return { kind: 'done', value: await request(), warnings: [] };
   await untilIdle(source, deps.settings.namespace, scenario, deps.clock, signal);
-  const copied = await aroundCapture(around, source, deps, signal, async () => {
+  const copied = await aroundCapture(captureHooks, source, deps, signal, async () => {
     const requested = await request();
     if (requested.isAdopted) return requested;
     const options = { source, volumes, enough: isCopied, queued: FROZEN_IN_QUEUE };
@@ -142,13 +141,16 @@ async function copyBetweenHooks(
     return requested;
   });
   if (copied.kind === 'failed' || !copied.value.isAdopted) return copied;
-  const what = `Velero backup ${copied.value.name} was begun by an operator that has ended since`;
-  return { kind: 'failed', messages: [`${what}, perhaps without its hooks; it is made anew`] };
+  const subject = `Velero backup ${copied.value.name} was started before the operator restarted`;
+  return {
+    kind: 'failed',
+    messages: [`${subject}, so its hooks may not have run; a new backup will be created`],
+  };
 }
 
 const isCopied = (stage: Stage): boolean => stage.kind === 'running' && stage.part === 'volumes';
 
-/** What would make the whole backup useless is found before Velero is asked for it. */
+/** Detects problems that would make the whole backup useless, before it is requested. */
 function refusalOf(live: Collection, spec: DRScenarioSpec): CaptureResult | undefined {
   const objects = [...live.included.values()].map(({ object }) => object);
   if (selectsNothing(objects, live.leftOut))

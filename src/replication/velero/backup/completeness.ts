@@ -1,7 +1,6 @@
 /**
- * Whether everything that belongs to a point made it into Velero's archive.
- * Velero calls a backup PartiallyFailed for any error of any object, so its
- * word decides nothing here: what counts is each object of the selection.
+ * Checks that every object of a recovery point is in Velero's archive. Velero marks a backup PartiallyFailed for an
+ * error on any object, so the phase is ignored and each selected object is checked.
  */
 import { parseRefKey } from '../../../api/object.ts';
 import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
@@ -10,10 +9,8 @@ import type { Collection } from '../../capture/collect.ts';
 import { about, type Complaint, readResults } from '../results/results.ts';
 import type { Requested } from './request.ts';
 
-/** Requests under way at once. */
-const PARALLEL = 8;
-/** More is of no use to anybody. */
-const NAMED = 20;
+const MAX_CONCURRENT_REQUESTS = 8;
+const MAX_LISTED_OBJECTS = 20;
 
 interface Run {
   readonly requested: Requested;
@@ -22,10 +19,9 @@ interface Run {
 }
 
 /**
- * A sentence for each object that the source had before the backup, still has,
- * and that is not in it.
+ * Returns a message for each object that is missing from the backup, although it existed before and still exists.
  * @param archived refKeys of everything in the archive
- * @param results what `<backup>-results.gz` holds
+ * @param results the content of `<backup>-results.gz`
  * @throws KubeError
  */
 export async function missingObjects(
@@ -37,19 +33,22 @@ export async function missingObjects(
   const kinds = new Set([...archived].map(kindOf));
   const { errors } = readResults(results);
   const missing = [...live.included].flatMap(([key, { type }]) =>
-    archived.has(key) ? [] : [{ key, type, said: complaintsAbout(key, type, errors) }],
+    archived.has(key) ? [] : [{ key, type, reasons: errorsFor(key, type, errors) }],
   );
-  // An earlier run's backup is older than what was seen now: only what Velero complains of is known to be missing.
-  const suspects = requested.isAdopted ? missing.filter(({ said }) => said.length > 0) : missing;
-  const sentences = await inParallel(suspects.slice(0, NAMED), PARALLEL, async ({ key, type, said }) =>
-    (await isStillThere(key, type, source, signal))
-      ? [`${key} is not in Velero backup ${requested.name}: ${explain(said, kinds.has(kindOf(key)))}`]
-      : [],
+  // An adopted backup predates the scan of the source, so only objects with a Velero error are known to be missing.
+  const suspects = requested.isAdopted ? missing.filter(({ reasons }) => reasons.length > 0) : missing;
+  const messages = await inParallel(
+    suspects.slice(0, MAX_LISTED_OBJECTS),
+    MAX_CONCURRENT_REQUESTS,
+    async ({ key, type, reasons }) =>
+      (await isStillThere(key, type, source, signal))
+        ? [`${key} is not in Velero backup ${requested.name}: ${explain(reasons, kinds.has(kindOf(key)))}`]
+        : [],
   );
-  return sentences.flat();
+  return messages.flat();
 }
 
-function complaintsAbout(key: string, type: ResourceType, errors: readonly Complaint[]): readonly string[] {
+function errorsFor(key: string, type: ResourceType, errors: readonly Complaint[]): readonly string[] {
   const ref = parseRefKey(key);
   if (ref === undefined) return [];
   const resource = type.group === '' ? type.resource : `${type.resource}.${type.group}`;
@@ -58,11 +57,11 @@ function complaintsAbout(key: string, type: ResourceType, errors: readonly Compl
 
 const kindOf = (key: string): string => key.slice(0, key.indexOf('/'));
 
-function explain(said: readonly string[], hasKind: boolean): string {
-  if (said.length > 0) return [...new Set(said)].join('; ');
+function explain(errors: readonly string[], hasKind: boolean): string {
+  if (errors.length > 0) return [...new Set(errors)].join('; ');
   return hasKind
     ? 'Velero gives no reason; is it labelled velero.io/exclude-from-backup?'
-    : 'nor is anything of its kind; Velero learns of a new kind within five minutes, or when its server is restarted';
+    : 'no object of its kind is in the backup; Velero discovers new kinds within five minutes, or when its server restarts';
 }
 
 async function isStillThere(
@@ -73,6 +72,6 @@ async function isStillThere(
 ): Promise<boolean> {
   const ref = parseRefKey(key);
   if (ref === undefined) return false;
-  const found = await source.get(type, ref, signal);
-  return found !== undefined && found.metadata.deletionTimestamp === undefined;
+  const object = await source.get(type, ref, signal);
+  return object !== undefined && object.metadata.deletionTimestamp === undefined;
 }

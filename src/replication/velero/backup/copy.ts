@@ -1,7 +1,6 @@
 /**
- * Gives the recovery cluster the record of a finished backup. Velero there
- * would find it by itself, one or two minutes later: too late for a failover,
- * and the copy needs nothing but the record.
+ * Copies the Backup object of a finished backup to the recovery cluster. Velero would sync it there after one or two
+ * minutes, which is too late for a failover.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -10,7 +9,7 @@ import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { copyOf } from './backup-request.ts';
 
-/** Not having it there delays nobody but a user of the `velero` command, so a failure is only logged. */
+/** A failure is only logged, because a missing copy only delays users of the `velero` CLI. */
 export async function giveCopy(
   backup: KubeObject,
   recovery: Cluster,
@@ -23,7 +22,7 @@ export async function giveCopy(
     if (!(error instanceof KubeError) || signal.aborted) throw error;
     log.warn(
       { cluster: recovery.name, backup: backup.metadata.name, problem: error.message },
-      'the record of a backup could not be copied; Velero there will find it by itself',
+      'failed to copy the Backup object; Velero will sync it to this cluster automatically',
     );
   }
 }

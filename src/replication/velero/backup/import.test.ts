@@ -46,20 +46,23 @@ async function imported(status: object, errors: object | undefined, log = '') {
   return importVeleroBackup({ store, clock }, NAME, shop, specWith(), signal);
 }
 
-const of = (resource: string, name: string) =>
+const errorFor = (resource: string, name: string) =>
   ` resource: /${resource} name: /${name} message: /Error backing up item error: /${name} timed out`;
 
 describe('a backup that is PartiallyFailed', () => {
   const status = { phase: 'PartiallyFailed', errors: 2 };
 
   test.each([
-    ['in another namespace', { namespaces: { other: [of('secrets', 'key')] } }],
-    ['in an object that is never copied', { namespaces: { shop: [of('configmaps', 'kube-root-ca.crt')] } }],
+    ['in another namespace', { namespaces: { other: [errorFor('secrets', 'key')] } }],
+    [
+      'in an object that is never copied',
+      { namespaces: { shop: [errorFor('configmaps', 'kube-root-ca.crt')] } },
+    ],
     [
       'in a cluster-scoped object that nothing selected needs',
-      { cluster: [of('persistentvolumes', 'pv-7')] },
+      { cluster: [errorFor('persistentvolumes', 'pv-7')] },
     ],
-  ])('%s is restored from, and says so in a warning', async (_, errors) => {
+  ])('%s is imported with a warning', async (_, errors) => {
     expect(await imported(status, errors)).toMatchObject({
       kind: 'imported',
       point: {
@@ -69,48 +72,54 @@ describe('a backup that is PartiallyFailed', () => {
   });
 
   test.each([
-    ['in a selected object', { namespaces: { shop: [of('deployments.apps', 'web')] } }, 'web timed out'],
     [
-      'in one of the namespace that is not in it',
-      { namespaces: { shop: [of('secrets', 'a')] } },
+      'in a selected object',
+      { namespaces: { shop: [errorFor('deployments.apps', 'web')] } },
+      'web timed out',
+    ],
+    [
+      'in an object of the namespace that is missing from the archive',
+      { namespaces: { shop: [errorFor('secrets', 'a')] } },
       'a timed out',
     ],
     [
-      'in one that a selected one refers to',
-      { cluster: [of('priorityclasses.scheduling.k8s.io', 'urgent')] },
+      'in a dependency of a selected object',
+      { cluster: [errorFor('priorityclasses.scheduling.k8s.io', 'urgent')] },
       'urgent timed out',
     ],
     [
-      'in a binding that may be for a selected account',
-      { cluster: [of('clusterrolebindings.rbac.authorization.k8s.io', 'reader')] },
+      'in a binding that may apply to a selected ServiceAccount',
+      { cluster: [errorFor('clusterrolebindings.rbac.authorization.k8s.io', 'reader')] },
       'reader timed out',
     ],
     ['in no object', { velero: [' message: /Error listing items error: /busy'] }, 'listing items: busy'],
-  ])('%s is not restored from, and the error is told', async (_, errors, told) => {
+  ])('%s is rejected with the error', async (_, errors, expected) => {
     expect(await imported(status, errors)).toEqual({
       kind: 'unusable',
-      message: expect.stringMatching(new RegExp(`PartiallyFailed in what the scenario selects: .*${told}$`)),
+      message: expect.stringMatching(
+        new RegExp(`PartiallyFailed with errors in objects that the scenario selects: .*${expected}$`),
+      ),
     });
   });
 
-  test('without a word on what failed is not restored from', async () => {
+  test('without a results file is rejected', async () => {
     expect(await imported(status, undefined)).toMatchObject({
       kind: 'unusable',
-      message: expect.stringContaining('what failed is not in'),
+      message: expect.stringContaining('results file is missing from'),
     });
   });
 });
 
-test('a backup that is Failed is told with the last errors of its log', async () => {
+test('a Failed backup is reported with the last errors in its log', async () => {
   const log = 'time="2026-01-02T03:04:05Z" level=error msg="no space left"\n';
 
   expect(await imported({ phase: 'Failed' }, undefined, log)).toMatchObject({
     kind: 'unusable',
-    message: expect.stringMatching(/is Failed.*the last errors of its log: no space left$/),
+    message: expect.stringMatching(/is Failed.*last errors in its log: no space left$/),
   });
 });
 
-test('a backup that is Completed is imported without a warning of it', async () => {
+test('a Completed backup is imported', async () => {
   const result = await imported({ phase: 'Completed' }, undefined);
 
   expect(result).toMatchObject({ kind: 'imported', point: { manifest: { name: NAME } } });

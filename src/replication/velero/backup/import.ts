@@ -1,8 +1,6 @@
 /**
- * Makes a recovery point of a backup that somebody made with Velero, by hand or
- * on a schedule: reads what is in it, and publishes a manifest beside it. The
- * backup itself is not touched, now or later: it is not one of the scenario's
- * own points, which retention removes.
+ * Imports a manual or scheduled Velero backup as a recovery point by publishing a manifest next to it. The backup is
+ * never modified or deleted: retention applies only to the scenario's own points.
  */
 import { fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -23,9 +21,9 @@ import { type Assembled, assemble } from './assemble.ts';
 import { errorsOfSelection, withErrors, withTexts } from './partially-failed.ts';
 
 /**
- * The point of that name, made now of the Velero backup of that name if need be.
- * Made once: a later selection of the scenario does not change it.
- * @param store the backup is below its `velero/`, as that of a storage location with this prefix
+ * Returns the recovery point `name`, importing the Velero backup of that name if necessary. The import happens once,
+ * so later changes to the scenario's selection do not affect the point.
+ * @param store contains the backup under `velero/`, which is the prefix of the storage location
  * @throws StoreError, InvalidRulesError
  */
 export async function importVeleroBackup(
@@ -41,47 +39,48 @@ export async function importVeleroBackup(
   const record = backup && fieldsAt(parseJson(backup));
   if (record === undefined) return { kind: 'not-found' };
   const phase = textAt(record, 'status', 'phase');
-  if (phase !== 'Completed' && phase !== 'PartiallyFailed') return unended(name, phase, store, signal);
+  if (phase !== 'Completed' && phase !== 'PartiallyFailed')
+    return rejectUnfinished(name, phase, store, signal);
   const capturedAt = fromRfc3339(textAt(record, 'status', 'startTimestamp') ?? '');
   const archive = await store.get(archiveKey(name), signal);
   if (capturedAt === undefined || archive === undefined)
     return unusable(
-      `Velero backup ${name} in ${store.location} is not whole: its archive or its start is missing`,
+      `Velero backup ${name} in ${store.location} is incomplete: its archive or start time is missing`,
     );
   const volumeInfo = await extra(store, name, 'volumeinfo.json.gz', signal);
   const contents = { name, archive, volumeInfo, live: undefined, capturedAt };
   try {
     const assembled = await assemble(contents, scenario, spec, clock, signal);
     if (assembled.kind !== 'assembled') return unusable(explain(name, assembled));
-    const whole =
+    const usable =
       phase === 'Completed'
         ? assembled.manifest
-        : await understood(assembled, { record, volumeInfo }, spec, store, signal);
-    if (typeof whole === 'string') return unusable(whole);
-    const body = Buffer.from(`${JSON.stringify(whole)}\n`);
+        : await checkPartiallyFailed(assembled, { record, volumeInfo }, spec, store, signal);
+    if (typeof usable === 'string') return unusable(usable);
+    const body = Buffer.from(`${JSON.stringify(usable)}\n`);
     await store.put(manifestKey(name), body, signal);
-    return { kind: 'imported', point: { manifest: whole, digest: pointDigest(body) } };
+    return { kind: 'imported', point: { manifest: usable, digest: pointDigest(body) } };
   } catch (error) {
     if (error instanceof PointDamagedError) return unusable(`Velero backup ${name}: ${error.message}`);
     throw error;
   }
 }
 
-async function unended(
+async function rejectUnfinished(
   name: string,
   phase: string | undefined,
   store: Store,
   signal: AbortSignal,
 ): Promise<Imported> {
-  const what = `Velero backup ${name} is ${phase ?? 'not finished'}: only one that is Completed, or PartiallyFailed for other objects than the scenario's, can be restored from`;
-  return unusable(phase === 'Failed' ? await withLog(what, logKey(name), store, signal) : what);
+  const summary = `Velero backup ${name} is ${phase ?? 'not finished'}: a backup can be restored only if it is Completed, or PartiallyFailed with no errors in the scenario's objects`;
+  return unusable(phase === 'Failed' ? await withLog(summary, logKey(name), store, signal) : summary);
 }
 
 /**
- * Of a backup that is PartiallyFailed.
- * @returns the manifest with a warning, or why it is not to be used
+ * Decides whether a PartiallyFailed backup is usable.
+ * @returns the manifest with a warning, or the reason why the backup is unusable
  */
-async function understood(
+async function checkPartiallyFailed(
   { manifest, archived }: Extract<Assembled, { kind: 'assembled' }>,
   { record, volumeInfo }: { readonly record: object; readonly volumeInfo: unknown },
   spec: DRScenarioSpec,
@@ -89,26 +88,36 @@ async function understood(
   signal: AbortSignal,
 ): Promise<PointManifest | string> {
   const { name } = manifest;
-  const what = `Velero backup ${name} is PartiallyFailed`;
+  const summary = `Velero backup ${name} is PartiallyFailed`;
   const results = await extra(store, name, 'results.gz', signal);
   if (results === undefined)
-    return withLog(`${what}, and what failed is not in ${store.location}`, logKey(name), store, signal);
+    return withLog(
+      `${summary}, and its results file is missing from ${store.location}`,
+      logKey(name),
+      store,
+      signal,
+    );
   const operations = claimOperations(await extra(store, name, 'itemoperations.json.gz', signal));
   const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
-  if (failed.length > 0) return `${what}: ${failed.slice(0, 3).join('; ')}`;
+  if (failed.length > 0) return `${summary}: ${failed.slice(0, 3).join('; ')}`;
   const errors = errorsOfSelection(results, manifest, archived, spec);
-  if (errors.length > 0) return withTexts(`${what} in what the scenario selects`, errors);
+  if (errors.length > 0)
+    return withTexts(`${summary} with errors in objects that the scenario selects`, errors);
   return withErrors(manifest, results, numberAt(record, 'status', 'errors'));
 }
 
 const unusable = (message: string): Imported => ({ kind: 'unusable', message });
 
-function knownPoint(body: Uint8Array, name: string, { namespace, name: of }: ScenarioIdentity): Imported {
+function knownPoint(
+  body: Uint8Array,
+  name: string,
+  { namespace, name: scenarioName }: ScenarioIdentity,
+): Imported {
   const manifest = pointManifest.safeParse(parseJson(body)).data;
   if (manifest === undefined || manifest.name !== name)
     return unusable(`the manifest of recovery point ${name} cannot be read; use another point`);
   const owner = manifest.scenario;
-  if (owner.namespace !== namespace || owner.name !== of)
+  if (owner.namespace !== namespace || owner.name !== scenarioName)
     return unusable(`recovery point ${name} belongs to the scenario ${owner.namespace}/${owner.name}`);
   return { kind: 'imported', point: { manifest, digest: pointDigest(body) } };
 }
@@ -118,14 +127,14 @@ function explain(
   result: Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>,
 ): string {
   if (result.kind === 'nothing-selected')
-    return `Velero backup ${name} holds nothing that spec.resources of the scenario selects`;
+    return `Velero backup ${name} contains no objects that match the scenario's spec.resources`;
   const { problem } = result;
   switch (problem.kind) {
     case 'cycle':
-      return `Velero backup ${name} cannot be put in order: ${describeCycle(problem)}`;
+      return `Velero backup ${name} has no valid restore order: ${describeCycle(problem)}`;
     case 'refused-rules':
-      return `Velero backup ${name} cannot be put in order: ${problem.messages.slice(0, 3).join('; ')}`;
+      return `Velero backup ${name} has no valid restore order: ${problem.messages.slice(0, 3).join('; ')}`;
     case 'unknown-edge':
-      return `Velero backup ${name} cannot be put in order: ${describeUnknownEdge(problem)}`;
+      return `Velero backup ${name} has no valid restore order: ${describeUnknownEdge(problem)}`;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * What a backup that Velero calls PartiallyFailed means for a point: it is
- * called so for any error of any object, so what counts is what the errors are
- * about. Pure.
+ * Determines whether the errors of a PartiallyFailed backup affect a recovery point. Velero uses that phase for an
+ * error on any object, including objects outside the scenario. Pure.
  */
 import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -9,13 +8,12 @@ import { CLUSTER_WIDE_SERVING_KINDS } from '../../../domain/graph/serving-kinds.
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { type Complaint, readResults } from '../results/results.ts';
 
-/** Told in a message: as many as a person reads. */
-const TOLD = 3;
+const MAX_LISTED_ERRORS = 3;
 
 /**
- * The manifest of a point of which nothing is missing, with a warning of the errors.
- * @param results what `<backup>-results.gz` holds
- * @param count of errors, where Velero's status says it
+ * Adds a warning about the backup's errors to the manifest of a point that is complete despite them.
+ * @param results the content of `<backup>-results.gz`
+ * @param count the number of errors, if the Backup's status reports it
  */
 export function withErrors(
   manifest: PointManifest,
@@ -23,20 +21,19 @@ export function withErrors(
   count: number | undefined,
 ): PointManifest {
   const { errors } = readResults(results);
-  const what = `Velero backup ${manifest.name} is PartiallyFailed with ${count ?? errors.length} errors; nothing of the point is missing from it`;
+  const what = `Velero backup ${manifest.name} is PartiallyFailed with ${count ?? errors.length} errors; the recovery point is complete`;
   return { ...manifest, warnings: [...(manifest.warnings ?? []), withTexts(what, errors)] };
 }
 
-/** @returns `what`, with the first of the texts that differ */
-export function withTexts(what: string, complaints: readonly Complaint[]): string {
-  const texts = [...new Set(complaints.map(({ text }) => text))].slice(0, TOLD);
+/** @returns `what`, followed by the first few distinct error texts */
+export function withTexts(what: string, messages: readonly Complaint[]): string {
+  const texts = [...new Set(messages.map(({ text }) => text))].slice(0, MAX_LISTED_ERRORS);
   return texts.length === 0 ? what : `${what}: ${texts.join('; ')}`;
 }
 
 /**
- * Errors of a backup that may be about what a scenario selects, when nobody
- * knows what the source had: an object that is not in the archive is taken for
- * a selected one when it might be, as a point that quietly lacks one is worse than none.
+ * Returns the errors that may affect the scenario's objects, when the state of the source is unknown. An object that
+ * is missing from the archive counts as selected if it could be, because a silently incomplete point is worse than none.
  * @param archived refKeys of everything in the archive
  */
 export function errorsOfSelection(
@@ -45,31 +42,32 @@ export function errorsOfSelection(
   archived: ReadonlySet<string>,
   { resources }: DRScenarioSpec,
 ): readonly Complaint[] {
-  const selected = placesOf(manifest.objects.map(({ key }) => key));
-  const wanted = placesOf((manifest.dangling ?? []).map(({ to }) => to));
-  const others = placesOf([...archived]);
+  const selected = nameKeys(manifest.objects.map(({ key }) => key));
+  const referenced = nameKeys((manifest.dangling ?? []).map(({ to }) => to));
+  const others = nameKeys([...archived]);
   return readResults(results).errors.filter((error) => {
-    // Of no object: of a whole kind, or of the backup.
-    if (error.name === undefined) return error.namespace === undefined || isNamed(error.namespace);
-    const place = placeOf(error);
-    if (selected.has(place) || wanted.has(place)) return true;
-    if (others.has(place)) return false;
-    return error.namespace === undefined ? mayServe(error.resource) : isNamed(error.namespace);
+    // The error is about a whole kind or the backup itself.
+    if (error.name === undefined)
+      return error.namespace === undefined || isSelectedNamespace(error.namespace);
+    const id = nameKey(error);
+    if (selected.has(id) || referenced.has(id)) return true;
+    if (others.has(id)) return false;
+    return error.namespace === undefined ? mayServe(error.resource) : isSelectedNamespace(error.namespace);
   });
-  function isNamed(namespace: string): boolean {
+  function isSelectedNamespace(namespace: string): boolean {
     return resources.namespaces.includes(namespace);
   }
 }
 
-type PlaceOf = { readonly namespace?: string | undefined; readonly name?: string | undefined };
+type NamespacedName = { readonly namespace?: string | undefined; readonly name?: string | undefined };
 
-/** By name and place: errors name the plural of a kind, which only a cluster can translate. */
-const placeOf = ({ namespace, name }: PlaceOf): string => `${namespace ?? ''}/${name ?? ''}`;
+/** Ignores the kind, because errors use plural resource names, which only a cluster can map to kinds. */
+const nameKey = ({ namespace, name }: NamespacedName): string => `${namespace ?? ''}/${name ?? ''}`;
 
-const placesOf = (keys: readonly string[]): ReadonlySet<string> =>
-  new Set(keys.flatMap((key) => parseRefKey(key) ?? []).map(placeOf));
+const nameKeys = (keys: readonly string[]): ReadonlySet<string> =>
+  new Set(keys.flatMap((key) => parseRefKey(key) ?? []).map(nameKey));
 
-/** Of a cluster-scoped kind whose objects belong to a selection without being referred to. */
+/** Whether the resource may be a cluster-scoped kind whose objects are selected without being referenced. */
 function mayServe(resource: string | undefined): boolean {
   if (resource === undefined) return true;
   return CLUSTER_WIDE_SERVING_KINDS.some((kind) => {

@@ -1,8 +1,4 @@
-/**
- * From a Backup that Velero was asked for to a published point: follows it to
- * its end, and publishes a manifest of what is in the archive when nothing of
- * the point is missing from it.
- */
+/** Waits for a requested Backup to finish, and publishes its manifest if the recovery point is complete. */
 import { numberAt } from '../../../api/fields.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, fromRfc3339, type Millis } from '../../../domain/time.ts';
@@ -40,9 +36,9 @@ export interface VeleroDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: VeleroSettings;
-  /** Names of points this process is making: never collected as half-written. */
+  /** The points that this process is capturing. They are never garbage collected as incomplete. */
   readonly busy: Set<string>;
-  /** What is known of the points in the store. */
+  /** The cache of the manifests in the store. */
   readonly manifests: Known;
   /** Uid of the objective cluster, when known: recorded in every point. */
   readonly objective?: string | undefined;
@@ -50,9 +46,9 @@ export interface VeleroDeps {
 
 export interface Run {
   readonly requested: Requested;
-  /** Of a recovery region that cannot be asked, of APIs that nobody can see, and of hooks that failed and may. */
+  /** Warnings about an unreachable recovery region, undiscoverable APIs and tolerated hook failures. */
   readonly warnings: readonly string[];
-  /** The source as it was just before a new Backup was asked for. */
+  /** The state of the source just before the Backup was requested. */
   readonly live: Collection;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
@@ -82,23 +78,26 @@ async function publishEnded(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { name } = run.requested;
-  const what = `Velero backup ${name}`;
+  const subject = `Velero backup ${name}`;
   const { store } = deps;
   if (stage.kind === 'failed') {
     const reason = await withLog(stage.reason, logKey(name), store, signal);
-    return { kind: 'incomplete', messages: [`${what} failed: ${reason}`] };
+    return { kind: 'incomplete', messages: [`${subject} failed: ${reason}`] };
   }
   const archive = await store.get(archiveKey(name), signal);
   if (archive === undefined) throw notInStore(name, store);
   const volumeInfo = await extra(store, name, 'volumeinfo.json.gz', signal);
   const capturedAt = fromRfc3339(run.requested.capturedAt);
   if (capturedAt === undefined)
-    return { kind: 'incomplete', messages: [`${what} does not say from when it is; it is made anew`] };
+    return {
+      kind: 'incomplete',
+      messages: [`${subject} has no valid capture time; a new backup will be created`],
+    };
   const { live, warnings } = run;
   const newest = await newestPoint(store, run.scenario, deps.manifests, deps.log, signal);
   const { objective } = deps;
-  const seen = { before: newest?.manifest, isHealthy: run.isSourceHealthy, capturedAt };
-  const contents = { ...seen, name, archive, volumeInfo, live, warnings, objective };
+  const context = { before: newest?.manifest, isHealthy: run.isSourceHealthy, capturedAt };
+  const contents = { ...context, name, archive, volumeInfo, live, warnings, objective };
   const assembled = await assemble(contents, run.scenario, run.spec, deps.clock, signal).catch(damaged);
   if (assembled.kind !== 'assembled') return assembled;
   const results = await extra(store, name, 'results.gz', signal);
@@ -106,21 +105,24 @@ async function publishEnded(
   const problems = await problemsOf(assembled, run, { volumeInfo, results }, deps, signal);
   const [first, ...others] = problems;
   if (first !== undefined) {
-    const said = problems.join('; ');
-    const told = isPartial ? await toldByLog(said, logKey(name), store, signal) : undefined;
-    return { kind: 'incomplete', messages: [told === undefined ? first : `${first}; ${told}`, ...others] };
+    const reported = problems.join('; ');
+    const logErrors = isPartial ? await toldByLog(reported, logKey(name), store, signal) : undefined;
+    return {
+      kind: 'incomplete',
+      messages: [logErrors === undefined ? first : `${first}; ${logErrors}`, ...others],
+    };
   }
-  const whole = isPartial
+  const complete = isPartial
     ? withErrors(assembled.manifest, results, numberAt(object, 'status', 'errors'))
     : assembled.manifest;
   const sequence = await sequenceOfNext(store, run.scenario, deps.manifests, deps.log, signal);
-  const manifest = { ...whole, sequence };
+  const manifest = { ...complete, sequence };
   const body = Buffer.from(`${JSON.stringify(manifest)}\n`);
   await store.put(manifestKey(name), body, signal);
   return { kind: 'captured', point: { manifest, digest: pointDigest(body) } };
 }
 
-/** A sentence for whatever belongs to the point and is not in the backup. */
+/** Returns a message for each object or volume that belongs to the point and is missing from the backup. */
 async function problemsOf(
   { manifest, archived }: Extract<Assembled, { kind: 'assembled' }>,
   run: Run,
@@ -136,10 +138,10 @@ async function problemsOf(
   const objectOf = (claim: string) => live.included.get(claim)?.object;
   const { volumes = [] } = manifest;
   const unmet = unmetRequests(volumes, spec, objectOf);
-  const without = leftOut(volumes, spec, objectOf);
-  if (unmet.length > 0 || without.length === 0) return [...missing, ...unmet];
+  const omitted = leftOut(volumes, spec, objectOf);
+  if (unmet.length > 0 || omitted.length === 0) return [...missing, ...unmet];
   const newest = await newestPoint(store, scenario, manifests, log, signal);
-  return [...missing, ...dataLost(without, copiedBefore(newest?.manifest, spec))];
+  return [...missing, ...dataLost(omitted, copiedBefore(newest?.manifest, spec))];
 }
 
 function damaged(error: unknown): Exclude<Assembled, { kind: 'assembled' }> | CaptureIncomplete {
@@ -151,7 +153,7 @@ type CaptureIncomplete = Extract<CaptureResult, { kind: 'incomplete' }>;
 function notInStore(name: string, store: Store): VeleroProblem {
   return new VeleroProblem(
     'LocationMismatch',
-    `Velero says that backup ${name} is complete, but it is not in ${store.location}: the BackupStorageLocation is on another server than replication.store.s3, make them one`,
+    `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
   );
 }
 
@@ -165,8 +167,8 @@ export async function follow(
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = deps.settings;
   const snapshots = snapshotPatience(volumes);
-  const patience = enough === undefined ? { snapshots } : { snapshots, queued, enough };
-  return untilEnded({ cluster: source, type, namespace, name }, patience, deps, signal);
+  const waitOptions = enough === undefined ? { snapshots } : { snapshots, queued, enough };
+  return untilEnded({ cluster: source, type, namespace, name }, waitOptions, deps, signal);
 }
 
 interface FollowOptions {

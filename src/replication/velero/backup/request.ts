@@ -1,6 +1,6 @@
 /**
- * This file asks Velero for a backup, or finds the one that was asked for before: an operator
- * that was restarted goes on with it, and while no server runs the requests do not pile up.
+ * Requests a Velero backup, or adopts a pending one. This lets a restarted operator resume a backup, and prevents
+ * requests from piling up while the Velero server is down.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -15,16 +15,16 @@ import { stageOf } from '../stage.ts';
 import { type BackupRequest, backupFor, isSameRequest } from './backup-request.ts';
 
 /**
- * Velero finds the snapshots of a backup by a label with its name, but not by one that had to be shortened:
- * it would leave out their data without a word. A counter must fit in as well.
+ * Velero finds a backup's snapshots by a label with the backup's name. If the name is too long for a label, it
+ * silently omits their data. The limit leaves room for a counter suffix.
  */
-const NAME_LIMIT = 60;
+const MAX_NAME_LENGTH = 60;
 
 export interface Requested {
   readonly name: string;
-  /** The time is in RFC 3339: nothing older is missing from it. */
+  /** RFC 3339. The backup contains every change before this time. */
   readonly capturedAt: string;
-  /** It was asked for by an earlier run, which saw an older source. */
+  /** An earlier capture requested the backup, based on an older state of the source. */
   readonly isAdopted: boolean;
 }
 
@@ -38,18 +38,17 @@ export async function requestBackup(
 ): Promise<Requested> {
   const pending = await pendingBackup(request, source, store, signal);
   if (pending !== undefined) return renewed(pending, request, source, signal);
-  const desired = pointName(request.scenario, request.capturedAt, NAME_LIMIT);
+  const desired = pointName(request.scenario, request.capturedAt, MAX_NAME_LENGTH);
   const name = await freeName(store, desired, new Set(), signal);
-  // Whatever a crash leaves in the bucket under this name is known to be ours.
+  // The ownership marker identifies any files that a crash leaves under this name.
   await claimName(store, name, claimBody(request.capturedAt, owner), signal);
   await source.create(backupFor({ ...request, name }), signal);
   return { name, capturedAt: request.capturedAt, isAdopted: false };
 }
 
 /**
- * Finds the newest one for the same request that is not ended, or well ended and not
- * published; none that is older than a point: that would be made of what a prune
- * has unpublished and could not delete yet, and be taken for the present.
+ * Finds the newest Backup for the same request that is still running, or completed but unpublished. Backups older
+ * than a published point are ignored: pruning may have unpublished them, and their stale content would pass as current.
  */
 async function pendingBackup(
   request: Omit<BackupRequest, 'name'>,
@@ -64,29 +63,29 @@ async function pendingBackup(
   const wanted = backupFor({ ...request, name: 'any' });
   const newestFirst = items
     .filter((item) => isMarked(item, request.scenario, 'Point'))
-    .toSorted((a, b) => (ageOf(a) < ageOf(b) ? 1 : -1));
+    .toSorted((a, b) => (sortKey(a) < sortKey(b) ? 1 : -1));
   const deletions = await veleroType(source, 'DeleteBackupRequest', signal);
   for (const candidate of newestFirst) {
     const { name } = candidate.metadata;
     if ((await store.get(manifestKey(name), signal)) !== undefined) return undefined;
     if (!isSameRequest(candidate, wanted)) continue;
     if (['failed', 'partially-failed'].includes(stageOf(candidate).kind)) continue;
-    // One that was found to be of no use is still there while Velero has not deleted it.
+    // A discarded backup remains visible until Velero has processed its DeleteBackupRequest.
     if ((await source.get(deletions, { namespace, name }, signal)) === undefined) return candidate;
   }
   return undefined;
 }
 
 /**
- * This is the time by the clock of the source, which is one: that of an operator may have been
- * ahead when it asked. It sorts as text.
+ * Returns a text sort key based on the source cluster's clock. The operator's clock is only a tie-breaker, because it
+ * may have been ahead when the backup was requested.
  */
-const ageOf = (backup: KubeObject): string =>
+const sortKey = (backup: KubeObject): string =>
   `${backup.metadata.creationTimestamp ?? ''} ${instantOf(backup)}`;
 
 const instantOf = ({ metadata }: KubeObject): string => metadata.annotations?.[INSTANT_ANNOTATION] ?? '';
 
-/** One that nobody has begun is as good as new: it will hold what is there now. */
+/** A backup that Velero has not started will contain the current state, so its capture time is updated. */
 async function renewed(
   pending: KubeObject,
   { capturedAt }: Pick<BackupRequest, 'capturedAt'>,
@@ -101,7 +100,7 @@ async function renewed(
     await source.replace({ ...pending, metadata }, signal);
     return { name, capturedAt, isAdopted: false };
   } catch (error) {
-    // It was taken up in this very moment.
+    // Velero has just started the backup.
     if (error instanceof KubeError && error.code === 'Conflict') return old;
     throw error;
   }

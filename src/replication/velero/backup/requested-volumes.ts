@@ -1,4 +1,4 @@
-/** This file checks what a scenario requires for the data of its volumes: before Velero is asked, and in what came of it. */
+/** Checks a scenario's volume replication settings, before the backup is requested and against its result. */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -9,7 +9,7 @@ import { VeleroProblem } from '../problem.ts';
 import { type SnapshotClass, wantsData } from './backup-request.ts';
 
 /**
- * @returns undefined when the choice is Velero's, or no data is wanted
+ * @returns undefined if Velero chooses the class, or volume data is excluded
  * @throws VeleroProblem 'ClassMissing', KubeError
  */
 export async function requestedClass(
@@ -28,9 +28,8 @@ export async function requestedClass(
 }
 
 /**
- * Returns a sentence for each claim with data that is not copied the way that was asked for by
- * name. It is pure.
- * @param objectOf of the claim, by refKey
+ * Returns a message for each bound PVC that was not copied with the explicitly configured strategy. Pure.
+ * @param objectOf looks up a PVC by refKey
  */
 export function unmetRequests(
   volumes: readonly PointVolume[],
@@ -41,13 +40,14 @@ export function unmetRequests(
   if (requested === 'Auto' || requested === 'Exclude') return [];
   return volumes
     .filter(({ claim, strategy }) => strategy !== requested && volumeNameOf(objectOf(claim)) !== undefined)
-    .map(({ claim, reason }) => `${claim} is to be copied by ${requested}: ${reason}`);
+    .map(
+      ({ claim, reason }) => `${claim} was not copied with the configured strategy ${requested}: ${reason}`,
+    );
 }
 
 /**
- * Returns the claims that have data, and of which it is not in the point though the user has
- * not said so. It is pure.
- * @param objectOf of the claim, by refKey
+ * Returns the bound PVCs whose data is missing from the point although the scenario does not exclude it. Pure.
+ * @param objectOf looks up a PVC by refKey
  */
 export function leftOut(
   volumes: readonly PointVolume[],
@@ -61,15 +61,15 @@ export function leftOut(
 }
 
 /**
- * Returns a sentence for each claim whose data is left out now, and the newest point has: the
- * native engine refuses the same (see chooseStrategy). It is pure.
- * @param copied refKeys of those of the newest point
+ * Returns a message for each PVC whose data is in the newest point but missing from this one. The native engine
+ * refuses this too (see chooseStrategy). Pure.
+ * @param copied the refKeys of the PVCs whose data is in the newest point
  */
-export function dataLost(without: readonly PointVolume[], copied: ReadonlySet<string>): readonly string[] {
-  return without
+export function dataLost(omitted: readonly PointVolume[], copied: ReadonlySet<string>): readonly string[] {
+  return omitted
     .filter(({ claim }) => copied.has(claim))
     .map(
       ({ claim, reason }) =>
-        `${claim}: the newest recovery point has its data, and this one would not: ${reason}; mend that, or set spec.replication.volumes.strategy: Exclude until the next point is there, if its data is not to be copied any more`,
+        `${claim}: the newest recovery point has its data, and this one would not: ${reason}; fix the cause, or, to stop replicating its data, set spec.replication.volumes.strategy: Exclude until the next point is captured`,
     );
 }

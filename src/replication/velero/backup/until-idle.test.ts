@@ -18,7 +18,7 @@ const type = {
 
 const scenario = { namespace: 'dr', name: 'shop', uid: 'u1' };
 
-/** @param phases of the backups that are there, at any time */
+/** @param phases returns the current phases of the existing backups */
 function waiting(phases: () => readonly string[], labels: Readonly<Record<string, string>> = {}) {
   const clock = manualClock();
   let state = 'waiting';
@@ -47,7 +47,7 @@ function waiting(phases: () => readonly string[], labels: Readonly<Record<string
 }
 
 test.each(['', 'New', 'Queued', 'ReadyToStart', 'InProgress'])(
-  'a backup that is "%s" is waited for, and no longer',
+  'waits until a backup in phase "%s" has finished',
   async (phase) => {
     let phases = ['Completed', phase];
     const { clock, end, state } = waiting(() => phases);
@@ -63,7 +63,7 @@ test.each(['', 'New', 'Queued', 'ReadyToStart', 'InProgress'])(
 );
 
 test.each(['WaitingForPluginOperations', 'PartiallyFailed', 'Failed', 'Deleting'])(
-  'a backup that is %s keeps nobody waiting',
+  'does not wait for a backup in phase %s',
   async (phase) => {
     const { end, state } = waiting(() => [phase]);
     await end;
@@ -71,15 +71,15 @@ test.each(['WaitingForPluginOperations', 'PartiallyFailed', 'Failed', 'Deleting'
   },
 );
 
-test('a backup of the scenario itself keeps nobody waiting', async () => {
+test("does not wait for the scenario's own backup", async () => {
   const { end, state } = waiting(() => ['Queued'], { [SCENARIO_LABEL]: scenarioLabel(scenario) });
   await end;
   expect(state()).toBe('idle');
 });
 
-test('a Velero that is busy for an hour is told of with the backup it is at', async () => {
+test('fails after an hour, naming the backup in progress', async () => {
   const { clock, end, state } = waiting(() => ['InProgress']);
   await clock.advance(minutes(61));
   await end;
-  expect(state()).toMatch(/eu-west has been busy with other backups for 60 minutes, now with velero\/b0/);
+  expect(state()).toMatch(/eu-west has been busy with other backups for 60 minutes, currently velero\/b0/);
 });

@@ -1,7 +1,6 @@
 /**
- * Waits for Velero's turn before an application is frozen. Velero makes one
- * backup at a time, and what hooks have frozen would wait with ours for those
- * of others.
+ * Waits until Velero is idle before hooks freeze an application. Velero runs one backup at a time, so the application
+ * would otherwise stay frozen while other backups run.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
@@ -12,13 +11,13 @@ import { veleroType } from '../location.ts';
 import { VeleroProblem } from '../problem.ts';
 import { QUEUED, stageOf } from '../stage.ts';
 
-const PAUSE = seconds(1);
-/** For so long a frozen application waits when others were faster after all. */
+const POLL_INTERVAL = seconds(1);
+/** How long a frozen application may wait if another backup gets into the queue first. */
 export const FROZEN_IN_QUEUE = minutes(1);
 
 /**
- * @param namespace of Velero
- * @param scenario whose own backups are not waited for: one that is pending is taken over, or made anew
+ * @param namespace Velero's namespace
+ * @param scenario its own backups are ignored, because a pending one is adopted or replaced
  * @throws VeleroProblem 'Stalled' when it is busy for an hour, KubeError
  */
 export async function untilIdle(
@@ -32,21 +31,21 @@ export async function untilIdle(
   const since = clock.tick();
   for (;;) {
     const { items } = await cluster.list(type, { namespace }, signal);
-    const [first] = items.filter((backup) => isAhead(backup) && !isOf(scenario, backup));
+    const [first] = items.filter((backup) => isAhead(backup) && !belongsTo(scenario, backup));
     if (first === undefined) return;
     if (between(since, clock.tick()) >= QUEUED)
       throw new VeleroProblem(
         'Stalled',
-        `Velero in ${cluster.name} has been busy with other backups for ${QUEUED / 60_000} minutes, now with ${namespace}/${first.metadata.name}: nothing is frozen for a backup that would have to wait`,
+        `Velero in ${cluster.name} has been busy with other backups for ${QUEUED / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
       );
-    await clock.sleep(PAUSE, signal);
+    await clock.sleep(POLL_INTERVAL, signal);
   }
 }
 
-const isOf = (scenario: ScenarioIdentity, { metadata }: KubeObject): boolean =>
+const belongsTo = (scenario: ScenarioIdentity, { metadata }: KubeObject): boolean =>
   metadata.labels?.[SCENARIO_LABEL] === scenarioLabel(scenario);
 
-/** Volumes that are on their way are nothing that the next backup waits for. */
+/** A backup that is only uploading volume data does not block the next one. */
 function isAhead(backup: KubeObject): boolean {
   const stage = stageOf(backup);
   if (stage.kind === 'running') return stage.part === 'objects';

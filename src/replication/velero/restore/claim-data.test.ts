@@ -33,7 +33,7 @@ async function storeWith(objects: readonly KubeObject[]): Promise<Store> {
   };
 }
 
-test('Velero makes the claims of its data mover alone', () => {
+test('Velero creates only the PVCs that its data mover populates', () => {
   const snapshot = { driver: 'd', handle: 'h', name: 'n' };
   const volumes = [
     { claim: 'PersistentVolumeClaim/shop/a', strategy: 'SnapshotHandle' as const, reason: '', snapshot },
@@ -48,7 +48,7 @@ test('Velero makes the claims of its data mover alone', () => {
   expect(claimsOfNoMover({}).size).toBe(0);
 });
 
-test('a claim keeps what Velero finds its upload by, and nothing else of what was left out', () => {
+test('a PVC regains only the UID and annotation that identify its upload', () => {
   const prepared = anObject('PersistentVolumeClaim', 'shop/data');
 
   expect(withUpload(claim, prepared).metadata).toEqual({
@@ -61,7 +61,7 @@ test('a claim keeps what Velero finds its upload by, and nothing else of what wa
   expect(withUpload(plain, prepared)).toBe(prepared);
 });
 
-test('uploads come along as they are, with where their data is from when a transform has moved the claim', async () => {
+test('uploads are included unchanged, with the source namespace of a PVC that a transform renamed', async () => {
   const store = await storeWith([upload, { ...upload, metadata: { namespace: 'velero', name: 'upload-2' } }]);
   const moved = { ...claim, metadata: { ...claim.metadata, namespace: 'shop-dr' } };
   const secret = anObject('Secret', 'shop/s');
@@ -76,7 +76,7 @@ test('uploads come along as they are, with where their data is from when a trans
   });
 });
 
-test('what is restored beside moved claims is put where renaming brings it to its place', () => {
+test('objects are archived in the namespace that the mapping turns into their target', () => {
   const data = { uploads: [], sources: new Map([['blue', 'green']]) };
 
   expect(placeIn(data, 'blue')).toBe('green');

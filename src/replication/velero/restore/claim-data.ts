@@ -1,7 +1,6 @@
 /**
- * Which claims Velero puts back with their data, and what it needs for that: the
- * record of the upload by its data mover, tied to the claim by an annotation.
- * All others the native engine makes, and looks afterwards which volume they have.
+ * Finds the PVCs that Velero restores with their data, and the DataUpload that an annotation links to each of them.
+ * The native engine creates all other PVCs and then checks which volume they are bound to.
  */
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
@@ -13,15 +12,18 @@ import { archiveKey } from '../../points/layout.ts';
 
 const UPLOAD_NAME = 'velero.io/data-upload-name';
 
-const isClaim = ({ apiVersion, kind }: KubeObject): boolean =>
+const isPvc = ({ apiVersion, kind }: KubeObject): boolean =>
   kind === 'PersistentVolumeClaim' && groupOf(apiVersion) === '';
 
-/** Keys of claims that are not Velero's to make: it would have them given any free volume. @param manifest as it reads in the recovery region */
+/**
+ * Returns the keys of the PVCs that Velero must not create, because they would bind to any available volume.
+ * @param manifest after the transforms for the recovery region
+ */
 export function claimsOfNoMover({ volumes = [] }: Pick<PointManifest, 'volumes'>): ReadonlySet<string> {
   return new Set(volumes.flatMap((volume) => (isRestoredByVelero(volume) ? [] : [volume.claim])));
 }
 
-/** Velero finds the upload of a claim, and names its operation, by what is on the claim. */
+/** Keeps the PVC's UID and upload annotation, which Velero uses to find the upload and to name its operation. */
 export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObject {
   const upload = uploadName(captured);
   const { uid } = captured.metadata;
@@ -31,21 +33,21 @@ export function withUpload(captured: KubeObject, prepared: KubeObject): KubeObje
 }
 
 function uploadName(object: KubeObject): string | undefined {
-  return isClaim(object) ? object.metadata.annotations?.[UPLOAD_NAME] : undefined;
+  return isPvc(object) ? object.metadata.annotations?.[UPLOAD_NAME] : undefined;
 }
 
 export interface MovedData {
   readonly uploads: readonly KubeObject[];
   /**
-   * The source's names of namespaces, by those that a transform gave them: a data mover
-   * keeps the data by the namespace it is from, and finds it by no other.
+   * Maps namespaces that a transform renamed to their names in the source. A data mover stores and finds data only
+   * under the source namespace.
    */
   readonly sources: ReadonlyMap<string, string>;
 }
 
 /**
- * The uploads of the claims among `objects`.
- * @param objects as they are to be in the recovery region
+ * Returns the DataUploads of the PVCs among `objects`.
+ * @param objects after the transforms for the recovery region
  * @param point name of the point whose archive holds the uploads
  * @throws StoreError, PointDamagedError
  */
@@ -55,14 +57,14 @@ export async function movedDataOf(
   store: Store,
   signal: AbortSignal,
 ): Promise<MovedData> {
-  const claims = objects.filter((object) => uploadName(object) !== undefined);
-  const archive = claims.length === 0 ? undefined : await store.get(archiveKey(point), signal);
+  const pvcs = objects.filter((object) => uploadName(object) !== undefined);
+  const archive = pvcs.length === 0 ? undefined : await store.get(archiveKey(point), signal);
   if (archive === undefined) return { uploads: [], sources: new Map() };
   const all = [...(await readArchive(archive)).values()].filter(({ kind }) => kind === 'DataUpload');
   const sources = new Map<string, string>();
-  const uploads = claims.flatMap((claim) => {
-    const upload = all.find(({ metadata }) => uploadName(claim)?.endsWith(`/${metadata.name}`));
-    const { namespace } = claim.metadata;
+  const uploads = pvcs.flatMap((pvc) => {
+    const upload = all.find(({ metadata }) => uploadName(pvc)?.endsWith(`/${metadata.name}`));
+    const { namespace } = pvc.metadata;
     const source = textAt(upload, 'spec', 'sourceNamespace');
     if (namespace !== undefined && source !== undefined && source !== namespace)
       sources.set(namespace, source);
@@ -72,12 +74,12 @@ export async function movedDataOf(
 }
 
 /**
- * Where an object is put in a backup of which the restore is told to rename `sources` back.
- * @param namespace it is to be in
+ * Returns an object's namespace in the temporary backup. The Restore's namespaceMapping maps it back.
+ * @param namespace the object's namespace in the target
  */
 export function placeIn({ sources }: MovedData, namespace: string): string {
   const source = sources.get(namespace);
   if (source !== undefined) return source;
-  // Another namespace was called so in the source: left as it is, the object would be put in that one's.
+  // Another namespace had this name in the source. Without a placeholder, its mapping would apply to this object too.
   return [...sources.values()].includes(namespace) ? `${namespace}-itself` : namespace;
 }

@@ -1,8 +1,7 @@
 /**
- * A backup of a few objects of a point, written into the bucket beside the
- * point's own: Velero restores whole backups, filtered by kind and namespace
- * at most, and a unit is neither. Its objects are prepared as for a native
- * restore, so that they are marked as ours from the moment they exist.
+ * Writes a temporary backup with a subset of a recovery point's objects. Velero can filter a restore only by kind and
+ * namespace, which cannot express a unit. The objects are prepared as for a native restore, so they carry Antipode's
+ * ownership labels from the moment they are created.
  */
 import { gzipSync } from 'node:zlib';
 import { fieldsAt, isFields } from '../../../api/fields.ts';
@@ -29,15 +28,15 @@ export interface Derivation {
 }
 
 export interface Derived {
-  /** Of the backup. */
+  /** The Backup object. */
   readonly record: KubeObject;
-  /** As in a Restore's spec: from where an object is in the backup to where it is to be. */
+  /** The Restore's spec.namespaceMapping, from namespaces in the backup to namespaces in the target. */
   readonly namespaceMapping: Readonly<Record<string, string>>;
 }
 
 /**
- * Writes the backup and answers its record. Repeating it writes the same.
- * @param startedAt RFC 3339, for whoever has to remove it should we be killed
+ * Writes the backup and returns its Backup object. Idempotent.
+ * @param startedAt RFC 3339; lets garbage collection remove the backup if this process is killed
  * @throws StoreError, KubeError
  */
 export async function derive(
@@ -48,7 +47,7 @@ export async function derive(
 ): Promise<Derived> {
   const { name, point, scenario } = derivation;
   await store.put(claimKey(name), claimBody(startedAt, scenario), signal);
-  const { archived, namespaceMapping } = await chosen(derivation, store, signal);
+  const { archived, namespaceMapping } = await selectObjects(derivation, store, signal);
   await store.put(archiveKey(name), await writeArchive(archived), signal);
   await copyRecords(point.manifest.name, name, store, signal);
   const original = await recordOf(point.manifest.name, store, signal);
@@ -57,7 +56,7 @@ export async function derive(
   return { record, namespaceMapping };
 }
 
-async function chosen(
+async function selectObjects(
   { point, keys, scenario, target }: Derivation,
   store: Store,
   signal: AbortSignal,
@@ -65,34 +64,34 @@ async function chosen(
   const { manifest } = point;
   const captured = keys.flatMap((key) => point.object(key) ?? []);
   const prepared = captured.map((object) =>
-    withUpload(object, ofSameManagers(prepare(object, [], scenario, manifest).object, object)),
+    withUpload(object, withManagedFields(prepare(object, [], scenario, manifest).object, object)),
   );
   const data = await movedDataOf(captured, manifest.name, store, signal);
   const namespaceMapping: Record<string, string> = {};
   const placed = prepared.map((object) => {
     const { namespace } = object.metadata;
-    const place = namespace && placeIn(data, namespace);
-    if (place === undefined || namespace === undefined || place === namespace) return object;
-    namespaceMapping[place] = namespace;
-    return { ...object, metadata: { ...object.metadata, namespace: place } };
+    const inBackup = namespace && placeIn(data, namespace);
+    if (inBackup === undefined || namespace === undefined || inBackup === namespace) return object;
+    namespaceMapping[inBackup] = namespace;
+    return { ...object, metadata: { ...object.metadata, namespace: inBackup } };
   });
   const archived: ArchivedObject[] = [];
   for (const object of [...placed, ...data.uploads]) {
     const type = await target.typeFor({ group: groupOf(object.apiVersion), kind: object.kind }, signal);
-    // One that the target does not serve Velero complains of, object by object.
+    // If the target does not serve the kind, Velero reports an error for each object.
     archived.push({ object, type: type ?? typeOf(object) });
   }
   return { archived, namespaceMapping };
 }
 
-/** Velero gives the fields of what it restores to those who had them, when the backup says who. */
-function ofSameManagers(object: KubeObject, { metadata: { managedFields } }: KubeObject): KubeObject {
+/** Keeps managedFields, so that Velero restores the original field managers. */
+function withManagedFields(object: KubeObject, { metadata: { managedFields } }: KubeObject): KubeObject {
   return managedFields === undefined
     ? object
     : { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
-/** What Velero noted about volumes and operations; of more than the chosen objects, which does no harm. */
+/** Copies Velero's volume and operation metadata. It covers more than the selected objects, which is harmless. */
 async function copyRecords(from: string, to: string, store: Store, signal: AbortSignal): Promise<void> {
   for (const key of await store.list(`${backupFolder(from)}${from}-`, signal)) {
     const file = key.slice(`${backupFolder(from)}${from}-`.length);
@@ -108,11 +107,11 @@ async function copyRecords(from: string, to: string, store: Store, signal: Abort
 
 async function recordOf(name: string, store: Store, signal: AbortSignal): Promise<unknown> {
   const body = await store.get(backupKey(name), signal);
-  // When it cannot be read, its settings for volumes are lost; everything else of the record is made here.
+  // If it is unreadable, only its volume settings are lost. The rest of the Backup object is built here.
   return body && parseJson(body);
 }
 
-/** Completed, and nothing else: any other phase would be taken for work to do. */
+/** The phase must be Completed, because Velero would process a Backup in any other phase. */
 function derivedRecord({ name, scenario, settings, keys }: Derivation, original: unknown): KubeObject {
   const status = fieldsAt(original, 'status') ?? {};
   const spec = fieldsAt(original, 'spec') ?? {};

@@ -11,7 +11,7 @@ import { noteClaims, unfilled } from './moved-claims.ts';
 const POINT = 'dr-shop-20260102030405';
 const KEY = 'PersistentVolumeClaim/shop/data';
 
-function aClaim(annotations: Readonly<Record<string, string>>, phase = 'Bound', isMovers = true): KubeObject {
+function aPvc(annotations: Readonly<Record<string, string>>, phase = 'Bound', isMovers = true): KubeObject {
   const selector = { matchLabels: { 'velero.io/dynamic-pv-restore': 'shop.data.x' } };
   return {
     ...anObject('PersistentVolumeClaim', 'shop/data', {
@@ -25,28 +25,28 @@ function aClaim(annotations: Readonly<Record<string, string>>, phase = 'Bound', 
 const filled = { 'antipode.dev/data-of': `velero/${POINT}` };
 
 test.each([
-  ['it was filled from this point', aClaim(filled), 'proven'],
-  ['it was filled, and its volume is on the way', aClaim(filled, 'Pending'), 'pending'],
-  ['it is bound, and nobody says that it was filled', aClaim({}), 'pending'],
-  ['it was filled from another point', aClaim({ 'antipode.dev/data-of': 'velero/older' }), 'refuted'],
-  ['it was there before', aClaim({}, 'Bound', false), 'refuted'],
-  ['its volume is lost', aClaim(filled, 'Lost'), 'refuted'],
-  ['it is bound, and was not filled', aClaim({ 'antipode.dev/data-not-moved': 'no route' }), 'refuted'],
+  ['populated from this point', aPvc(filled), 'proven'],
+  ['populated and not yet bound', aPvc(filled, 'Pending'), 'pending'],
+  ['bound without a recorded transfer', aPvc({}), 'pending'],
+  ['populated from another point', aPvc({ 'antipode.dev/data-of': 'velero/older' }), 'refuted'],
+  ['created before the restore', aPvc({}, 'Bound', false), 'refuted'],
+  ['its volume is lost', aPvc(filled, 'Lost'), 'refuted'],
+  ['bound after a failed transfer', aPvc({ 'antipode.dev/data-not-moved': 'no route' }), 'refuted'],
   ['it is gone', undefined, 'pending'],
-])('a claim is classified by what was noted on it: %s', (_, claim, kind) => {
-  expect(classifyMoved(claim, POINT).kind).toBe(kind);
+])('a PVC is classified by its annotations: %s', (_, pvc, kind) => {
+  expect(classifyMoved(pvc, POINT).kind).toBe(kind);
 });
 
-test('a claim that was not filled is told with the reason and what to do', () => {
+test('an unpopulated PVC is reported with the reason and the fix', () => {
   const claims = new Map([
-    [KEY, aClaim({ 'antipode.dev/data-not-moved': 'no route' })],
-    ['PersistentVolumeClaim/shop/other', aClaim(filled)],
+    [KEY, aPvc({ 'antipode.dev/data-not-moved': 'no route' })],
+    ['PersistentVolumeClaim/shop/other', aPvc(filled)],
   ]);
 
   expect([...unfilled(claims)]).toEqual([
     [
       KEY,
-      'its data was not brought back: no route. Delete the PVC and the Pods that use it, so that it is recreated',
+      'its data was not restored: no route. Delete the PVC and the Pods that use it, so that it is recreated',
     ],
   ]);
 });
@@ -60,8 +60,8 @@ const claims = {
   verbs: [],
 };
 
-/** @returns what is noted on a claim once a Restore has ended of which Velero tells `status` */
-async function noted(claim: KubeObject, status: object | undefined): Promise<unknown> {
+/** @returns the annotations set on a PVC after a Restore whose item operation has `status` */
+async function annotationsAfter(pvc: KubeObject, status: object | undefined): Promise<unknown> {
   const restore = waveName(POINT, [KEY]);
   const resourceIdentifier = { Group: '', Resource: claims.resource, Namespace: 'shop', Name: 'data' };
   const file = gzipSync(JSON.stringify([{ spec: { resourceIdentifier }, status }]));
@@ -69,12 +69,12 @@ async function noted(claim: KubeObject, status: object | undefined): Promise<unk
   const target = partialCluster('eu-north', {
     discover: async () => [claims],
     list: async (_type, { labelSelector }) => ({
-      items: labelSelector === `velero.io/restore-name=${restore}` ? [claim] : [],
+      items: labelSelector === `velero.io/restore-name=${restore}` ? [pvc] : [],
       resourceVersion: '1',
     }),
     mergePatch: async (_type, _key, patch) => {
       patches.push(patch);
-      return claim;
+      return pvc;
     },
   });
   const get = async (key: string) =>
@@ -84,14 +84,18 @@ async function noted(claim: KubeObject, status: object | undefined): Promise<unk
 }
 
 test.each([
-  ['was moved', { phase: 'Completed' }, filled],
-  ['was not', { phase: 'Failed', error: 'no route' }, { 'antipode.dev/data-not-moved': 'no route' }],
-  ['is not told of', undefined, { 'antipode.dev/data-not-moved': 'Velero does not say that it was' }],
-])('what Velero says is noted on a claim whose data %s', async (_, status, note) => {
-  expect(await noted(aClaim({}), status)).toEqual([note]);
+  ['completed', { phase: 'Completed' }, filled],
+  ['failed', { phase: 'Failed', error: 'no route' }, { 'antipode.dev/data-not-moved': 'no route' }],
+  [
+    'is not reported',
+    undefined,
+    { 'antipode.dev/data-not-moved': 'Velero did not report a completed data transfer' },
+  ],
+])('a PVC is annotated when its data transfer %s', async (_, status, note) => {
+  expect(await annotationsAfter(aPvc({}), status)).toEqual([note]);
 });
 
-test('a claim that is noted, or that no data mover was to fill, is left alone', async () => {
-  expect(await noted(aClaim(filled), { phase: 'Failed' })).toEqual([]);
-  expect(await noted(aClaim({}, 'Bound', false), { phase: 'Failed' })).toEqual([]);
+test('a PVC that is already annotated, or has no data mover, is not changed', async () => {
+  expect(await annotationsAfter(aPvc(filled), { phase: 'Failed' })).toEqual([]);
+  expect(await annotationsAfter(aPvc({}, 'Bound', false), { phase: 'Failed' })).toEqual([]);
 });

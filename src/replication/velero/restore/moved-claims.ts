@@ -1,10 +1,8 @@
 /**
- * What becomes of the claims that a data mover was to fill, once a Restore has
- * ended. Velero makes such a claim first and has it filled afterwards, and leaves
- * it there, bound or not, when that fails: so the claim itself tells nothing, and
- * only what Velero says of its operation does. That is noted on the claim before
- * the Restore and its files are removed. Nobody deletes a claim here: one that
- * was not filled stands in the way, with its reason, until its owner does.
+ * Records whether a data mover populated each PVC of a finished Restore. Velero creates the PVC first and leaves it in
+ * place, bound or not, if the transfer fails, so only the result of Velero's item operation is reliable. That result
+ * is written to the PVC as an annotation before the Restore and its files are removed. PVCs are never deleted here: an
+ * unpopulated PVC is reported as a conflict, with the reason, until its owner deletes it.
  */
 import { type KubeObject, objectKey, parseRefKey } from '../../../api/object.ts';
 import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../../domain/volumes/evidence.ts';
@@ -20,13 +18,12 @@ import { unpackJson } from '../results/results.ts';
 import { labelValue, pointOfWave, restoreFile } from '../settings.ts';
 
 const RESTORE_LABEL = 'velero.io/restore-name';
-/** Requests under way at once. */
-const PARALLEL = 16;
-const UNKNOWN = 'Velero does not say that it was';
+const MAX_CONCURRENT_REQUESTS = 16;
+const UNKNOWN = 'Velero did not report a completed data transfer';
 
 /**
- * Notes on the claims that a Restore has made whether they were filled.
- * @param restore name of one that has ended, and whose files are there
+ * Annotates the PVCs that a Restore created with the result of their data transfer.
+ * @param restore the name of a finished Restore whose files still exist
  * @throws KubeError, StoreError
  */
 export async function noteClaims(
@@ -39,13 +36,13 @@ export async function noteClaims(
   if (type === undefined) return;
   const labelSelector = `${RESTORE_LABEL}=${labelValue(restore)}`;
   const { items } = await target.list(type, { labelSelector }, signal);
-  const open = items.filter(isOpen);
-  if (open.length === 0) return;
+  const pending = items.filter(isOpen);
+  if (pending.length === 0) return;
   const packed = await store.get(restoreFile(restore, 'itemoperations.json.gz'), signal);
   const operations = packed === undefined ? [] : claimOperations(unpackJson(packed));
-  for (const claim of open) {
+  for (const claim of pending) {
     const { namespace = '', name, uid } = claim.metadata;
-    // Another claim of this name, made since, is refused by its uid.
+    // The UID makes the patch fail if the PVC has been recreated.
     const metadata = { uid, annotations: outcomeOf(claim, operations, restore) };
     await target.mergePatch(type, { namespace, name }, { metadata }, signal);
   }
@@ -57,13 +54,13 @@ function outcomeOf(
   restore: string,
 ): Readonly<Record<string, string>> {
   const key = objectKey(claim);
-  const operation = operations.find((one) => one.claim === key);
+  const operation = operations.find((candidate) => candidate.claim === key);
   return operation?.isCompleted === true
     ? { [DATA_ANNOTATION]: movedNote(pointOfWave(restore)) }
     : { [NOT_MOVED_ANNOTATION]: operation?.error ?? UNKNOWN };
 }
 
-/** Claims of the point among `keys` that a data mover fills and that are there, by refKey. @throws KubeError */
+/** Returns the existing PVCs among `keys` that a data mover populates, by refKey. @throws KubeError */
 export async function movedClaims(
   keys: readonly string[],
   { manifest: { volumes = [] } }: Pick<OpenPoint, 'manifest'>,
@@ -71,17 +68,17 @@ export async function movedClaims(
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
   const moved = volumes.filter((volume) => isRestoredByVelero(volume) && keys.includes(volume.claim));
-  const found = await inParallel(moved, PARALLEL, async ({ claim: key }) => {
+  const existing = await inParallel(moved, MAX_CONCURRENT_REQUESTS, async ({ claim: key }) => {
     const { namespace = '', name = '' } = parseRefKey(key) ?? {};
     const claim = await getOne(target, CLAIM, { namespace, name }, signal);
     return claim === undefined ? [] : [[key, claim] as const];
   });
-  return new Map(found.flat());
+  return new Map(existing.flat());
 }
 
-/** Why, by refKey, of those that are known to have no data. */
-export function unfilled(claims: ReadonlyMap<string, KubeObject>): ReadonlyMap<string, string> {
-  const failed = [...claims].flatMap(([key, claim]) => {
+/** Returns the failure reason of each PVC that is known to have no data, by refKey. */
+export function unfilled(pvcs: ReadonlyMap<string, KubeObject>): ReadonlyMap<string, string> {
+  const failed = [...pvcs].flatMap(([key, claim]) => {
     const why = notFilled(claim);
     return why === undefined ? [] : [[key, why] as const];
   });

@@ -29,25 +29,25 @@ async function ended(stage: End, files: Readonly<Record<string, object | string>
 const log = 'time="2026-01-02T03:04:05Z" level=error msg="no such bucket"\n';
 const list = (action: string) => ({ 'apps/v1/Deployment': [`shop/web(${action})`] });
 
-test('a restore that failed is told for each object, with the last errors of its log', async () => {
+test('a failed restore is reported for each object, with the last errors in its log', async () => {
   const { failed } = await ended({ kind: 'failed', reason: 'cannot read the backup' }, { 'logs.gz': log });
 
   expect(failed.get(WEB)).toBe(
-    'Velero restore r failed: cannot read the backup; the last errors of its log: no such bucket',
+    'Velero restore r failed: cannot read the backup; last errors in its log: no such bucket',
   );
 });
 
-test('an object that failed without a word is told with what the log says', async () => {
+test('an object that failed without a message is reported with the errors in the log', async () => {
   const files = { 'logs.gz': log, 'resource-list.json.gz': list('failed') };
 
   const { failed } = await ended({ kind: 'partially-failed' }, files);
 
   expect(failed.get(WEB)).toBe(
-    'Velero could not restore it: it gives no reason; the last errors of its log: no such bucket',
+    'Velero could not restore it: no reason given; last errors in its log: no such bucket',
   );
 });
 
-test('what Velero warns of, and errors of no object, are told; what is there already is not', async () => {
+test('warnings and errors without an object are reported, except for objects that already exist', async () => {
   const namespaces = {
     shop: [
       'error restoring deployments.apps/shop/web: odd',
@@ -66,7 +66,7 @@ test('what Velero warns of, and errors of no object, are told; what is there alr
   ]);
 });
 
-test('a warning is on the object that it is about, and one about none on the first', () => {
+test('a warning is attached to its object, or to the first object if it names none', () => {
   const applied = (name: string, note?: string): ApplyOutcome => ({
     kind: 'applied',
     object: anObject('ConfigMap', `shop/${name}`),

@@ -1,4 +1,4 @@
-/** What became of the objects of a Restore that has ended, in Velero's words. */
+/** Reads Velero's results for the objects of a finished Restore. */
 import { parseRefKey } from '../../../api/object.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Store } from '../../../store/store.ts';
@@ -14,16 +14,16 @@ import { restoreFile } from '../settings.ts';
 import type { End } from '../stage.ts';
 
 export interface RestoreOutcome {
-  /** By refKey, of those objects that Velero could not restore. */
+  /** The error for each object that Velero could not restore, by refKey. */
   readonly failed: ReadonlyMap<string, string>;
-  /** What else it complains of. */
+  /** Velero's warnings, and its errors that name no object. */
   readonly warnings: readonly Complaint[];
 }
 
-/** What is there already is brought to the state of the point afterwards, by our own apply. */
-const SETTLED = /already exists/;
+/** This warning is ignored, because Antipode applies the point's state to existing objects afterwards. */
+const ALREADY_EXISTS = /already exists/;
 
-/** @param keys of the objects that were to be restored. @throws StoreError */
+/** @param keys the objects that the Restore should have created. @throws StoreError */
 export async function outcome(
   restore: string,
   keys: readonly string[],
@@ -47,21 +47,20 @@ export async function outcome(
   const restored = readRestored(list);
   const failed = new Map<string, string>();
   for (const key of keys) {
-    const said = failureOf(key, restored.get(key), errors);
-    if (said === undefined) continue;
-    const text = said.length === 0 ? await explained('it gives no reason') : said.join('; ');
+    const messages = failureOf(key, restored.get(key), errors);
+    if (messages === undefined) continue;
+    const text = messages.length === 0 ? await explained('no reason given') : messages.join('; ');
     failed.set(key, `Velero could not restore it: ${text}`);
   }
   const others = [...errors.filter(({ name }) => name === undefined), ...warnings];
-  const told = others.filter(({ text }) => !SETTLED.test(text));
-  for (const { text } of told) log.warn({ restore, text }, 'Velero warns');
-  return { failed, warnings: told };
+  const reported = others.filter(({ text }) => !ALREADY_EXISTS.test(text));
+  for (const { text } of reported) log.warn({ restore, text }, 'Velero restore warning');
+  return { failed, warnings: reported };
 }
 
 /**
- * Undefined when it went well, or when Velero says nothing of it; empty when it
- * failed without a word. By name and place: its errors name the plural, which
- * only a cluster can translate.
+ * Returns the errors for an object: undefined if it was restored or is not mentioned, and an empty list if it failed
+ * without a message. Errors are matched by namespace and name, because only a cluster can map their plural to a kind.
  */
 function failureOf(
   key: string,
@@ -70,7 +69,7 @@ function failureOf(
 ): readonly string[] | undefined {
   if (action === 'created' || action === 'updated') return undefined;
   const ref = parseRefKey(key);
-  const said = errors.filter((one) => one.name === ref?.name && one.namespace === ref?.namespace);
-  if (said.length > 0) return [...new Set(said.map(({ text }) => text))];
+  const messages = errors.filter((error) => error.name === ref?.name && error.namespace === ref?.namespace);
+  if (messages.length > 0) return [...new Set(messages.map(({ text }) => text))];
   return action === 'failed' ? [] : undefined;
 }

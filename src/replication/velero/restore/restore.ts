@@ -1,9 +1,7 @@
 /**
- * This file restores objects through Velero, and does by our own apply what Velero leaves
- * undone: Velero drops owner references, restores nothing over what exists, and skips what it
- * thinks needs no restore. So Velero makes what is absent, and everything is then brought to
- * the state of the point as the native engine does, which changes nothing where it is right
- * already.
+ * Restores objects through Velero, then applies them as the native engine does. Velero drops owner references, never
+ * overwrites existing objects and skips some others. So Velero creates the missing objects, and the native apply brings
+ * all of them to the state of the point, changing nothing that is already correct.
  */
 
 import type { KubeObject } from '../../../api/object.ts';
@@ -22,7 +20,7 @@ import { createWaves, type Waves } from './waves.ts';
 
 export interface RestoreDeps extends WaveDeps {
   readonly native: Pick<Engine, 'restore'>;
-  /** They are by point and target; those who restore the same point at the same time share a Restore. */
+  /** Keyed by point and target. Concurrent restores of the same point share one Restore. */
   readonly waves: Map<string, Waves<WaveAnswer>>;
 }
 
@@ -36,20 +34,19 @@ export async function restore(
   options: RestoreOptions,
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[]> {
-  const own = claimsOfNoMover(point.manifest);
-  const claims = keys.filter((key) => own.has(key));
-  // Claims come before what uses them: for a StatefulSet that Velero brings back its controller would make
-  // them, empty.
-  const made =
-    claims.length === 0 ? [] : await deps.native.restore(point, claims, scenario, target, options, signal);
-  if (made.some(({ kind }) => kind !== 'applied')) return made;
+  const nativePvcs = claimsOfNoMover(point.manifest);
+  const pvcs = keys.filter((key) => nativePvcs.has(key));
+  // PVCs come first. Otherwise the controller of a restored StatefulSet would create them empty.
+  const created =
+    pvcs.length === 0 ? [] : await deps.native.restore(point, pvcs, scenario, target, options, signal);
+  if (created.some(({ kind }) => kind !== 'applied')) return created;
   const [first = ''] = keys;
   const plain = keys.filter((key) => !needsDecision(point.object(key), point));
   const answer = await wavesFor(deps, point, scenario, target).join(plain, signal).catch(problemAsAnswer);
   if (answer.kind === 'unfinished') return [{ kind: 'blocked', key: first, message: answer.message }];
   const failedAt = keys.findIndex((key) => answer.failed.has(key));
-  const fine = failedAt < 0 ? keys : keys.slice(0, failedAt);
-  const applied = await deps.native.restore(point, fine, scenario, target, options, signal);
+  const succeeded = failedAt < 0 ? keys : keys.slice(0, failedAt);
+  const applied = await deps.native.restore(point, succeeded, scenario, target, options, signal);
   const outcomes = withWarnings(applied, answer.warnings);
   const failedKey = keys[failedAt];
   const isStopped = outcomes.some(({ kind }) => kind !== 'applied');
@@ -58,50 +55,53 @@ export async function restore(
 }
 
 /**
- * Tells whether an object may not be made as it is in the point: an operator makes it, or the
- * cluster has another default.
+ * Whether the object may need changes before it is created: an operator manages it, or it is marked as a default and
+ * the cluster may have another.
  */
 const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolean =>
   object !== undefined && (operatedFor(object, point) !== undefined || isDefault(object));
 
-/** So many warnings are told of one object, or of none: more is noise. */
-const TOLD = 3;
+/** Limits the warnings reported per object. */
+const MAX_WARNINGS_PER_OBJECT = 3;
 
 /**
- * Puts Velero's warnings on the objects that they are about, by name and place; those about no
- * object go on the first of the namespace, or of all. It is pure.
+ * Attaches Velero's warnings to their objects, by namespace and name. A warning that names no object goes to the first
+ * object of its namespace, or to the first of all. Pure.
  */
 export function withWarnings(
   outcomes: readonly ApplyOutcome[],
   warnings: readonly Complaint[],
 ): readonly ApplyOutcome[] {
-  const told = new Set<Complaint>();
+  const attached = new Set<Complaint>();
   return outcomes.map((outcome) => {
     if (outcome.kind !== 'applied') return outcome;
     const { name, namespace } = outcome.object.metadata;
-    const about = warnings.filter(
-      (one) =>
-        !told.has(one) &&
-        (one.name === undefined
-          ? one.namespace === undefined || one.namespace === namespace
-          : one.name === name && one.namespace === namespace),
+    const relevant = warnings.filter(
+      (warning) =>
+        !attached.has(warning) &&
+        (warning.name === undefined
+          ? warning.namespace === undefined || warning.namespace === namespace
+          : warning.name === name && warning.namespace === namespace),
     );
-    for (const one of about) told.add(one);
-    const texts = [...new Set(about.map(({ text }) => `Velero warns: ${text}`))].slice(0, TOLD);
+    for (const warning of relevant) attached.add(warning);
+    const texts = [...new Set(relevant.map(({ text }) => `Velero warns: ${text}`))].slice(
+      0,
+      MAX_WARNINGS_PER_OBJECT,
+    );
     if (texts.length === 0) return outcome;
     const notes = [...(outcome.note === undefined ? [] : [outcome.note]), ...texts];
     return { ...outcome, note: notes.join('; ') };
   });
 }
 
-/** What the target refuses for good reads so; everything else (quota, webhook, time) may pass. */
-const FINAL = /is invalid|Invalid value|is forbidden: User|no matches for kind/;
+/** Matches permanent rejections by the target. Other failures (quota, webhook, timeout) may be transient. */
+const PERMANENT_ERROR = /is invalid|Invalid value|is forbidden: User|no matches for kind/;
 
 function failure(key: string, cause: string): ApplyOutcome {
-  const remedy = FINAL.test(cause)
-    ? 'that cluster does not accept it as it was captured: exclude it, or make the clusters alike'
-    : 'it is tried again';
-  const kind = FINAL.test(cause) ? 'refused' : 'blocked';
+  const remedy = PERMANENT_ERROR.test(cause)
+    ? 'the cluster rejects the object as captured: exclude it, or align the configuration of both clusters'
+    : 'will be retried';
+  const kind = PERMANENT_ERROR.test(cause) ? 'refused' : 'blocked';
   return { kind, key, message: `${key}: ${cause} (${remedy})`, why: { cause, remedy } };
 }
 
@@ -120,11 +120,11 @@ function wavesFor(
   const id = `${target.name} ${target.server} ${point.digest}`;
   const known = deps.waves.get(id);
   if (known !== undefined) return known;
-  const made = createWaves<WaveAnswer>(deps.clock, (keys, signal) =>
+  const created = createWaves<WaveAnswer>(deps.clock, (keys, signal) =>
     runWave(keys, { point, scenario, target }, deps, signal),
   );
-  // Only restores of one point are made together, and few run at once.
+  // Only restores of the same point are batched, and few run concurrently, so one entry is enough.
   deps.waves.clear();
-  deps.waves.set(id, made);
-  return made;
+  deps.waves.set(id, created);
+  return created;
 }

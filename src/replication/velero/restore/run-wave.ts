@@ -1,6 +1,6 @@
 /**
- * One Velero Restore of chosen objects of a point: from the objects that are
- * not in the target yet to what Velero says became of each.
+ * Runs one wave: a Velero Restore of the selected objects of a point that are missing from the target. Returns
+ * Velero's result for each object.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/time.ts';
@@ -28,7 +28,7 @@ export interface WaveDeps {
   readonly clock: Clock;
   readonly log: Log;
   readonly settings: VeleroSettings;
-  /** Names of restores this process follows: not to be taken for leftovers. */
+  /** The restores that this process is waiting for. They must not be cleaned up as leftovers. */
   readonly busy: Set<string>;
 }
 
@@ -39,18 +39,18 @@ export interface WaveOf {
 }
 
 export type WaveAnswer =
-  /** By refKey, what Velero could not restore and what it says of it. Objects that are absent here went well, or were not Velero's to make. */
+  /** `failed` has Velero's errors by refKey. Other objects were restored, or were not Velero's to create. */
   | {
       readonly kind: 'ended';
       readonly failed: ReadonlyMap<string, string>;
-      /** What else Velero says, of these objects or of none. */
+      /** Velero's other messages, about these objects or about none. */
       readonly warnings: readonly Complaint[];
     }
-  /** Asked for again, it is found and followed further. */
+  /** The next call finds the Restore and continues to wait for it. */
   | { readonly kind: 'unfinished'; readonly message: string };
 
-/** A step that waits shows how far it is, so a wave is looked at in turns of this length. */
-const TURN = millis(15_000);
+/** A call returns after this time, so that the waiting step can report progress. */
+const MAX_WAIT_PER_CALL = millis(15_000);
 
 /** @throws VeleroProblem, KubeError, StoreError */
 export async function runWave(
@@ -60,39 +60,39 @@ export async function runWave(
   signal: AbortSignal,
 ): Promise<WaveAnswer> {
   const { point, scenario, target } = wave;
-  const claims = await movedClaims(keys, point, target, signal);
-  const isOver = ![...claims.values()].some(isOpen);
+  const pvcs = await movedClaims(keys, point, target, signal);
+  const isOver = ![...pvcs.values()].some(isOpen);
   if (isOver && (await absentOf(keys, point, target, signal)).length === 0) {
-    await tidy(wave, deps, signal);
-    return { kind: 'ended', failed: unfilled(claims), warnings: [] };
+    await cleanUp(wave, deps, signal);
+    return { kind: 'ended', failed: unfilled(pvcs), warnings: [] };
   }
   const { settings, store, clock } = deps;
-  // What is written for a restore Antipode writes itself, and Velero's word on it goes where backups may not.
+  // Read access is enough: Antipode writes the temporary backup, and Velero writes restore results even if ReadOnly.
   await checkLocation(target, settings, 'read', signal);
-  const earlier = await settle(keys, wave, deps, signal);
+  const earlier = await awaitEarlierWaves(keys, wave, deps, signal);
   if (earlier.kind === 'unfinished' || earlier.failed.size > 0) return earlier;
   const absent = await absentOf(keys, point, target, signal);
   if (absent.length === 0)
     return { ...earlier, failed: unfilled(await movedClaims(keys, point, target, signal)) };
   const name = waveName(point.manifest.name, absent);
   const type = await veleroType(target, 'Restore', signal);
-  // One of the same name that Velero is still removing would be taken for the new one.
+  // A Restore of the same name that Velero is still deleting would be mistaken for the new one.
   if ((await target.get(type, { namespace: settings.namespace, name }, signal)) !== undefined)
     return { kind: 'unfinished', message: describeRemoval(name, target) };
   const derivation = { name, point, keys: absent, scenario, settings, target };
   const derived = await derive(derivation, toRfc3339(clock.now()), store, signal);
   await createUnlessThere(derived.record, target, signal);
   await createUnlessThere(restoreRequest(derived, scenario, settings), target, signal);
-  const answer = await follow(name, absent, wave, deps, signal);
+  const answer = await awaitWave(name, absent, wave, deps, signal);
   if (answer.kind === 'unfinished') return answer;
   return { ...answer, warnings: [...earlier.warnings, ...answer.warnings] };
 }
 
 /**
- * Nothing is Velero's to do: an operator that was killed may have had it all done,
- * and after a failover no prune of the pair comes soon that would clean up.
+ * Cleans up when there is nothing to restore. A killed operator may have left a finished Restore, and after a failover
+ * no pruning runs soon that would remove it.
  */
-async function tidy({ scenario, target }: WaveOf, deps: WaveDeps, signal: AbortSignal): Promise<void> {
+async function cleanUp({ scenario, target }: WaveOf, deps: WaveDeps, signal: AbortSignal): Promise<void> {
   if ((await target.typeFor({ group: GROUP, kind: 'Restore' }, signal)) === undefined) return;
   try {
     await removeOldWaves(scenario, target, deps.busy, deps, signal);
@@ -100,16 +100,16 @@ async function tidy({ scenario, target }: WaveOf, deps: WaveDeps, signal: AbortS
     if (!(error instanceof StoreError)) throw error;
     deps.log.warn(
       { cluster: target.name, problem: error.message },
-      'what is left of restores is removed later',
+      'failed to clean up after restores, will retry later',
     );
   }
 }
 
 /**
- * Ends what earlier calls, or an operator before this one, have begun: Velero
- * would do it first in any case, and it may hold the very objects asked for.
+ * Waits for the Restores that earlier calls or a previous operator started. Velero would run them first anyway, and
+ * they may contain the requested objects.
  */
-async function settle(
+async function awaitEarlierWaves(
   keys: readonly string[],
   wave: WaveOf,
   deps: WaveDeps,
@@ -121,17 +121,17 @@ async function settle(
   const { items } = await target.list(type, { namespace: deps.settings.namespace, labelSelector }, signal);
   const warnings: Complaint[] = [];
   for (const { metadata } of items) {
-    // One that is on its way out has been read already.
+    // The results of a Restore that is being deleted have already been read.
     if (metadata.deletionTimestamp !== undefined) continue;
-    const answer = await follow(metadata.name, keys, wave, deps, signal);
+    const answer = await awaitWave(metadata.name, keys, wave, deps, signal);
     if (answer.kind === 'unfinished' || answer.failed.size > 0) return answer;
     warnings.push(...answer.warnings);
   }
   return { kind: 'ended', failed: new Map(), warnings };
 }
 
-/** Until it ends, and no longer than a turn; what has ended is removed. */
-async function follow(
+/** Waits up to MAX_WAIT_PER_CALL for the Restore, and removes it if it has finished. */
+async function awaitWave(
   name: string,
   keys: readonly string[],
   { point, target }: WaveOf,
@@ -142,32 +142,37 @@ async function follow(
   const followed = { cluster: target, type, namespace: deps.settings.namespace, name };
   deps.busy.add(name);
   try {
-    const { stage } = await untilEnded(followed, { snapshots: minutes(5), atMost: TURN }, deps, signal);
+    const { stage } = await untilEnded(
+      followed,
+      { snapshots: minutes(5), atMost: MAX_WAIT_PER_CALL },
+      deps,
+      signal,
+    );
     if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
     const { failed, warnings } = await outcome(name, keys, stage, deps, signal);
     await removeWave(name, target, deps, signal);
-    const claims = await movedClaims(keys, point, target, signal);
-    return { kind: 'ended', failed: new Map([...failed, ...unfilled(claims)]), warnings };
+    const pvcs = await movedClaims(keys, point, target, signal);
+    return { kind: 'ended', failed: new Map([...failed, ...unfilled(pvcs)]), warnings };
   } finally {
     deps.busy.delete(name);
   }
 }
 
 const describeRemoval = (name: string, { name: cluster }: Cluster): string =>
-  `Velero in ${cluster} has not removed the restore ${name} yet: see that its server runs`;
+  `Velero in ${cluster} has not removed the restore ${name} yet: check that the Velero server is running`;
 
 async function describeWait({ cluster, namespace, name }: Followed, stage: Stage, signal: AbortSignal) {
   if (stage.kind === 'untaken')
-    return `Velero in ${cluster.name} has not taken up restore ${name} yet: it does one at a time; see that its server runs`;
+    return `Velero in ${cluster.name} has not started restore ${name} yet: it runs one restore at a time; check that the Velero server is running`;
   const moves =
     stage.kind === 'running' && stage.part === 'volumes'
       ? await describeMoves({ kind: 'Restore', namespace, name }, cluster, signal)
       : undefined;
-  const said = [describeStage(stage), ...(moves === undefined ? [] : [moves])].join('; ');
-  return `Velero in ${cluster.name} restores: ${said} (restore ${name})`;
+  const progress = [describeStage(stage), ...(moves === undefined ? [] : [moves])].join('; ');
+  return `Velero in ${cluster.name} is restoring: ${progress} (restore ${name})`;
 }
 
-/** Filters would only hide what is in the backup; that is why there is a backup for it. */
+/** The Restore needs no filters, because its backup contains exactly the objects to restore. */
 function restoreRequest(
   { record, namespaceMapping }: Derived,
   scenario: ScenarioIdentity,
@@ -183,7 +188,7 @@ function restoreRequest(
       includeClusterResources: true,
       namespaceMapping,
       itemOperationTimeout: `${ITEM_OPERATION_HOURS}h0m0s`,
-      // What is there already is not touched: it may be somebody else's.
+      // Existing objects are not changed, because Antipode may not own them.
       existingResourcePolicy: 'none',
     },
   };

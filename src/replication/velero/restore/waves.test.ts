@@ -5,7 +5,7 @@ import { createWaves } from './waves.ts';
 
 const { signal } = new AbortController();
 
-test('what is asked for together is restored together, what comes meanwhile in the next wave', async () => {
+test('concurrent requests share a wave, and later ones go into the next', async () => {
   const clock = manualClock();
   const waves: (readonly string[])[] = [];
   const wave = createWaves<number>(clock, async (keys, waveSignal) => {
@@ -26,7 +26,7 @@ test('what is asked for together is restored together, what comes meanwhile in t
   ]);
 });
 
-test('a wave that fails fails for all who asked, and the next one runs', async () => {
+test('a failed wave rejects all of its callers, and the next one runs', async () => {
   const clock = manualClock();
   let runs = 0;
   const wave = createWaves<string>(clock, async () => {
@@ -44,7 +44,7 @@ test('a wave that fails fails for all who asked, and the next one runs', async (
   expect(await next).toBe('fine');
 });
 
-test('a wave goes on while anyone still waits for it', async () => {
+test('a wave continues while any caller still waits for it', async () => {
   const clock = manualClock();
   let aborted = false;
   const wave = createWaves<string>(clock, async (_, waveSignal) => {

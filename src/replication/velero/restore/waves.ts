@@ -1,20 +1,19 @@
 /**
- * Makes one restore of several that are asked for together. Velero restores one
- * backup at a time, each in a cycle of seconds, so units that may start at the
- * same time are put into one, and what is asked for meanwhile into the next.
+ * Batches concurrent restore requests into waves. Velero runs one Restore at a time and each takes seconds, so units
+ * that start together share a Restore, and requests that arrive in the meantime go into the next.
  */
 import { type Clock, millis } from '../../../domain/time.ts';
 
-/** Restores all of these objects; the answer is the same for all who asked. */
+/** Restores all of these objects. Every caller in the wave receives the same result. */
 export type RunWave<Answer> = (keys: readonly string[], signal: AbortSignal) => Promise<Answer>;
 
 export interface Waves<Answer> {
-  /** @returns what came of the wave that held these keys. @throws what running it throws */
+  /** @returns the result of the wave that included these keys. @throws the error of that wave */
   join(keys: readonly string[], signal: AbortSignal): Promise<Answer>;
 }
 
-/** Those who start together arrive within this time of each other. */
-const GATHERING = millis(50);
+/** Units that start together arrive within this time of each other. */
+const BATCH_WINDOW = millis(50);
 
 interface Waiting<Answer> {
   readonly keys: readonly string[];
@@ -30,9 +29,9 @@ export function createWaves<Answer>(clock: Clock, run: RunWave<Answer>): Waves<A
   const runNext = async (): Promise<void> => {
     const wave = waiting;
     waiting = [];
-    // One who gives up must not end the wave of the others.
+    // One caller's abort must not cancel the wave for the others.
     const signals = wave.map(({ signal }) => signal);
-    const keys = [...new Set(wave.flatMap((one) => one.keys))];
+    const keys = [...new Set(wave.flatMap((caller) => caller.keys))];
     try {
       const answer = await run(keys, allAborted(signals));
       for (const { resolve } of wave) resolve(answer);
@@ -43,8 +42,8 @@ export function createWaves<Answer>(clock: Clock, run: RunWave<Answer>): Waves<A
   const drain = async (): Promise<void> => {
     isRunning = true;
     try {
-      // Nothing is to be given up here: the signals are those of the waiting.
-      await clock.sleep(GATHERING, new AbortController().signal);
+      // This sleep cannot be aborted, because the signals belong to the individual callers.
+      await clock.sleep(BATCH_WINDOW, new AbortController().signal);
       while (waiting.length > 0) await runNext();
     } finally {
       isRunning = false;
@@ -62,7 +61,7 @@ export function createWaves<Answer>(clock: Clock, run: RunWave<Answer>): Waves<A
   };
 }
 
-/** Aborts once every one of them has. */
+/** Returns a signal that aborts once all of `signals` have aborted. */
 function allAborted(signals: readonly AbortSignal[]): AbortSignal {
   const [only] = signals;
   if (only !== undefined && signals.every((signal) => signal === only)) return only;

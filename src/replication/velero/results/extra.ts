@@ -1,13 +1,13 @@
-/** Files that Velero leaves beside the archive of a backup. */
+/** Reads the files that Velero stores next to the archive of a backup. */
 import type { Store } from '../../../store/store.ts';
 import { extraKey } from '../../points/layout.ts';
 import { unpackJson } from './results.ts';
 
-/** One of the optional files of a backup, unpacked; undefined when there is none. @throws StoreError */
+/** Returns the parsed content of an optional gzipped JSON file, or undefined if it is missing. @throws StoreError */
 export async function extra(store: Store, name: string, file: string, signal: AbortSignal): Promise<unknown> {
   const packed = await store.get(extraKey(name, file), signal);
   return packed === undefined ? undefined : unpackJson(packed);
 }
 
-/** Key of what Velero has logged while it made a backup. */
+/** Returns the store key of a backup's log. */
 export const logKey = (name: string): string => extraKey(name, 'logs.gz');

@@ -6,7 +6,7 @@ const operation = (Resource: string, Name: string, status: object) => ({
   status,
 });
 
-test('of each claim it is known whether its data was moved, and what is said when it was not', () => {
+test("reports the result and error of each PVC's data transfer", () => {
   const file = [
     operation('persistentvolumeclaims', 'good', { phase: 'Completed' }),
     operation('persistentvolumeclaims', 'bad', { phase: 'Failed', error: 'the bucket is full' }),
@@ -21,6 +21,9 @@ test('of each claim it is known whether its data was moved, and what is said whe
   ]);
 });
 
-test.each([undefined, null, {}, [null, 'x', {}]])('a file of another shape tells of nothing: %o', (file) => {
-  expect(claimOperations(file)).toEqual([]);
-});
+test.each([undefined, null, {}, [null, 'a malformed file yields no operations: %o', {}]])(
+  'a file of another shape tells of nothing: %o',
+  (file) => {
+    expect(claimOperations(file)).toEqual([]);
+  },
+);

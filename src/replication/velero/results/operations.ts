@@ -1,7 +1,6 @@
 /**
- * What Velero says of the work on volumes that went on after a Backup or Restore
- * had written its objects (`…-itemoperations.json.gz`): the one place that tells
- * of a claim whose data was not moved, as its object was made all the same. Pure.
+ * Parses `…-itemoperations.json.gz`, the results of the volume operations that continue after a Backup or Restore has
+ * written its objects. It is the only record of a failed data transfer, because the PVC is created regardless. Pure.
  */
 import { textAt } from '../../../api/fields.ts';
 import { refKey } from '../../../api/object.ts';
@@ -9,20 +8,20 @@ import { refKey } from '../../../api/object.ts';
 export interface ClaimOperation {
   /** refKey. */
   readonly claim: string;
-  /** False also for one that nobody has seen the end of. */
+  /** Also false for an operation whose result is unknown. */
   readonly isCompleted: boolean;
-  /** What the data mover, or Velero, says of its failure. */
+  /** The error reported by the data mover or Velero. */
   readonly error: string | undefined;
 }
 
-/** @param file what the file holds; undefined when there is none */
+/** @param file the parsed file, or undefined if it is missing */
 export function claimOperations(file: unknown): readonly ClaimOperation[] {
   const operations: readonly unknown[] = Array.isArray(file) ? file : [];
   return operations.flatMap((operation) => {
-    const of = (field: string) => textAt(operation, 'spec', 'resourceIdentifier', field);
-    const namespace = of('Namespace');
-    const name = of('Name');
-    if (of('Resource') !== 'persistentvolumeclaims' || namespace === undefined || name === undefined)
+    const identifier = (field: string) => textAt(operation, 'spec', 'resourceIdentifier', field);
+    const namespace = identifier('Namespace');
+    const name = identifier('Name');
+    if (identifier('Resource') !== 'persistentvolumeclaims' || namespace === undefined || name === undefined)
       return [];
     return [
       {

@@ -1,18 +1,17 @@
 /**
- * Makes what Velero says fit for a message: short, and without anything that
- * may be a part of an object. Its logs and results are open to whoever may read
- * the bucket, messages to many more.
+ * Truncates Velero's messages and removes anything that may be object content. Velero's logs and results are readable
+ * only with access to the bucket, while Antipode's messages have a much wider audience.
  */
 import { cut } from '../../../api/fitted.ts';
 
-/** An object or a part of it, as Go or JSON print it, to the end: what follows may be more of it. */
+/** An object as printed by Go or JSON. It matches to the end, because the rest may belong to the object. */
 const OBJECT = /(?:map\[|\{).*$/s;
-/** The signature of an address that was made for one use. */
+/** The query of a URL, which may contain the signature of a presigned URL. */
 const QUERY = /(https?:\/\/[^\s"?]+)\?[^\s"]*/g;
-/** No name is like this; keys, tokens and encoded data are. */
+/** Matches keys, tokens and encoded data, but not object names. */
 const ENCODED = /(?=[\w+/]*[A-Z])(?=[\w+/]*\d)[\w+/=]{40,}|[0-9a-f]{40,}/g;
 
-/** @param longest of what is returned */
-export function harmless(text: string, longest: number): string {
-  return cut(text.replaceAll(QUERY, '$1').replace(OBJECT, '…').replaceAll(ENCODED, '…').trim(), longest);
+/** @param maxLength the maximum length of the result */
+export function harmless(text: string, maxLength: number): string {
+  return cut(text.replaceAll(QUERY, '$1').replace(OBJECT, '…').replaceAll(ENCODED, '…').trim(), maxLength);
 }

@@ -15,7 +15,7 @@ describe('results of a backup', () => {
     warnings: { cluster: [' resource: /clusterroles name: /reader message: /odd'] },
   };
 
-  test('are told apart by kind, namespace and name', () => {
+  test('are parsed into resource, namespace and name', () => {
     const { errors, warnings } = readResults(results);
 
     expect(errors).toEqual([
@@ -81,7 +81,7 @@ describe('results of a restore', () => {
     ]);
   });
 
-  test('list what became of each object', () => {
+  test('list the action for each object', () => {
     const restored = readRestored({
       'apps/v1/Deployment': ['shop/web(created)', 'shop/db(failed)'],
       'v1/Namespace': ['shop(skipped)'],
@@ -96,7 +96,7 @@ describe('results of a restore', () => {
   });
 });
 
-test('whatever else is in such a file is nothing, never a crash', () => {
+test('malformed files yield empty results and never throw', () => {
   for (const odd of [undefined, null, 7, 'text', [], { errors: 7 }, { errors: { namespaces: [] } }])
     expect(readResults(odd)).toEqual({ errors: [], warnings: [] });
   expect(readRestored('text').size).toBe(0);

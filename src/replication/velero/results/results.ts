@@ -1,7 +1,6 @@
 /**
- * What Velero says of single objects: the results and the list of restored
- * resources that it leaves in the bucket, in texts made for people. This file
- * turns them into data. Pure, but for unpacking.
+ * Parses the per-object results and the list of restored resources that Velero writes to the bucket as human-readable
+ * text.
  */
 import { gunzipSync } from 'node:zlib';
 import { arrayAt, at, type Fields, fieldsAt, isFields } from '../../../api/fields.ts';
@@ -10,7 +9,7 @@ import { harmless } from './redact.ts';
 
 /** One error or warning. */
 export interface Complaint {
-  /** Plural name with group, `deployments.apps`; undefined when it is about no kind. */
+  /** The plural name with its group, such as `deployments.apps`; undefined if the message names no kind. */
   readonly resource: string | undefined;
   readonly namespace: string | undefined;
   readonly name: string | undefined;
@@ -22,7 +21,7 @@ export interface Results {
   readonly warnings: readonly Complaint[];
 }
 
-/** JSON of a file that Velero has packed; undefined when it is none. */
+/** Parses a gzipped JSON file. Returns undefined if it is invalid. */
 export function unpackJson(packed: Uint8Array): unknown {
   try {
     const value: unknown = JSON.parse(gunzipSync(packed).toString('utf8'));
@@ -34,16 +33,16 @@ export function unpackJson(packed: Uint8Array): unknown {
 
 /** @param results as in `<backup>-results.gz` or `restore-<restore>-results.gz` */
 export function readResults(results: unknown): Results {
-  return { errors: complaints(at(results, 'errors')), warnings: complaints(at(results, 'warnings')) };
+  return { errors: parseMessages(at(results, 'errors')), warnings: parseMessages(at(results, 'warnings')) };
 }
 
-function complaints(part: unknown): readonly Complaint[] {
+function parseMessages(part: unknown): readonly Complaint[] {
   const byNamespace: Fields = fieldsAt(part, 'namespaces') ?? {};
   return [
-    ...texts(part, 'velero').map((text) => complaint(text, undefined)),
-    ...texts(part, 'cluster').map((text) => complaint(text, undefined)),
+    ...texts(part, 'velero').map((text) => parseMessage(text, undefined)),
+    ...texts(part, 'cluster').map((text) => parseMessage(text, undefined)),
     ...Object.keys(byNamespace).flatMap((namespace) =>
-      texts(byNamespace, namespace).map((text) => complaint(text, namespace)),
+      texts(byNamespace, namespace).map((text) => parseMessage(text, namespace)),
     ),
   ];
 }
@@ -51,25 +50,25 @@ function complaints(part: unknown): readonly Complaint[] {
 const texts = (part: unknown, list: string): readonly string[] =>
   arrayAt(part, list).filter((text) => typeof text === 'string');
 
-/** Of backups, made by Velero from the fields of a log line; each part may be absent. */
+/** The format of backup results, which Velero builds from the fields of a log line. Each part is optional. */
 const LOG_LINE =
   /^ ?(?:resource: \/(?<resource>\S+))?(?: ?name: \/(?<name>\S+))?(?: ?message: \/(?<message>.*?))?(?: error: \/(?<error>.*))?$/s;
-/** Of restores: `error restoring deployments.apps/shop/web: …`; without the namespace for cluster-scoped objects. */
+/** The format of restore results: `error restoring deployments.apps/shop/web: …`. The namespace is optional. */
 const RESOURCE_ID =
   /(?:^|[ "])(?<resource>[a-z0-9]+(?:\.[a-z0-9.-]+)?)\/(?<first>[^/\s:"]+)(?:\/(?<second>[^/\s:"]+))?"?: /;
 
-/** Of backups, in the error of an action on an item, whose log line may not name it. */
+/** Identifies the object in the error of a backup item action, whose log line may not name it. */
 const ACTION_ITEM =
   /\(groupResource=(?<resource>[^\s,]+), namespace=(?<namespace>[^\s,]*), name=(?<name>[^\s)]+)\)/;
 
-function complaint(text: string, namespace: string | undefined): Complaint {
+function parseMessage(text: string, namespace: string | undefined): Complaint {
   const line = LOG_LINE.exec(text)?.groups;
   if (line !== undefined && (line['message'] ?? line['error']) !== undefined) {
     const item = ACTION_ITEM.exec(line['error'] ?? '')?.groups;
-    const place = item?.['namespace'] === '' ? undefined : item?.['namespace'];
+    const itemNamespace = item?.['namespace'] === '' ? undefined : item?.['namespace'];
     return {
       resource: line['resource'] ?? item?.['resource'],
-      namespace: namespace ?? place,
+      namespace: namespace ?? itemNamespace,
       name: line['name'] ?? item?.['name'],
       text: sentence(line['message'], line['error']),
     };
@@ -79,22 +78,25 @@ function complaint(text: string, namespace: string | undefined): Complaint {
     resource: id?.['resource'],
     namespace: namespace ?? (id?.['second'] === undefined ? undefined : id['first']),
     name: id?.['second'] ?? id?.['first'],
-    text: harmless(text, LONGEST),
+    text: harmless(text, MAX_MESSAGE_LENGTH),
   };
 }
 
 function sentence(message: string | undefined, error: string | undefined): string {
-  return harmless([message, error].filter((part) => part !== undefined && part !== '').join(': '), LONGEST);
+  return harmless(
+    [message, error].filter((part) => part !== undefined && part !== '').join(': '),
+    MAX_MESSAGE_LENGTH,
+  );
 }
 
-const LONGEST = 400;
+const MAX_MESSAGE_LENGTH = 400;
 
 export type RestoredAs = 'created' | 'updated' | 'failed' | 'skipped';
 
 const ENTRY = /^(?:(?<namespace>[^/]+)\/)?(?<name>[^/]+)\((?<action>created|updated|failed|skipped)\)$/;
 
 /**
- * What became of each object, by refKey.
+ * Returns the restore action for each object, by refKey.
  * @param list as in `restore-<restore>-resource-list.json.gz`: `{"apps/v1/Deployment": ["shop/web(created)"]}`
  */
 export function readRestored(list: unknown): ReadonlyMap<string, RestoredAs> {
@@ -117,7 +119,7 @@ const isAction = (text: string | undefined): text is RestoredAs =>
   text === 'created' || text === 'updated' || text === 'failed' || text === 'skipped';
 
 /**
- * What Velero complains of about one object.
+ * Returns Velero's messages about one object.
  * @param resource plural name with group
  */
 export function about(
@@ -125,7 +127,7 @@ export function about(
   { resource, namespace, name }: { resource: string; namespace: string | undefined; name: string },
 ): readonly string[] {
   return all
-    .filter((one) => one.name === name && one.namespace === namespace)
-    .filter((one) => one.resource === undefined || one.resource === resource)
+    .filter((message) => message.name === name && message.namespace === namespace)
+    .filter((message) => message.resource === undefined || message.resource === resource)
     .map(({ text }) => text);
 }

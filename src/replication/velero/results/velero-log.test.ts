@@ -3,44 +3,45 @@ import { describe, expect, test } from 'vitest';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { lastErrors, withLog } from './velero-log.ts';
 
-const said = (...lines: readonly string[]) => lastErrors(gzipSync(lines.map((line) => `${line}\n`).join('')));
+const errorsIn = (...lines: readonly string[]) =>
+  lastErrors(gzipSync(lines.map((line) => `${line}\n`).join('')));
 const info =
   'time="2026-01-02T03:04:05Z" level=info msg="Backed up 7 items" logSource="pkg/backup/backup.go:1"';
 const error = (msg: string, rest = '') =>
   `time="2026-01-02T03:04:05Z" level=error msg="${msg}" backup=velero/b ${rest}logSource="pkg/backup/backup.go:1"`;
 
 describe('the errors of a log', () => {
-  test('are what Velero says, without where and when', async () => {
+  test('contain the message and error, without the source and time', async () => {
     expect(
-      await said(info, error('Error backing up item', 'error="no class for \\"ebs\\"" name=data ')),
+      await errorsIn(info, error('Error backing up item', 'error="no class for \\"ebs\\"" name=data ')),
     ).toEqual(['Error backing up item: no class for "ebs"']);
   });
 
   test('are read from JSON too', async () => {
     const line = { level: 'error', msg: 'Error backing up item', 'error.message': 'no class' };
 
-    expect(await said(JSON.stringify({ ...line, level: 'warning' }), JSON.stringify(line), '{odd')).toEqual([
-      'Error backing up item: no class',
-    ]);
+    expect(
+      await errorsIn(JSON.stringify({ ...line, level: 'warning' }), JSON.stringify(line), '{odd'),
+    ).toEqual(['Error backing up item: no class']);
   });
 
   test('are the last three that differ', async () => {
-    expect(await said(...['a', 'b', 'c', 'd', 'b'].map((msg) => error(msg)))).toEqual(['c', 'd', 'b']);
+    expect(await errorsIn(...['a', 'b', 'c', 'd', 'b'].map((msg) => error(msg)))).toEqual(['c', 'd', 'b']);
   });
 
   test('are short', async () => {
-    const [only = ''] = await said(error('too long '.repeat(200)));
+    const [only = ''] = await errorsIn(error('too long '.repeat(200)));
 
     expect(only.length).toBeLessThan(310);
   });
 
-  test('hold nothing that may be a part of an object', async () => {
+  test('contain no object content', async () => {
     const json = 'denied: {\\"data\\":{\\"password\\":\\"hunter2\\"}}';
 
-    expect(await said(error(json))).toEqual(['denied: …']);
+    expect(await errorsIn(error(json))).toEqual(['denied: …']);
   });
 
-  test('are those up to where the log was cut off', async () => {
+  test('are read from a truncated log', async () => {
     const noise = Array.from({ length: 5000 }, (__, index) => `${info} ${index * 7919}`);
     const whole = gzipSync([error('early'), ...noise].join('\n'));
 
@@ -58,25 +59,25 @@ describe('a reason', () => {
     const calls = { put: unexpected, create: unexpected, copy: unexpected, list: unexpected };
     return { location: 's3://points', ...calls, remove: unexpected, get };
   };
-  const told = (get: () => Promise<Uint8Array | undefined>) =>
+  const withLogFrom = (get: () => Promise<Uint8Array | undefined>) =>
     withLog('it failed: no class', 'log', storeWith(get), signal);
 
-  test('comes first, and what the log has besides it after', async () => {
+  test('is followed by the other errors in the log', async () => {
     const log = gzipSync([error('no class'), error('no bucket')].join('\n'));
 
-    expect(await told(async () => log)).toBe('it failed: no class; the last errors of its log: no bucket');
+    expect(await withLogFrom(async () => log)).toBe('it failed: no class; last errors in its log: no bucket');
   });
 
-  test('is not told twice where the log has it with the plugin that failed', async () => {
+  test('is not repeated if the log has it with a plugin suffix', async () => {
     const log = gzipSync(error('no class, plugin: velero.io/csi-pvc-backupper'));
 
-    expect(await told(async () => log)).toBe('it failed: no class');
+    expect(await withLogFrom(async () => log)).toBe('it failed: no class');
   });
 
-  test('stands alone where there is no log, and is not lost with one that cannot be read', async () => {
-    expect(await told(async () => undefined)).toBe('it failed: no class');
+  test('is returned alone without a log, and is kept if the log is unreadable', async () => {
+    expect(await withLogFrom(async () => undefined)).toBe('it failed: no class');
     const unreachable = new StoreError('StoreUnavailable', 's3://points: no route');
-    expect(await told(() => Promise.reject(unreachable))).toBe(
+    expect(await withLogFrom(() => Promise.reject(unreachable))).toBe(
       'it failed: no class; its log cannot be read: s3://points: no route',
     );
   });

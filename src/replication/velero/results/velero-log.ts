@@ -1,6 +1,6 @@
 /**
- * The last errors of a log that Velero has left in the bucket, short enough for
- * a message: what it says went wrong, and of the other fields of a line nothing.
+ * Extracts the last errors from a Velero log in the bucket, shortened for use in a message. Only the message and error
+ * fields of a line are used.
  */
 import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
@@ -8,17 +8,17 @@ import { parseJson, textAt } from '../../../api/fields.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { harmless } from './redact.ts';
 
-/** Of different ones, the last. */
-const TOLD = 3;
-const LONGEST = 300;
-/** Unpacked; of a longer log the beginning is read, as a packed file can be many times its size. */
-const MOST_BYTES = 64 * 1024 * 1024;
-/** One that is longer is no line of a log. */
-const LONGEST_LINE = 64 * 1024;
+/** How many of the last distinct errors are reported. */
+const MAX_ERRORS = 3;
+const MAX_ERROR_LENGTH = 300;
+/** Reading stops after this many decompressed bytes, because a gzipped file can expand enormously. */
+const MAX_LOG_BYTES = 64 * 1024 * 1024;
+/** Longer lines are truncated. */
+const MAX_LINE_LENGTH = 64 * 1024;
 
 /**
- * What Velero gives as its reason, with the last errors of its log where there are any.
- * @param key of the log
+ * Returns `reason`, followed by the last errors in the log if there are any.
+ * @param key the store key of the log
  */
 export async function withLog(
   reason: string,
@@ -26,17 +26,17 @@ export async function withLog(
   store: Store,
   signal: AbortSignal,
 ): Promise<string> {
-  const told = await toldByLog(reason, key, store, signal);
-  return told === undefined ? reason : `${reason}; ${told}`;
+  const logErrors = await toldByLog(reason, key, store, signal);
+  return logErrors === undefined ? reason : `${reason}; ${logErrors}`;
 }
 
 /**
- * The last errors of a log; that it cannot be read is said in their place.
- * @param said already, so not once more
- * @returns undefined when the log has none, or there is no log
+ * Describes the last errors in a log, or why the log cannot be read.
+ * @param reported text that is already reported; errors that it contains are omitted
+ * @returns undefined if the log is missing or has no further errors
  */
 export async function toldByLog(
-  said: string,
+  reported: string,
   key: string,
   store: Store,
   signal: AbortSignal,
@@ -44,28 +44,28 @@ export async function toldByLog(
   try {
     const packed = await store.get(key, signal);
     const errors = packed === undefined ? [] : await lastErrors(packed);
-    const more = errors.filter((error) => !said.includes(withoutPlugin(error).replace(/…$/, '')));
-    return more.length === 0 ? undefined : `the last errors of its log: ${more.join('; ')}`;
+    const more = errors.filter((error) => !reported.includes(withoutPlugin(error).replace(/…$/, '')));
+    return more.length === 0 ? undefined : `last errors in its log: ${more.join('; ')}`;
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     return `its log cannot be read: ${error.message}`;
   }
 }
 
-/** What went on after the objects were written is in the log with the plugin that did it, or is not there yet. */
+/** The log appends the plugin name to the errors of asynchronous operations, so it is removed for comparison. */
 const withoutPlugin = (error: string): string => error.replace(/, plugin: \S+$/, '');
 
-/** @param packed the file as Velero wrote it; one that was cut off is read as far as it goes */
+/** @param packed the gzipped log; a truncated file is read as far as possible */
 export async function lastErrors(packed: Uint8Array): Promise<readonly string[]> {
   const errors = new Set<string>();
   const take = (line: string): void => {
     const error = errorIn(line);
     if (error === undefined) return;
-    // The last of its kind counts.
+    // Move a repeated error to the end.
     errors.delete(error);
     errors.add(error);
     const [oldest] = errors;
-    if (errors.size > TOLD && oldest !== undefined) errors.delete(oldest);
+    if (errors.size > MAX_ERRORS && oldest !== undefined) errors.delete(oldest);
   };
   const unpacked = createGunzip();
   unpacked.end(packed);
@@ -76,29 +76,29 @@ export async function lastErrors(packed: Uint8Array): Promise<readonly string[]>
       if (!Buffer.isBuffer(chunk)) break;
       bytes += chunk.byteLength;
       const lines = (rest + decoder.write(chunk)).split('\n');
-      rest = (lines.pop() ?? '').slice(0, LONGEST_LINE);
+      rest = (lines.pop() ?? '').slice(0, MAX_LINE_LENGTH);
       for (const line of lines) take(line);
-      if (bytes > MOST_BYTES) break;
+      if (bytes > MAX_LOG_BYTES) break;
     }
   } catch (error) {
-    if (!isPackingError(error)) throw error;
+    if (!isGzipError(error)) throw error;
   }
   take(rest);
   return [...errors];
 }
 
-const isPackingError = (error: unknown): boolean =>
+const isGzipError = (error: unknown): boolean =>
   error instanceof Error && 'code' in error && String(error.code).startsWith('Z_');
 
-/** Pure. @returns undefined when the line tells of no error. */
+/** @returns undefined if the line is not an error */
 function errorIn(line: string): string | undefined {
   const fields = line.startsWith('{') ? jsonFields(line) : textFields(line);
   const level = fields('level');
   if (level !== 'error' && level !== 'fatal' && level !== 'panic') return undefined;
-  const said = [fields('msg'), fields('error') ?? fields('error.message')].filter(
+  const parts = [fields('msg'), fields('error') ?? fields('error.message')].filter(
     (part) => part !== undefined && part !== '',
   );
-  return said.length === 0 ? undefined : harmless(said.join(': '), LONGEST);
+  return parts.length === 0 ? undefined : harmless(parts.join(': '), MAX_ERROR_LENGTH);
 }
 
 type FieldsOf = (name: string) => string | undefined;

@@ -20,14 +20,14 @@ test('a CSI snapshot is imported by its handle', () => {
   });
 });
 
-test('a snapshot that was cut with others is imported with its group', () => {
+test("a snapshot in a group is imported with the group's handle", () => {
   const snapshot = { snapshotHandle: 'snap-1', driver: 'csi.example.com', vscName: 'vsc-1' };
   const info = entry({ csiSnapshotInfo: { ...snapshot, volumeGroupSnapshotHandle: 'group-1' } });
 
   expect(only(info)?.snapshot).toMatchObject({ handle: 'snap-1', groupHandle: 'group-1' });
 });
 
-test('moved data is with the data mover, whatever snapshot there was', () => {
+test('moved data uses the data mover strategy, even if there is a snapshot', () => {
   const moved = { snapshotDataMoved: true, csiSnapshotInfo: { snapshotHandle: 'x', driver: 'y' } };
   const upload = { startTimestamp: '2026-01-01T00:00:09Z', result: 'succeeded' };
   const foreign = { snapshotDataMovementInfo: { dataMover: 'ours' } };
@@ -41,30 +41,30 @@ test('moved data is with the data mover, whatever snapshot there was', () => {
 });
 
 test.each([
-  ['nothing is known of it', undefined, /EnableCSI/],
+  ['it has no entry', undefined, /EnableCSI/],
   ['it was skipped', entry({ skipped: true, skippedReason: 'no class' }), /no class/],
   ['copying failed', entry({ result: 'failed' }), /failed/],
-  ['moving it did not end', entry({ snapshotDataMoved: true }), /failed/],
-  ['it is kept in another way', entry({ backupMethod: 'PodVolumeBackup' }), /PodVolumeBackup/],
-])('a claim is without data when %s', (_, info, reason) => {
+  ['its transfer did not finish', entry({ snapshotDataMoved: true }), /failed/],
+  ['it uses another backup method', entry({ backupMethod: 'PodVolumeBackup' }), /PodVolumeBackup/],
+])('a PVC has no data when %s', (_, info, reason) => {
   const volume = only(info);
 
   expect(volume?.strategy).toBe('Exclude');
   expect(volume?.reason).toMatch(reason);
 });
 
-test('a claim is without data when none was wanted', () => {
+test('a PVC has no data when volume data is excluded', () => {
   expect(only(entry({ snapshotDataMoved: true }), false)?.strategy).toBe('Exclude');
 });
 
-test('only claims of the point whose copy failed are told', () => {
+test("only failed copies of the point's PVCs are reported", () => {
   const info = [...entry({ result: 'failed' }), { pvcName: 'z', pvcNamespace: 'q', result: 'failed' }];
 
   expect(failedVolumes([CLAIM], info, [])).toEqual([`${CLAIM}: Velero failed to copy its data`]);
   expect(failedVolumes([CLAIM], undefined, [])).toEqual([]);
 });
 
-test('a claim whose data was not moved is told with what the data mover says', () => {
+test("a failed transfer is reported with the data mover's error", () => {
   const operations = [{ claim: CLAIM, isCompleted: false, error: 'the bucket is full' }];
 
   expect(failedVolumes([CLAIM], entry({ snapshotDataMoved: true }), operations)).toEqual([

@@ -1,7 +1,4 @@
-/**
- * How the data of each claim is in a backup, from the file Velero writes about
- * it (`<backup>-volumeinfo.json.gz`). Pure.
- */
+/** Determines from `<backup>-volumeinfo.json.gz` how a backup stores the data of each PVC. Pure. */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { ClaimOperation } from './operations.ts';
@@ -14,46 +11,48 @@ export interface PointClaim {
 }
 
 /**
- * @param claims those of the point
- * @param info what the file holds; undefined when there is none
- * @param wanted whether data was asked for at all
+ * @param pvcs the PVCs of the recovery point
+ * @param info the parsed file, or undefined if it is missing
+ * @param wanted whether the scenario replicates volume data
  */
 export function volumesOf(
-  claims: readonly PointClaim[],
+  pvcs: readonly PointClaim[],
   info: unknown,
   wanted: boolean,
 ): readonly PointVolume[] {
   const entries: readonly unknown[] = Array.isArray(info) ? info : [];
-  return claims.map(({ key: claim, isBlock }) => {
+  return pvcs.map(({ key: claim, isBlock }) => {
     const entry = entries.find(
-      (one) => claim === `PersistentVolumeClaim/${textAt(one, 'pvcNamespace')}/${textAt(one, 'pvcName')}`,
+      (candidate) =>
+        claim ===
+        `PersistentVolumeClaim/${textAt(candidate, 'pvcNamespace')}/${textAt(candidate, 'pvcName')}`,
     );
-    if (!wanted) return without(claim, 'spec.replication.volumes excludes the data of all claims');
+    if (!wanted) return withoutData(claim, 'spec.replication.volumes excludes the data of all PVCs');
     if (entry === undefined)
-      return without(
+      return withoutData(
         claim,
-        'Velero took no snapshot of it: its server runs without EnableCSI, or there is no volume behind the claim',
+        'Velero took no snapshot of it: its server runs without EnableCSI, or the PVC is not bound to a volume',
       );
     return volumeOf(claim, isBlock, entry);
   });
 }
 
-const without = (claim: string, reason: string): PointVolume => ({ claim, strategy: 'Exclude', reason });
+const withoutData = (claim: string, reason: string): PointVolume => ({ claim, strategy: 'Exclude', reason });
 
 function volumeOf(claim: string, isBlock: boolean, entry: unknown): PointVolume {
   if (at(entry, 'skipped') === true)
-    return without(claim, `Velero skipped it: ${textAt(entry, 'skippedReason') ?? 'no reason given'}`);
-  if (isFailed(entry)) return without(claim, 'Velero failed to copy its data');
-  // Of the snapshot's instant Velero tells nothing then: what it dates is the upload, later than that.
+    return withoutData(claim, `Velero skipped it: ${textAt(entry, 'skippedReason') ?? 'no reason given'}`);
+  if (isFailed(entry)) return withoutData(claim, 'Velero failed to copy its data');
+  // For moved data Velero records only the time of the upload, which is later than the snapshot, so no time is set.
   if (isMoved(entry)) return { claim, strategy: 'VeleroDataMover', reason: movedBy(entry) };
   const instant = textAt(entry, 'startTimestamp');
   const dated = instant === undefined ? {} : { instant: new Date(instant).toISOString() };
   const handle = textAt(entry, 'csiSnapshotInfo', 'snapshotHandle');
   const driver = textAt(entry, 'csiSnapshotInfo', 'driver');
   if (handle === undefined || handle === '' || driver === undefined)
-    return without(
+    return withoutData(
       claim,
-      `Velero kept it by ${textAt(entry, 'backupMethod') ?? 'no method'}, without a CSI snapshot`,
+      `Velero backed it up with ${textAt(entry, 'backupMethod') ?? 'no method'}, without a CSI snapshot`,
     );
   const size = numberAt(entry, 'csiSnapshotInfo', 'size');
   const groupHandle = textAt(entry, 'csiSnapshotInfo', 'volumeGroupSnapshotHandle') ?? '';
@@ -68,7 +67,7 @@ function volumeOf(claim: string, isBlock: boolean, entry: unknown): PointVolume 
       name: textAt(entry, 'csiSnapshotInfo', 'vscName') ?? '',
       sourceVolumeMode: isBlock ? 'Block' : 'Filesystem',
       ...(size === undefined || size === 0 ? {} : { restoreSize: String(size) }),
-      // Where the driver says that a snapshot is of a group, nothing is made of it without that group.
+      // A snapshot that belongs to a group snapshot can be restored only with the group's handle.
       ...(groupHandle === '' ? {} : { groupHandle }),
     },
   };
@@ -76,7 +75,7 @@ function volumeOf(claim: string, isBlock: boolean, entry: unknown): PointVolume 
 
 const isMoved = (entry: unknown): boolean => at(entry, 'snapshotDataMoved') === true;
 
-/** Moved data is there when Velero says so; until then the entry only says what was requested. */
+/** Moved data exists only once the result is `succeeded`. Until then the entry only describes the request. */
 const isFailed = (entry: unknown): boolean =>
   textAt(entry, 'result') === 'failed' || (isMoved(entry) && textAt(entry, 'result') !== 'succeeded');
 
@@ -88,18 +87,18 @@ function movedBy(entry: unknown): string {
 }
 
 /**
- * Sentences for claims whose data was asked for and could not be copied.
- * @param operations of the same backup
+ * Returns a message for each PVC whose data Velero failed to copy.
+ * @param operations the item operations of the same backup
  */
 export function failedVolumes(
-  claims: readonly string[],
+  pvcs: readonly string[],
   info: unknown,
   operations: readonly ClaimOperation[],
 ): readonly string[] {
   const entries: readonly unknown[] = Array.isArray(info) ? info : [];
   return entries.flatMap((entry) => {
     const claim = `PersistentVolumeClaim/${textAt(entry, 'pvcNamespace')}/${textAt(entry, 'pvcName')}`;
-    if (!isFailed(entry) || !claims.includes(claim)) return [];
+    if (!isFailed(entry) || !pvcs.includes(claim)) return [];
     const error = operations.find((operation) => operation.claim === claim)?.error;
     return [`${claim}: Velero failed to copy its data${error === undefined ? '' : `: ${error}`}`];
   });
