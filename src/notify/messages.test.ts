@@ -5,13 +5,13 @@ import { saidBy } from '../domain/notify/said.ts';
 import { instant } from '../domain/time.ts';
 import { webhookMessage } from './messages.ts';
 
-it('a webhook is found genuine by what the page of notifications shows, and a forged one is not', async () => {
-  const page = readFileSync(new URL('../../docs/notifications.md', import.meta.url), 'utf8');
+it('the verification example in the docs accepts a signed webhook and rejects a modified one', async () => {
+  const page = readFileSync(new URL('../../docs/configure/notifications.md', import.meta.url), 'utf8');
   const code = /^```js\n([\s\S]*?)^```/m.exec(page)?.[1] ?? '';
   const { isGenuine } = await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`);
   const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`;
   const [news] = saidBy(aRegion('Failed', 0, 3));
-  if (news === undefined) throw new Error('a failed region is no news');
+  if (news === undefined) throw new Error('expected a notification for a failed region');
 
   const message = webhookMessage('https://hooks.example.com', news, secret, instant(Date.now()));
 

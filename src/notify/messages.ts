@@ -1,4 +1,4 @@
-/** The requests by which receivers are told: a signed CloudEvent, or alerts. Pure but for the signature. */
+/** Builds the HTTP requests for receivers: a signed CloudEvent for webhooks, or alerts for Alertmanager. */
 import type { Alert } from '../domain/notify/alerts.ts';
 import { cloudEventOf } from '../domain/notify/cloud-event.ts';
 import type { News } from '../domain/notify/news.ts';
@@ -7,8 +7,8 @@ import type { Message } from './post.ts';
 import { signatureOf } from './sign.ts';
 
 /**
- * @param secret undefined: it is not signed
- * @returns undefined when the secret cannot sign
+ * @param secret the signing secret; undefined sends the message unsigned
+ * @returns undefined if the secret is invalid
  */
 export function webhookMessage(
   url: string,
@@ -38,7 +38,7 @@ export const alertsMessage = (url: string, alerts: readonly Alert[]): Message =>
   headers: { 'content-type': 'application/json' },
 });
 
-/** Below the path that Alertmanager may be served under. */
+/** Keeps any path prefix that Alertmanager is served under. */
 function alertsUrl(url: string): string {
   const full = new URL(url);
   full.pathname = `${full.pathname.replace(/\/+$/, '')}/api/v2/alerts`;

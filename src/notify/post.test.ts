@@ -26,20 +26,20 @@ describe('a message', () => {
 
   it.each([
     [204, { kind: 'taken' }],
-    [503, { kind: 'away', message: 'answered with status 503' }],
-    [429, { kind: 'away', message: 'answered with status 429' }],
-    [400, { kind: 'refused', message: 'answered with status 400', excerpt: 'x'.repeat(200) }],
+    [503, { kind: 'away', message: 'responded with status 503' }],
+    [429, { kind: 'away', message: 'responded with status 429' }],
+    [400, { kind: 'refused', message: 'responded with status 400', excerpt: 'x'.repeat(200) }],
   ])('that is answered with %i', async (status, posted) => {
     expect(await post(`${url}/${status}?token=1`)).toEqual(posted);
     expect(seen.at(-1)).toBe(`POST /${status}?token=1`);
   });
 
-  it('goes nowhere else than it was sent', async () => {
+  it('is not sent on after a redirect', async () => {
     expect(await post(`${url}/302`)).toMatchObject({ kind: 'refused' });
     expect(seen.at(-1)).toBe('POST /302');
   });
 
-  it('finds nobody where nobody listens', async () => {
+  it('reports a refused connection as unavailable', async () => {
     const gone = createServer();
     await new Promise<void>((resolve) => gone.listen(0, '127.0.0.1', resolve));
     const { port } = gone.address() as AddressInfo;

@@ -1,12 +1,12 @@
-/** Sends one message with POST. No redirect is followed, so nothing is sent anywhere else than was allowed. */
+/** POSTs one message. Redirects are not followed, so a message reaches only the allowed URL. */
 import { type Clock, seconds } from '../domain/time.ts';
 import { DeadlineExceededError, withinDeadline } from '../kube/deadline.ts';
 import { explainFailure } from '../probes/failure.ts';
 import { requestOnce } from '../probes/request-once.ts';
 
 const TIMEOUT = seconds(10);
-/** So much of an answer is told in the log. */
-const EXCERPT = 200;
+/** How much of a response body is logged. */
+const MAX_EXCERPT_LENGTH = 200;
 
 export interface Message {
   readonly url: string;
@@ -16,14 +16,14 @@ export interface Message {
 
 export type Posted =
   | { readonly kind: 'taken' }
-  /** It answers and did not take this one; `excerpt` is the beginning of its answer, for the log only. */
+  /** The receiver rejected this message. `excerpt` is the start of the response body, for the log only. */
   | { readonly kind: 'refused'; readonly message: string; readonly excerpt: string }
-  /** Nobody answers, or only that nothing can be taken for now. */
+  /** The receiver is unreachable or temporarily unavailable. */
   | { readonly kind: 'away'; readonly message: string };
 
 export type Post = (message: Message, signal: AbortSignal) => Promise<Posted>;
 
-/** @returns what never throws but the reason of its signal */
+/** @returns a function that throws only the reason of its signal */
 export function poster(clock: Clock): Post {
   return async (message, signal) => {
     try {
@@ -43,20 +43,20 @@ function send({ url, headers, body }: Message, clock: Clock, signal: AbortSignal
     headers: { 'user-agent': 'antipode', ...headers },
     body,
   } as const;
-  return requestOnce(request, clock, signal, async (answer) => {
-    const { statusCode: status } = answer;
+  return requestOnce(request, clock, signal, async (response) => {
+    const { statusCode: status } = response;
     if (status >= 200 && status < 300) return { kind: 'taken' };
-    const told = `answered with status ${status}`;
-    if (status >= 500 || status === 429) return { kind: 'away', message: told };
-    return { kind: 'refused', message: told, excerpt: await beginningOf(answer.body) };
+    const message = `responded with status ${status}`;
+    if (status >= 500 || status === 429) return { kind: 'away', message };
+    return { kind: 'refused', message, excerpt: await readExcerpt(response.body) };
   });
 }
 
-async function beginningOf(body: AsyncIterable<Buffer>): Promise<string> {
+async function readExcerpt(body: AsyncIterable<Buffer>): Promise<string> {
   let text = '';
   for await (const part of body) {
-    text += part.toString('utf8', 0, EXCERPT);
-    if (text.length >= EXCERPT) break;
+    text += part.toString('utf8', 0, MAX_EXCERPT_LENGTH);
+    if (text.length >= MAX_EXCERPT_LENGTH) break;
   }
-  return text.slice(0, EXCERPT);
+  return text.slice(0, MAX_EXCERPT_LENGTH);
 }

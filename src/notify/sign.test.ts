@@ -5,17 +5,20 @@ const KEY = 'whsec_MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw';
 const signed = (secret: string) =>
   signatureOf(secret, 'msg_p5jXN8AQM9LWM0D4loKWxJek', 1_614_265_330, '{"test": 2432232314}');
 
-describe('a signature after Standard Webhooks', () => {
-  it('is what the libraries of the scheme expect', () => {
+describe('a Standard Webhooks signature', () => {
+  it('matches the reference libraries', () => {
     expect(signed(KEY)).toBe('v1,g0hM9SsE+OTPJTGt/tmIKtSyZlE3uFJELVlNIOLJ1OE=');
   });
 
-  it('is one for each key while a key is replaced', () => {
+  it('is created for each key during a rotation', () => {
     const other = `whsec_${Buffer.alloc(32).toString('base64')}`;
     expect(signed(`${other} ${KEY}\n`)).toBe(`${signed(other)} ${signed(KEY)}`);
   });
 
-  it.each(['', 'secret', 'whsec_', 'whsec_c2hvcnQ=', `${KEY} old`])('is not made with %j', (secret) => {
-    expect(signed(secret)).toBeUndefined();
-  });
+  it.each(['is not created with the invalid secret %j', 'secret', 'whsec_', 'whsec_c2hvcnQ=', `${KEY} old`])(
+    'is not made with %j',
+    (secret) => {
+      expect(signed(secret)).toBeUndefined();
+    },
+  );
 });

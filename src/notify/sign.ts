@@ -1,14 +1,14 @@
-/** Signatures after Standard Webhooks 1.0.0, by which a receiver knows that a message is from here and unchanged. */
+/** Signs messages according to Standard Webhooks 1.0.0, so that a receiver can verify their origin and integrity. */
 import { createHmac } from 'node:crypto';
 
 /** Lengths of a key that the scheme allows, in bytes. */
-const SHORTEST = 24;
-const LONGEST = 64;
+const MIN_KEY_BYTES = 24;
+const MAX_KEY_BYTES = 64;
 
 /**
- * @param secret `whsec_` and the key in base64; while a key is replaced, the new and the old one with a space between
- * @param seconds since 1970, as `webhook-timestamp` has it
- * @returns the value of `webhook-signature`; undefined when the secret is no such text
+ * @param secret `whsec_` followed by the base64 key; during a rotation, the new and old secrets separated by a space
+ * @param seconds the Unix time in the `webhook-timestamp` header
+ * @returns the value of `webhook-signature`, or undefined if the secret is invalid
  */
 export function signatureOf(secret: string, id: string, seconds: number, body: string): string | undefined {
   const keys = secret.trim().split(/\s+/).map(keyOf);
@@ -24,5 +24,5 @@ function keyOf(text: string): Buffer | undefined {
   const encoded = /^whsec_([A-Za-z0-9+/]+={0,2})$/.exec(text)?.[1];
   if (encoded === undefined) return undefined;
   const key = Buffer.from(encoded, 'base64');
-  return key.length >= SHORTEST && key.length <= LONGEST ? key : undefined;
+  return key.length >= MIN_KEY_BYTES && key.length <= MAX_KEY_BYTES ? key : undefined;
 }

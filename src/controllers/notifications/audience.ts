@@ -1,4 +1,4 @@
-/** Who may be told, and of what: what the two halves of this controller, noticing and delivering, share. */
+/** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { mayBeToldAt } from '../../domain/notify/allowed.ts';
@@ -6,32 +6,35 @@ import type { News } from '../../domain/notify/news.ts';
 import { saidBy } from '../../domain/notify/said.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
 
-/** What is known of the objective cluster without asking it. */
+/** The cached resources of the objective cluster. */
 export interface Watched {
   readonly regions: () => readonly KubeObject[];
   readonly scenarios: () => readonly KubeObject[];
   readonly executions: () => readonly KubeObject[];
 }
 
-/** What whoever installed the operator has decided. */
+/** The notification settings of the installation. */
 export interface NotifyOptions {
-  /** For all that has none of its own. */
+  /** The default receivers, for regions and for scenarios that define none. */
   readonly receivers: readonly Receiver[];
-  /** Scenarios may name receivers at these addresses, and below; undefined: at any. */
+  /** The URL prefixes that scenarios may use for receivers. Undefined allows any URL. */
   readonly allowed: readonly string[] | undefined;
 }
 
 export interface Audience {
   readonly subscriptions: readonly Subscription[];
-  /** Scenarios name them, and may not. */
+  /** Receivers that scenarios define with a URL that is not allowed. */
   readonly refused: readonly Subscription[];
 }
 
 export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptions): Audience {
   const all = subscriptionsOf(watched.scenarios(), receivers);
-  const isAllowed = (one: Subscription): boolean =>
-    one.scenario === undefined || mayBeToldAt(addressOf(one.receiver), allowed);
-  return { subscriptions: all.filter(isAllowed), refused: all.filter((one) => !isAllowed(one)) };
+  const isAllowed = (subscription: Subscription): boolean =>
+    subscription.scenario === undefined || mayBeToldAt(addressOf(subscription.receiver), allowed);
+  return {
+    subscriptions: all.filter(isAllowed),
+    refused: all.filter((subscription) => !isAllowed(subscription)),
+  };
 }
 
 const addressOf = ({ webhook, alertmanager }: Receiver): string => webhook?.url ?? alertmanager?.url ?? '';

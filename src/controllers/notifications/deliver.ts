@@ -1,6 +1,6 @@
 /**
- * Tells one receiver what there is for it. Each is a key of its own, so one that does not answer holds up nobody: it
- * is tried again with backoff, and told in order once it is back.
+ * Delivers the pending notifications of one receiver. Each receiver has its own queue key, so an unreachable one does
+ * not block the others. It is retried with backoff and receives its notifications in order when it recovers.
  */
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type Alert, alertsOf, TELL_AGAIN, withResolved } from '../../domain/notify/alerts.ts';
@@ -15,30 +15,32 @@ export interface DeliverDeps extends WebhookDeps {
   readonly notify: NotifyOptions;
 }
 
-/** The loop logs it and tries again later. */
-class NotToldError extends Error {
-  override readonly name = 'NotToldError';
-  readonly code = 'NotTold';
+/** The controller loop logs this error and retries with backoff. */
+class DeliveryError extends Error {
+  override readonly name = 'DeliveryError';
+  readonly code = 'DeliveryFailed';
   readonly retry = 'backoff';
 }
 
 export function deliveryReconciler(deps: DeliverDeps): Reconcile {
-  /** By key of a subscription, the alerts that it was last told. */
+  /** The alerts last sent to each subscription, by its key. */
   const fired = new Map<string, readonly Alert[]>();
   return async (key, signal) => {
     const name = keyText(key);
-    const subscription = audienceOf(deps.watched, deps.notify).subscriptions.find((one) => one.key === name);
+    const subscription = audienceOf(deps.watched, deps.notify).subscriptions.find(
+      (candidate) => candidate.key === name,
+    );
     if (subscription === undefined) {
       fired.delete(name);
       return done;
     }
     const { webhook } = subscription.receiver;
-    const told =
+    const result =
       webhook === undefined
-        ? await tellAlertmanager(subscription, fired, deps, signal)
+        ? await sendAlerts(subscription, fired, deps, signal)
         : await tellWebhook(subscription, webhook, deps, signal);
-    if (typeof told !== 'string') return told;
-    const message = `receiver ${subscription.receiver.name} is not told what there is for it: ${told}; it is tried again`;
+    if (typeof result !== 'string') return result;
+    const message = `cannot deliver notifications to receiver ${subscription.receiver.name}: ${result}; delivery will be retried`;
     if (subscription.scenario !== undefined)
       deps.events.record(
         subscription.scenario,
@@ -46,12 +48,12 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
         'NotificationDelayed' satisfies DRScenarioReason,
         message,
       );
-    throw new NotToldError(message);
+    throw new DeliveryError(message);
   };
 }
 
-/** @returns when to tell it again, or why it was not told */
-async function tellAlertmanager(
+/** @returns when to resend the alerts, or why delivery failed */
+async function sendAlerts(
   { key, receiver, hears }: Subscription,
   fired: Map<string, readonly Alert[]>,
   { watched, clock, post }: DeliverDeps,

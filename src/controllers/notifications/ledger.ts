@@ -1,6 +1,6 @@
 /**
- * Keeps what people were told, and what webhooks have yet to take, in one ConfigMap beside the operator: a restart
- * neither loses nor repeats anything. It is written only when there is news, or somebody has taken some.
+ * Stores the IDs of past notifications and the webhook outbox in one ConfigMap in the operator's namespace, so that a
+ * restart neither loses nor repeats notifications. It is written only when a notification is queued or delivered.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { z } from 'zod';
@@ -15,6 +15,7 @@ import type { Cluster } from '../../kube/cluster.ts';
 
 export const LEDGER_NAME = 'antipode-notifications';
 
+/** The member names are the keys of the ConfigMap: `told` has the recorded IDs and `letters` is the outbox. */
 export interface Records {
   readonly told: Told;
   readonly letters: readonly Letter[];
@@ -24,15 +25,15 @@ export interface Ledger {
   /** @throws KubeError */
   read(signal: AbortSignal): Promise<Records>;
   /**
-   * One change after the other; it is in force once it is written.
+   * Applies changes one at a time. A change takes effect only once it is written.
    * @throws KubeError
    */
-  change(by: (records: Records) => Records, signal: AbortSignal): Promise<Records>;
+  change(update: (records: Records) => Records, signal: AbortSignal): Promise<Records>;
 }
 
 export interface LedgerDeps {
   readonly objective: Pick<Cluster, 'get' | 'apply'>;
-  /** Of the operator. */
+  /** The operator's namespace. */
   readonly namespace: string;
   /** Throws when this replica no longer leads. */
   readonly assertLeading: () => void;
@@ -56,11 +57,11 @@ const told = z.record(z.string(), z.array(z.string()));
 export function createLedger({ objective, namespace, assertLeading }: LedgerDeps): Ledger {
   let records: Records | undefined;
   let last: Promise<unknown> = Promise.resolve();
-  const write = async (by: (records: Records) => Records, signal: AbortSignal): Promise<Records> => {
+  const write = async (update: (records: Records) => Records, signal: AbortSignal): Promise<Records> => {
     const before =
       records ?? recordsIn(await objective.get(CONFIG_MAPS, { namespace, name: LEDGER_NAME }, signal));
     records = before;
-    const after = by(before);
+    const after = update(before);
     if (isDeepStrictEqual(before, after)) return before;
     assertLeading();
     const object = configMapOf(namespace, after);
@@ -68,16 +69,16 @@ export function createLedger({ objective, namespace, assertLeading }: LedgerDeps
     records = after;
     return after;
   };
-  const change: Ledger['change'] = (by, signal) => {
-    const turn = last.then(() => write(by, signal));
-    // Who comes next does not mind how this one ended.
-    last = turn.catch(() => undefined);
-    return turn;
+  const change: Ledger['change'] = (update, signal) => {
+    const result = last.then(() => write(update, signal));
+    // A failed change must not block the next one. Its caller receives the error.
+    last = result.catch(() => undefined);
+    return result;
   };
   return { change, read: (signal) => change((unchanged) => unchanged, signal) };
 }
 
-/** What cannot be read is as if nothing had been told: the same ids go out again, and receivers know them. */
+/** Treats unreadable data as empty. Notifications are then resent with the same IDs, so receivers can deduplicate. */
 function recordsIn(object: KubeObject | undefined): Records {
   const valueOf = (key: string): unknown => parseJson(textAt(object, 'data', key) ?? '');
   return {

@@ -1,4 +1,4 @@
-/** Notices what is new in the statuses, and notes it for those who want to hear it. Nothing is sent here. */
+/** Detects new notifications in resource statuses and queues them for their subscribers. It sends nothing. */
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { lettersOf, withinSize } from '../../domain/notify/outbox.ts';
 import { whatIsNew } from '../../domain/notify/told.ts';
@@ -18,14 +18,14 @@ export interface NoticeDeps {
   readonly deliveries: Pick<WorkQueue, 'add'>;
 }
 
-/** There is one key: it looks at everything, which is in memory. */
+/** Uses a single queue key. Each reconcile scans all resources, which are cached in memory. */
 export function noticeReconciler(deps: NoticeDeps): Reconcile {
   const { watched, notify, ledger, clock, events, deliveries } = deps;
   return async (_key, signal) => {
     const { subscriptions, refused } = audienceOf(watched, notify);
     for (const { receiver, scenario } of refused) {
       if (scenario === undefined) continue;
-      const message = `receiver ${receiver.name} of spec.notify is told nothing: the installation of Antipode does not let scenarios name its address; have it added to access.receivers of the chart`;
+      const message = `receiver ${receiver.name} in spec.notify gets no notifications: this Antipode installation does not allow its URL; ask an administrator to add it to the chart value access.receivers`;
       events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioReason, message);
     }
     if (subscriptions.length === 0) return done;

@@ -41,7 +41,7 @@ beforeEach(() => {
   events = [];
 });
 
-/** An operator that has just started: it knows what the cluster has, nothing else. */
+/** A newly started operator, whose only state is what the cluster stores. */
 function started(): { look: () => Promise<unknown> } {
   const of = (kind: string) => () => others.filter((object) => object.kind === kind);
   const watched = { regions: of('RegionHealth'), scenarios: () => [scenario], executions: of('DRExecution') };
@@ -76,7 +76,7 @@ function started(): { look: () => Promise<unknown> } {
 const ids = () => posted.map(({ headers }) => headers['webhook-id']);
 
 describe('a webhook', () => {
-  it('that is away at first is told everything once it is there, each once, over restarts of the operator', async () => {
+  it('receives every notification exactly once after an outage, across operator restarts', async () => {
     others = [aRegion('Failed', 0, 3)];
     answer = { kind: 'away', message: 'connection refused' };
     await started().look();
@@ -107,7 +107,7 @@ describe('a webhook', () => {
     expect(posted).toEqual([]);
   });
 
-  it('is given up after a day, which is said on the scenario', async () => {
+  it('loses its notifications after a day, which is reported on the scenario', async () => {
     scenario = aScenario({}, { notify: [{ name: 'page', webhook }] });
     others = [aRegion('Failed', 0, 3)];
     answer = { kind: 'away', message: 'connection refused' };
@@ -119,10 +119,10 @@ describe('a webhook', () => {
     expect(events).toEqual(['NotificationDelayed', 'NotificationLost']);
   });
 
-  it('that refuses one message is still told all others', async () => {
+  it('that rejects one message still receives all others', async () => {
     const executions = Array.from({ length: 30 }, (_, index) => anExecution({ name: `go-${index}` }));
     others = [aRegion('Failed', 0, 3), ...executions];
-    answer = { kind: 'refused', message: 'answered with status 400', excerpt: 'no' };
+    answer = { kind: 'refused', message: 'responded with status 400', excerpt: 'no' };
     await started().look();
     expect(posted).toHaveLength(31);
   });
@@ -132,7 +132,7 @@ describe('a signing key', () => {
   const secret = (where: string) =>
     anObject('Secret', where, { data: { key: Buffer.from(KEY).toString('base64') } });
 
-  it("of a scenario's receiver is in the namespace of the scenario, nowhere else", async () => {
+  it("of a scenario's receiver is read only from the scenario's namespace", async () => {
     scenario = aScenario({}, { notify: [{ name: 'page', webhook: { ...webhook, secretName: 'hook' } }] });
     byDefault = [];
     others = [aRegion('Failed', 0, 3)];
@@ -145,8 +145,8 @@ describe('a signing key', () => {
   });
 });
 
-describe('a receiver that scenarios may not name', () => {
-  it('keeps nobody else from being told, even when its address is none', async () => {
+describe('a receiver that is not allowed', () => {
+  it('does not block other receivers, even if its URL is invalid', async () => {
     scenario = aScenario({}, { notify: [{ name: 'page', webhook: { url: 'http://a:99999' } }] });
     others = [aRegion('Failed', 0, 3)];
     allowed = ['https://other.example.com'];
@@ -154,7 +154,7 @@ describe('a receiver that scenarios may not name', () => {
     expect(posted.map(({ url }) => url)).toEqual([webhook.url]);
   });
 
-  it('is sent nothing, and the scenario says so', async () => {
+  it('is sent nothing, and the scenario gets an Event', async () => {
     scenario = aScenario({}, { notify: [{ name: 'page', webhook }] });
     others = [aRegion('Failed', 0, 3)];
     byDefault = [];
@@ -166,7 +166,7 @@ describe('a receiver that scenarios may not name', () => {
 });
 
 describe('Alertmanager', () => {
-  it('is told again while a region is lost, and once that it is over', async () => {
+  it('receives the alert while a region is down, and its resolution once', async () => {
     byDefault = notify.parse([{ name: 'on-call', alertmanager: { url: 'http://alerts.example.com/am/' } }]);
     others = [aRegion('Failed', 0, 3)];
     const operator = started();

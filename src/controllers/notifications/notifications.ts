@@ -1,4 +1,4 @@
-/** Puts together who notices news and who delivers them. */
+/** Wires up the reconcilers that detect and deliver notifications. */
 
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -14,7 +14,7 @@ interface NotificationsDeps
     Omit<DeliverDeps, 'ledger' | 'post' | 'signingKey' | 'clock'> {
   readonly clock: Clock;
   readonly objective: Cluster;
-  /** Of the operator. */
+  /** The operator's namespace. */
   readonly namespace: string;
   /** Throws when this replica no longer leads. */
   readonly assertLeading: () => void;

@@ -1,4 +1,4 @@
-/** Tells one webhook what is noted for it, the oldest first, and notes what it has taken. */
+/** Delivers the queued notifications of one webhook, oldest first, and removes the accepted ones from the outbox. */
 import { textAt } from '../../api/fields.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
@@ -27,10 +27,10 @@ export interface WebhookDeps {
   readonly events: EventRecorder;
 }
 
-/** Sent between two notes of what was taken. */
-const BATCH = 10;
+/** How many notifications are sent between two writes to the ledger. */
+const BATCH_SIZE = 10;
 
-/** @returns why not everything was taken, if so */
+/** @returns the cause if any notification was not delivered */
 export async function tellWebhook(
   subscription: Subscription,
   webhook: Webhook,
@@ -51,13 +51,13 @@ export async function tellWebhook(
   const own = letters.filter(({ to }) => to.includes(key));
   const lost = own.filter(({ at }) => isStale(at, now));
   const released = dueTo(own, key, receiver.order);
-  const due = released.filter((letter) => !lost.includes(letter));
+  const due = released.filter((entry) => !lost.includes(entry));
   await settle(lost);
-  // What was held back for so long is no loss: its names never moved.
-  for (const letter of lost) if (released.includes(letter)) giveUp(letter, subscription, deps);
+  // A notification that was still held back for a DNS switch that never happened does not count as lost.
+  for (const entry of lost) if (released.includes(entry)) giveUp(entry, subscription, deps);
   let problem: string | undefined;
-  for (let first = 0; first < due.length; first += BATCH) {
-    const sent = await send(due.slice(first, first + BATCH), subscription, webhook, deps, signal);
+  for (let first = 0; first < due.length; first += BATCH_SIZE) {
+    const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, webhook, deps, signal);
     await settle(sent.taken);
     problem = sent.problem ?? problem;
     if (sent.isAway) break;
@@ -67,9 +67,9 @@ export async function tellWebhook(
 
 interface Sent {
   readonly taken: readonly Letter[];
-  /** Undefined when it has taken all. */
+  /** Undefined if all were accepted. */
   readonly problem: string | undefined;
-  /** More need not be tried now. */
+  /** The receiver is unavailable, so the remaining notifications are not attempted now. */
   readonly isAway: boolean;
 }
 
@@ -85,25 +85,25 @@ async function send(
     secretName === undefined ? undefined : await signingKey(scenario?.metadata.namespace, secretName, signal);
   if (secret?.kind === 'unreadable') return { taken, problem: secret.message, isAway: true };
   let problem: string | undefined;
-  for (const letter of letters) {
-    const message = webhookMessage(url, letter.news, secret?.key, clock.now());
+  for (const entry of letters) {
+    const message = webhookMessage(url, entry.news, secret?.key, clock.now());
     if (message === undefined)
-      return { taken, problem: `Secret ${secretName} has no signing key: ${MAKE_KEY}`, isAway: true };
+      return { taken, problem: `Secret ${secretName} has no signing key: ${KEY_FORMAT}`, isAway: true };
     const posted = await post(message, signal);
-    if (posted.kind === 'taken') taken.push(letter);
+    if (posted.kind === 'taken') taken.push(entry);
     else problem = posted.message;
-    // Who does not take one may take the next; who is not there takes none.
+    // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
     if (posted.kind === 'away') return { taken, problem, isAway: true };
     if (posted.kind === 'refused')
-      log.warn({ receiver: key, id: letter.news.id, answer: posted.excerpt }, 'a notification was refused');
+      log.warn({ receiver: key, id: entry.news.id, answer: posted.excerpt }, 'a notification was refused');
   }
   return { taken, problem, isAway: false };
 }
 
-const MAKE_KEY = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
+const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
 
 function giveUp({ news }: Letter, { key, receiver, scenario }: Subscription, deps: WebhookDeps): void {
-  const message = `receiver ${receiver.name} was not told within a day, and will not be: ${news.summary}`;
+  const message = `dropped a notification that could not be delivered to receiver ${receiver.name} within a day: ${news.summary}`;
   deps.log.error({ receiver: key, id: news.id }, message);
   if (scenario !== undefined)
     deps.events.record(scenario, 'Warning', 'NotificationLost' satisfies DRScenarioReason, message);
@@ -113,27 +113,27 @@ type SigningKey =
   | { readonly kind: 'read'; readonly key: string }
   | { readonly kind: 'unreadable'; readonly message: string };
 
-/** @param namespace that of the scenario; undefined: the operator's */
+/** @param namespace the scenario's namespace, or undefined for the operator's */
 export type SigningKeys = (
   namespace: string | undefined,
   secretName: string,
   signal: AbortSignal,
 ) => Promise<SigningKey>;
 
-/** A scenario names Secrets of its own namespace only, and there the operator reads none that it was not given. */
-export function signingKeys(objective: Pick<Cluster, 'get'>, ofOperator: string): SigningKeys {
-  return async (namespace = ofOperator, secretName, signal) => {
-    const what = `Secret ${namespace}/${secretName}`;
+/** A scenario can reference only Secrets in its own namespace, where the operator needs explicit RBAC permission. */
+export function signingKeys(objective: Pick<Cluster, 'get'>, operatorNamespace: string): SigningKeys {
+  return async (namespace = operatorNamespace, secretName, signal) => {
+    const subject = `Secret ${namespace}/${secretName}`;
     try {
       const data = await secretReader(objective, namespace)(secretName, signal);
-      if (data === undefined) return { kind: 'unreadable', message: `${what} does not exist` };
+      if (data === undefined) return { kind: 'unreadable', message: `${subject} does not exist` };
       return { kind: 'read', key: Buffer.from(textAt(data, 'key') ?? '', 'base64').toString('utf8') };
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
       const message =
         error.code === 'Forbidden'
-          ? `the operator may not read ${what}: let it with a Role of that namespace`
-          : `${what} cannot be read: ${error.message}`;
+          ? `the operator is not permitted to read ${subject}: grant access with a Role in that namespace`
+          : `${subject} cannot be read: ${error.message}`;
       return { kind: 'unreadable', message };
     }
   };

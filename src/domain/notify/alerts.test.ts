@@ -8,7 +8,7 @@ const at = (count: number) => fromRfc3339(minute(count)) ?? instant(0);
 const namesOf = (alerts: ReturnType<typeof alertsOf>) => alerts.map(({ labels }) => labels['alertname']);
 
 describe('an alert', () => {
-  it('fires while it is so, and ends by itself when nobody tells it again', () => {
+  it('fires while its state lasts, and expires unless it is resent', () => {
     expect(alertsOf(saidBy(aRegion('Failed', 1, 3)), at(600))).toEqual([
       {
         labels: { alertname: 'AntipodeRegionFailed', severity: 'critical', region: 'eu-west' },
@@ -19,19 +19,19 @@ describe('an alert', () => {
     ]);
   });
 
-  it('is over as soon as it is not so any more', () => {
+  it('is resolved as soon as its state ends', () => {
     const before = alertsOf(saidBy(aRegion('Failed', 1, 3)), at(2));
     const now = alertsOf(saidBy(aRegion('Healthy', 9)), at(9));
     expect(withResolved(now, before, at(9))).toEqual([{ ...before[0], endsAt: minute(9) }]);
   });
 
-  it('fires for an hour of what only happened', () => {
+  it('fires for an hour for a one-time event', () => {
     const ended = saidBy(anExecution({ names: [4], phase: 'Failed', finished: 5 }));
     expect(namesOf(alertsOf(ended, at(6)))).toEqual(['AntipodeNamesMoved', 'AntipodeFailoverEnded']);
     expect(alertsOf(ended, at(66))).toEqual([]);
   });
 
-  it('is one for each scenario, the newest, when the same happens again', () => {
+  it('keeps only the newest occurrence for a scenario', () => {
     const executions = [anExecution({ started: 1 }), anExecution({ started: 2, name: 'again' })];
     expect(alertsOf(executions.flatMap(saidBy), at(3)).map(({ startsAt }) => startsAt)).toEqual([minute(2)]);
   });

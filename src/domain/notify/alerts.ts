@@ -1,4 +1,4 @@
-/** What is so now, as alerts for Alertmanager, which wants to be told again while it lasts. Pure. */
+/** Converts the current notifications to Alertmanager alerts, which must be resent while they are firing. Pure. */
 import { elapsed, fromRfc3339, type Instant, instant, minutes, toRfc3339 } from '../time.ts';
 import { NOTIFY_EVENTS } from './catalogue.ts';
 import type { News } from './news.ts';
@@ -8,36 +8,36 @@ export interface Alert {
   readonly annotations: Readonly<Record<string, string>>;
   /** RFC 3339. */
   readonly startsAt: string;
-  /** RFC 3339: Alertmanager resolves it then, unless it is told again. */
+  /** RFC 3339. Alertmanager resolves the alert at this time unless it is resent. */
   readonly endsAt: string;
 }
 
-/** How often Alertmanager is told again. */
+/** How often firing alerts are resent. */
 export const TELL_AGAIN = minutes(1);
-/** As Prometheus does: so many tellings may be lost before an alert that lasts is taken for resolved. */
-const LOST_TELLINGS = 4;
-/** An alert of what only happened, such as the end of a failover, fires for so long. */
-const MOMENT_FIRES = minutes(60);
+/** As in Prometheus, a firing alert is resolved after this many missed resends. */
+const MAX_MISSED_RESENDS = 4;
+/** How long the alert for a one-time event, such as the end of a failover, fires. */
+const ONE_TIME_ALERT_DURATION = minutes(60);
 
-export function alertsOf(said: readonly News[], now: Instant): readonly Alert[] {
-  const alerts = said
+export function alertsOf(notifications: readonly News[], now: Instant): readonly Alert[] {
+  const alerts = notifications
     .filter(({ event }) => event !== 'RegionRecovered')
     .toSorted((a, b) => a.since.localeCompare(b.since))
     .map((news) => alertOf(news, now))
     .filter(({ endsAt }) => elapsed(now, fromRfc3339(endsAt) ?? now) > 0);
-  // Of the same labels the newest counts.
+  // Among alerts with the same labels, the newest wins.
   return [...new Map(alerts.map((alert) => [identityOf(alert), alert])).values()];
 }
 
-/** With those that fired before and do no more, which are over now. */
+/** Adds the alerts that have stopped firing, marked as resolved now. */
 export function withResolved(
   firing: readonly Alert[],
   before: readonly Alert[],
   now: Instant,
 ): readonly Alert[] {
   const still = new Set(firing.map(identityOf));
-  const over = before.filter((alert) => !still.has(identityOf(alert)));
-  return [...firing, ...over.map((alert) => ({ ...alert, endsAt: toRfc3339(now) }))];
+  const resolved = before.filter((alert) => !still.has(identityOf(alert)));
+  return [...firing, ...resolved.map((alert) => ({ ...alert, endsAt: toRfc3339(now) }))];
 }
 
 const identityOf = ({ labels }: Alert): string => JSON.stringify(labels);
@@ -59,6 +59,6 @@ function alertOf({ event, since, until, region, scenario, summary, action }: New
 
 function endOf(since: string, until: string | undefined, now: Instant): Instant {
   const end = fromRfc3339(until ?? '');
-  if (end === undefined) return instant(now + LOST_TELLINGS * TELL_AGAIN);
-  return until === since ? instant(end + MOMENT_FIRES) : end;
+  if (end === undefined) return instant(now + MAX_MISSED_RESENDS * TELL_AGAIN);
+  return until === since ? instant(end + ONE_TIME_ALERT_DURATION) : end;
 }

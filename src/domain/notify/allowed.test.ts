@@ -12,11 +12,11 @@ it.each([
   ['http://hooks.example.com/team-shop', false],
   ['https://hooks.example.com:8443/team-shop', false],
   ['no address', false],
-])('a scenario may have %s told: %s', (url, isAllowed) => {
+])('receiver URL %s is allowed: %s', (url, isAllowed) => {
   expect(mayBeToldAt(url, ['https://hooks.example.com/team-shop'])).toBe(isAllowed);
 });
 
-it('lets scenarios name any receiver when nothing is said, and none when none is allowed', () => {
+it('allows any receiver without an allowlist, and none with an empty one', () => {
   expect(mayBeToldAt('https://anywhere.example.com', undefined)).toBe(true);
   expect(mayBeToldAt('https://anywhere.example.com', [])).toBe(false);
 });

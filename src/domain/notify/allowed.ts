@@ -1,18 +1,18 @@
-/** Whether a scenario may have the operator send anything to an address. Pure. */
+/** Checks a scenario's receiver URL against the installation's allowlist. Pure. */
 
 /**
- * @param url one that can be parsed
- * @param allowed beginnings of addresses, with all below them; undefined: any
+ * @param url a valid URL
+ * @param allowed the allowed URL prefixes; undefined allows any URL
  */
 export function mayBeToldAt(url: string, allowed: readonly string[] | undefined): boolean {
   if (allowed === undefined) return true;
-  const place = placeOf(url);
-  const beginnings = allowed.flatMap((one) => placeOf(one) ?? []);
-  return place !== undefined && beginnings.some((beginning) => place.startsWith(beginning));
+  const normalized = normalize(url);
+  const prefixes = allowed.flatMap((entry) => normalize(entry) ?? []);
+  return normalized !== undefined && prefixes.some((prefix) => normalized.startsWith(prefix));
 }
 
-/** As it will be asked for, `..` resolved; it ends with a slash, so that no name is taken for a longer one. */
-function placeOf(url: string): string | undefined {
+/** Resolves `..` as the request would, and appends a slash so that a prefix matches only whole path segments. */
+function normalize(url: string): string | undefined {
   if (!URL.canParse(url)) return undefined;
   const { origin, pathname } = new URL(url);
   return `${origin}${pathname}`.replace(/\/*$/, '/');

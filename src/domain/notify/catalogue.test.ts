@@ -5,9 +5,9 @@ import { NOTIFY_EVENTS } from './catalogue.ts';
 
 const read = (path: string): string => readFileSync(new URL(`../../../${path}`, import.meta.url), 'utf8');
 
-describe('the events that people can be told of', () => {
-  it('are all on the page of notifications, as they are', () => {
-    const rows = read('docs/notifications.md').match(/^\| `\w+` \| `dev\.antipode\..*$/gm);
+describe('the notification events', () => {
+  it('match the table in the documentation', () => {
+    const rows = read('docs/configure/notifications.md').match(/^\| `\w+` \| `dev\.antipode\..*$/gm);
     expect(rows).toEqual(
       Object.entries(NOTIFY_EVENTS).map(
         ([event, { type, severity, when }]) => `| \`${event}\` | \`${type}\` | ${severity} | ${when} |`,
@@ -15,7 +15,7 @@ describe('the events that people can be told of', () => {
     );
   });
 
-  it('can all be named in the values of the chart', () => {
+  it("are all accepted by the chart's values schema", () => {
     const schema = JSON.parse(read('charts/antipode/values.schema.json'));
     expect(schema.properties.notify.items.properties.events.items.enum).toEqual(notifyEvent.options);
   });

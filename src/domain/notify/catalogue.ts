@@ -1,4 +1,4 @@
-/** Every event that people can be told of; the table of docs/notifications.md is tested against this. */
+/** The notification events. A test checks that the table in docs/notifications.md matches this list. */
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 
 interface EventFacts {
@@ -13,7 +13,7 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   RegionFailing: {
     type: 'dev.antipode.region.failing.v1',
     severity: 'warning',
-    when: 'A zone of a region is lost, and the region is not judged `Failed`, or not yet.',
+    when: 'A zone has failed, but its region is not marked `Failed`.',
   },
   RegionFailed: {
     type: 'dev.antipode.region.failed.v1',
@@ -23,12 +23,12 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   RegionRecovered: {
     type: 'dev.antipode.region.recovered.v1',
     severity: 'info',
-    when: 'A region that was failing or failed is back, with all its zones.',
+    when: 'A failing or failed region has recovered in all zones.',
   },
   FailoverWaiting: {
     type: 'dev.antipode.failover.waiting.v1',
     severity: 'critical',
-    when: 'The source is lost, and a person has to decide: the mode is `Manual`, the failover needs approval, or a safety rule holds it.',
+    when: 'The source region has failed and you must decide: the mode is `Manual`, the failover needs approval, or a safety rule blocks it.',
   },
   FailoverStarted: {
     type: 'dev.antipode.failover.started.v1',
@@ -38,21 +38,21 @@ export const NOTIFY_EVENTS: Readonly<Record<NotifyEvent, EventFacts>> = {
   NamesMoved: {
     type: 'dev.antipode.failover.names-moved.v1',
     severity: 'info',
-    when: 'All names of a scenario lead to the region that takes over: users are served from there.',
+    when: 'All DNS records of a scenario point to the new active region, which now serves users.',
   },
   FailoverEnded: {
     type: 'dev.antipode.failover.ended.v1',
     severity: 'warning',
-    when: 'A failover, switchover or failback has succeeded, has failed, was given up or was refused.',
+    when: 'A failover, switchover or failback succeeded, failed, was rolled back or was refused.',
   },
   RPOMissed: {
     type: 'dev.antipode.rpo.missed.v1',
     severity: 'warning',
-    when: 'The newest verified recovery point is older than the RPO, or there is none any more.',
+    when: 'The newest verified recovery point is older than the RPO, or none remains.',
   },
   ProofFailed: {
     type: 'dev.antipode.proof.failed.v1',
     severity: 'warning',
-    when: 'A test of the recovery has failed.',
+    when: 'A DR test has failed.',
   },
 };

@@ -1,4 +1,4 @@
-/** News as a webhook is told: CloudEvents 1.0, in the structured JSON mode. Pure. */
+/** Formats a notification for webhooks as CloudEvents 1.0 in structured JSON mode. Pure. */
 import { NOTIFY_EVENTS } from './catalogue.ts';
 import type { News } from './news.ts';
 

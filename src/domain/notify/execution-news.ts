@@ -1,6 +1,6 @@
 /**
- * What the status of a DRExecution says that people are told of. Its journal keeps all that happened, so nothing is
- * missed by whoever looks late. Pure.
+ * Derives notifications from the status of a DRExecution. The status records the whole history, so a late reader
+ * misses nothing. Pure.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -12,11 +12,11 @@ import { type News, newsOf } from './news.ts';
 export function executionNews(execution: KubeObject): readonly News[] {
   const kind = textAt(execution, 'spec', 'kind');
   if (MOVES.some((move) => move === kind))
-    return [...waiting(execution), ...started(execution), ...namesMoved(execution), ...ended(execution)];
-  return kind === 'Test' ? proofFailed(execution) : [];
+    return [...waiting(execution), ...started(execution), ...dnsSwitched(execution), ...ended(execution)];
+  return kind === 'Test' ? drTestFailed(execution) : [];
 }
 
-/** One that began by itself, and that a person has to approve, or that may have to wait for an hour. */
+/** Reports an automatic execution that needs approval, or that the hourly limit may delay by up to an hour. */
 function waiting(execution: KubeObject): readonly News[] {
   const admitted = arrayAt(execution, 'status', 'conditions').find(
     (one) => textAt(one, 'type') === 'Admitted',
@@ -24,7 +24,7 @@ function waiting(execution: KubeObject): readonly News[] {
   const reason = textAt(admitted, 'reason');
   const isLimited = reason === ('FailoversPerHour' satisfies DRExecutionReason);
   if (!isLimited && reason !== ('WaitsForApproval' satisfies DRExecutionReason)) return [];
-  const { move, scenario, name, message } = about(execution);
+  const { move, scenario, name, message } = summarize(execution);
   const since = textAt(admitted, 'lastTransitionTime') ?? '';
   return [
     newsOf(execution, {
@@ -33,9 +33,9 @@ function waiting(execution: KubeObject): readonly News[] {
       scenario,
       occasion: isLimited ? reason : undefined,
       summary: isLimited
-        ? `The failover of ${scenario} waits since ${since}: no more may begin by themselves in this hour.`
-        : `The ${move} of ${scenario} is ready since ${since}, and begins when a person approves it.`,
-      action: `Decide. DRExecution ${name} ${message}.`,
+        ? `The failover of ${scenario} has been waiting since ${since}: the hourly limit of automatic failovers is reached.`
+        : `The ${move} of ${scenario} has been ready since ${since} and starts when you approve it.`,
+      action: `Decide whether to proceed. DRExecution ${name}: ${message}.`,
     }),
   ];
 }
@@ -43,7 +43,7 @@ function waiting(execution: KubeObject): readonly News[] {
 function started(execution: KubeObject): readonly News[] {
   const since = textAt(execution, 'status', 'startedAt');
   if (since === undefined) return [];
-  const { move, scenario, name, source, recovery, until } = about(execution);
+  const { move, scenario, name, source, recovery, until } = summarize(execution);
   return [
     newsOf(execution, {
       event: 'FailoverStarted',
@@ -51,22 +51,22 @@ function started(execution: KubeObject): readonly News[] {
       until,
       scenario,
       region: source,
-      summary: `The ${move} of ${scenario} from ${source} to ${recovery} has begun at ${since}.`,
-      action: `${move === 'failover' ? '' : 'The application is down during the move. '}It goes on by itself. DRExecution ${name} shows how far it is.`,
+      summary: `The ${move} of ${scenario} from ${source} to ${recovery} started at ${since}.`,
+      action: `${move === 'failover' ? '' : 'The application is down until it completes. '}It continues automatically. DRExecution ${name} shows the progress.`,
     }),
   ];
 }
 
-function namesMoved(execution: KubeObject): readonly News[] {
-  const names = arrayAt(execution, 'status', 'steps').filter((step) => textAt(step, 'kind') === 'DNS');
-  if (names.length === 0 || names.some((step) => textAt(step, 'phase') !== 'Succeeded')) return [];
+function dnsSwitched(execution: KubeObject): readonly News[] {
+  const dnsSteps = arrayAt(execution, 'status', 'steps').filter((step) => textAt(step, 'kind') === 'DNS');
+  if (dnsSteps.length === 0 || dnsSteps.some((step) => textAt(step, 'phase') !== 'Succeeded')) return [];
   const since =
-    names
+    dnsSteps
       .map((step) => textAt(step, 'finishedAt') ?? '')
       .toSorted()
       .at(-1) ?? '';
-  const { scenario, source, recovery } = about(execution);
-  const hostnames = names.map((step) => (textAt(step, 'id') ?? '').replace(/^dns\//, ''));
+  const { scenario, source, recovery } = summarize(execution);
+  const hostnames = dnsSteps.map((step) => (textAt(step, 'id') ?? '').replace(/^dns\//, ''));
   return [
     newsOf(execution, {
       event: 'NamesMoved',
@@ -74,8 +74,8 @@ function namesMoved(execution: KubeObject): readonly News[] {
       until: since,
       scenario,
       region: source,
-      summary: `The names of ${scenario} lead to ${recovery} since ${since}: ${firstFew(hostnames, 5)}.`,
-      action: 'Users are served from there as soon as their resolvers forget the old answer.',
+      summary: `The DNS records of ${scenario} were switched to ${recovery} at ${since}: ${firstFew(hostnames, 5)}.`,
+      action: 'Users reach that region as soon as their cached DNS records expire.',
     }),
   ];
 }
@@ -87,39 +87,44 @@ interface End {
 
 const ENDS: Readonly<Record<string, End>> = {
   Succeeded: {
-    verb: 'has succeeded',
+    verb: 'succeeded',
     action:
-      'Its report says what was lost. The conditions Fenced and Protected of the DRScenario say when the old region is closed, and the application protected in the new one.',
+      'Its report lists any data loss. The Fenced and Protected conditions of the DRScenario show when the old region is fenced and the application is protected again.',
   },
   Failed: {
-    verb: 'has failed',
-    action: 'Mend what the message names, then create another DRExecution; what is ready stays.',
+    verb: 'failed',
+    action:
+      'Fix the reported problem, then create another DRExecution. Resources that are already ready are kept.',
   },
   Refused: {
     verb: 'was refused',
-    action: 'Nothing was touched. Do what the message says, then create another DRExecution.',
+    action: 'Nothing was changed. Follow the instructions in the message, then create another DRExecution.',
   },
 };
 
-/** Of one that did not succeed: another one would not go on from there, as a failover does. */
+/** Describes a failed planned move. Unlike a failover, it cannot be continued by another execution. */
 function endOfPlanned(execution: KubeObject): End {
   const reason: DRExecutionReason = 'RolledBack';
   if (!arrayAt(execution, 'status', 'conditions').some((one) => textAt(one, 'reason') === reason))
     return {
-      verb: 'has failed',
-      action: 'It has not gone back. Mend what the message names where the application is now.',
+      verb: 'failed',
+      action: 'It was not rolled back. Fix the reported problem in the region where the application is now.',
     };
   const reopen = arrayAt(execution, 'status', 'steps').find((step) => textAt(step, 'kind') === 'Reopen');
   return reopen === undefined || textAt(reopen, 'phase') === 'Succeeded'
-    ? { verb: 'was given up', action: 'The application stays where it was, and nothing is lost.' }
+    ? {
+        verb: 'was rolled back',
+        action: 'The application stays in its original region, and no data was lost.',
+      }
     : {
-        verb: 'has failed',
-        action: 'The application may be down. Do what the condition Fenced of the DRScenario says.',
+        verb: 'failed',
+        action:
+          'The application may be down. Follow the instructions in the Fenced condition of the DRScenario.',
       };
 }
 
 function ended(execution: KubeObject): readonly News[] {
-  const { move, scenario, source, recovery, until, phase, message } = about(execution);
+  const { move, scenario, source, recovery, until, phase, message } = summarize(execution);
   const end = phase === 'Failed' && move !== 'failover' ? endOfPlanned(execution) : ENDS[phase];
   if (end === undefined || until === undefined) return [];
   const to = recovery === undefined ? '' : ` to ${recovery}`;
@@ -136,8 +141,8 @@ function ended(execution: KubeObject): readonly News[] {
   ];
 }
 
-function proofFailed(execution: KubeObject): readonly News[] {
-  const { scenario, source, until, phase, message } = about(execution);
+function drTestFailed(execution: KubeObject): readonly News[] {
+  const { scenario, source, until, phase, message } = summarize(execution);
   if (phase !== 'Failed' || until === undefined) return [];
   return [
     newsOf(execution, {
@@ -146,13 +151,13 @@ function proofFailed(execution: KubeObject): readonly News[] {
       until,
       scenario,
       region: source,
-      summary: `The test of recovering ${scenario} failed at ${until}: ${message}.`,
-      action: 'A failover would run into the same. Mend it while there is time, and test again.',
+      summary: `The DR test of ${scenario} failed at ${until}: ${message}.`,
+      action: 'A real failover would hit the same problem. Fix it, then run the DR test again.',
     }),
   ];
 }
 
-function about(execution: KubeObject) {
+function summarize(execution: KubeObject) {
   const { namespace = '', name } = execution.metadata;
   return {
     name,

@@ -1,23 +1,24 @@
-/** What people are told of: one thing that a status says, with the words for it. Which there are is in `catalogue.ts`. */
+/** A notification: one event derived from a resource's status, with its text. `catalogue.ts` lists the events. */
 import { cut } from '../../api/fitted.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { distinctName } from '../../api/ownership.ts';
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { kinds } from '../../api/v1alpha1/kinds.ts';
 
+/** Stored in the ledger ConfigMap, so the member names must not change. */
 export interface News {
-  /** Always the same for the same thing: made of the object, the event and its time. */
+  /** The deduplication key, derived from the object, the event and its time. */
   readonly id: string;
   readonly event: NotifyEvent;
-  /** Uid of the object whose status says it. */
+  /** The UID of the object that the notification is about. */
   readonly uid: string;
-  /** Its path in the API. */
+  /** The API path of that object. */
   readonly source: string;
-  /** RFC 3339: since when it is so, or when it happened. */
+  /** RFC 3339: when the state began or the event happened. */
   readonly since: string;
-  /** RFC 3339: when it was over; undefined while it lasts, and of what only happens. */
+  /** RFC 3339: when the state ended. Equals `since` for a one-time event, and is undefined while a state lasts. */
   readonly until?: string | undefined;
-  /** Name of a RegionHealth; of news of a scenario, its source. */
+  /** The name of a RegionHealth. For a scenario, this is its source region. */
   readonly region?: string | undefined;
   /** `namespace/name`. */
   readonly scenario?: string | undefined;
@@ -27,24 +28,24 @@ export interface News {
   readonly action: string;
 }
 
-/** What clusters and stores say may be long; a message on a telephone is short, and many are kept at once. */
-const LONGEST_SUMMARY = 600;
+/** Errors from clusters and stores can be long, but a summary must fit on a phone and many are stored in the ledger. */
+const MAX_SUMMARY_LENGTH = 600;
 
-type Told = Omit<News, 'id' | 'uid' | 'source'> & {
-  /** Tells apart what else would be the same. */
+type Content = Omit<News, 'id' | 'uid' | 'source'> & {
+  /** Distinguishes notifications that would otherwise have the same ID. */
   readonly occasion?: string | undefined;
 };
 
-export function newsOf(object: KubeObject, { occasion = '', ...told }: Told): News {
+export function newsOf(object: KubeObject, { occasion = '', ...content }: Content): News {
   const { uid = '', name, namespace } = object.metadata;
-  const { event, since } = told;
+  const { event, since } = content;
   const plural = kinds.find(({ kind }) => kind === object.kind)?.plural ?? object.kind;
-  const place = namespace === undefined ? '' : `/namespaces/${namespace}`;
+  const namespacePath = namespace === undefined ? '' : `/namespaces/${namespace}`;
   return {
-    ...told,
+    ...content,
     id: distinctName(event, [uid, since, occasion], 63),
     uid,
-    source: `/apis/${object.apiVersion}${place}/${plural}/${name}`,
-    summary: cut(told.summary, LONGEST_SUMMARY),
+    source: `/apis/${object.apiVersion}${namespacePath}/${plural}/${name}`,
+    summary: cut(content.summary, MAX_SUMMARY_LENGTH),
   };
 }

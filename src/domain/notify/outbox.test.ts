@@ -18,13 +18,13 @@ const letter = (news: Letter['news'], to: readonly string[] = ['page']): Letter 
 });
 const eventsOf = (letters: readonly Letter[]) => letters.map(({ news }) => news.event);
 
-describe('who hears what', () => {
+describe('routing', () => {
   const heardWith = (scenario: ReturnType<typeof aScenario>) => {
     const all = subscriptionsOf([scenario], receivers({ name: 'pager', webhook }));
     return lettersOf([...lost, ...failover], all, instant(0)).map(({ news, to }) => [news.event, to]);
   };
 
-  it("is the operator's receivers, where a scenario has none of its own", () => {
+  it('uses the default receivers for a scenario that defines none', () => {
     expect(heardWith(aScenario())).toEqual([
       ['RegionFailed', ['pager']],
       ['FailoverStarted', ['pager']],
@@ -33,7 +33,7 @@ describe('who hears what', () => {
     ]);
   });
 
-  it("is a scenario's own receivers, of it and its regions, and of the events that they want", () => {
+  it("sends a scenario's receivers the selected events of the scenario and its regions", () => {
     const events = ['RegionFailed', 'NamesMoved'];
     expect(heardWith(aScenario({}, { notify: [{ name: 'page', webhook, events }] }))).toEqual([
       ['RegionFailed', ['pager', 'dr/shop/page']],
@@ -41,16 +41,16 @@ describe('who hears what', () => {
     ]);
   });
 
-  it('is nobody of a scenario that wants that', () => {
+  it('sends no scenario events if the scenario has an empty receiver list', () => {
     expect(heardWith(aScenario({}, { notify: [] }))).toEqual([['RegionFailed', ['pager']]]);
   });
 });
 
-describe('what customers read', () => {
+describe('order AfterNames', () => {
   const [started, moved, ended] = failover.map((news) => letter(news));
   const failed = lost.map((news) => letter(news));
 
-  it('has nothing of a lost region until names have moved, then all of it, in order', () => {
+  it('holds notifications until DNS is switched, then releases them in order', () => {
     const early = [...failed, ...(started ? [started] : [])];
     expect(eventsOf(dueTo(early, 'page', 'AfterNames'))).toEqual([]);
     expect(eventsOf(dueTo(early, 'page', 'AtOnce'))).toEqual(['RegionFailed', 'FailoverStarted']);
@@ -63,22 +63,22 @@ describe('what customers read', () => {
   });
 
   it.each([
-    ['the failover ended without names', ended],
-    ['the region is back', letter(back[0] ?? failover[0] ?? never())],
-  ])('has it when %s', (_what, last) => {
+    ['the failover ended without a DNS switch', ended],
+    ['the region recovered', letter(back[0] ?? failover[0] ?? never())],
+  ])('releases them when %s', (_what, last) => {
     expect(dueTo([...failed, last ?? never()], 'page', 'AfterNames')).toHaveLength(2);
   });
 });
 
 describe('the outbox', () => {
-  it('keeps a letter until everybody has taken it', () => {
+  it('keeps an entry until every receiver has accepted it', () => {
     const [news = never()] = lost;
     const one = withoutAddressee([letter(news, ['a', 'b'])], 'a', new Set([news.id]));
     expect(one).toEqual([letter(news, ['b'])]);
     expect(withoutAddressee(one, 'b', new Set([news.id]))).toEqual([]);
   });
 
-  it('keeps the newest when there is not room for all', () => {
+  it('keeps the newest entries when it is full', () => {
     const [news = never()] = lost;
     const many = Array.from({ length: 3000 }, (_, index) => letter({ ...news, id: `RegionFailed-${index}` }));
     const kept = withinSize(many);
@@ -91,5 +91,5 @@ describe('the outbox', () => {
 });
 
 function never(): never {
-  throw new Error('there is no such news');
+  throw new Error('missing notification');
 }

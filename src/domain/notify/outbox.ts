@@ -1,21 +1,22 @@
-/** What webhooks are yet to be told, and when each of it may go. Pure. */
+/** The outbox of undelivered webhook notifications, and the rules for when each may be sent. Pure. */
 import type { NotifyEvent, Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
 import type { News } from './news.ts';
 import type { Subscription } from './subscriptions.ts';
 
+/** An outbox entry. It is stored in the ledger ConfigMap, so the member names must not change. */
 export interface Letter {
   readonly news: News;
-  /** RFC 3339: when it was first to be told. */
+  /** RFC 3339: when the entry was queued. */
   readonly at: string;
-  /** Keys of the subscriptions that have not taken it yet. */
+  /** The keys of the subscriptions that have not accepted it yet. */
   readonly to: readonly string[];
 }
 
-/** The API server takes no ConfigMap above 1 MiB, and what was told is kept in the same one. */
-const LARGEST_OUTBOX = 600_000;
+/** In bytes. A ConfigMap is limited to 1 MiB, and the recorded notification IDs share it. */
+const MAX_OUTBOX_BYTES = 600_000;
 
-/** Alertmanager is no addressee: it is told again and again what is so, not once what has happened. */
+/** Creates entries for webhooks only. Alertmanager repeatedly receives the current state instead. */
 export function lettersOf(
   news: readonly News[],
   subscriptions: readonly Subscription[],
@@ -23,50 +24,52 @@ export function lettersOf(
 ): readonly Letter[] {
   const webhooks = subscriptions.filter(({ receiver }) => receiver.webhook !== undefined);
   return news
-    .map((one) => ({
-      news: one,
+    .map((notification) => ({
+      news: notification,
       at: toRfc3339(now),
-      to: webhooks.filter(({ hears }) => hears(one)).map(({ key }) => key),
+      to: webhooks.filter(({ hears }) => hears(notification)).map(({ key }) => key),
     }))
     .filter(({ to }) => to.length > 0);
 }
 
-/** With this users are served again, or it is known that they are not. */
-const NAMES_SETTLED: readonly NotifyEvent[] = ['NamesMoved', 'FailoverEnded', 'RegionRecovered'];
+/** After these events, either users are served again or it is known that they are not. */
+const RELEASING_EVENTS: readonly NotifyEvent[] = ['NamesMoved', 'FailoverEnded', 'RegionRecovered'];
 
-/** What a receiver may be told now, the oldest first. */
-export function dueTo(letters: readonly Letter[], key: string, order: Receiver['order']): readonly Letter[] {
-  const own = letters.filter(({ to }) => to.includes(key));
+/** Returns the entries that may be sent to a receiver now, oldest first. */
+export function dueTo(entries: readonly Letter[], key: string, order: Receiver['order']): readonly Letter[] {
+  const own = entries.filter(({ to }) => to.includes(key));
   if (order === 'AtOnce') return own;
-  return own.filter((held, index) => own.slice(index).some((later) => settles(later.news, held.news)));
+  return own.filter((held, index) => own.slice(index).some((later) => releases(later.news, held.news)));
 }
 
-function settles(later: News, held: News): boolean {
-  if (!NAMES_SETTLED.includes(later.event)) return false;
+function releases(later: News, held: News): boolean {
+  if (!RELEASING_EVENTS.includes(later.event)) return false;
   return later.scenario === undefined || held.scenario === undefined
     ? later.region === held.region
     : later.scenario === held.scenario;
 }
 
-/** Takes a receiver off letters that it needs no more. */
+/** Removes a receiver from the given entries, and drops entries that have no receiver left. */
 export function withoutAddressee(
-  letters: readonly Letter[],
+  entries: readonly Letter[],
   key: string,
   ids: ReadonlySet<string>,
 ): readonly Letter[] {
-  return letters
-    .map((letter) =>
-      ids.has(letter.news.id) ? { ...letter, to: letter.to.filter((one) => one !== key) } : letter,
+  return entries
+    .map((entry) =>
+      ids.has(entry.news.id)
+        ? { ...entry, to: entry.to.filter((receiverKey) => receiverKey !== key) }
+        : entry,
     )
     .filter(({ to }) => to.length > 0);
 }
 
-/** The newest letters that can be kept together. */
-export function withinSize(letters: readonly Letter[]): readonly Letter[] {
-  let left = LARGEST_OUTBOX;
-  const first = letters.findLastIndex((letter) => {
-    left -= Buffer.byteLength(JSON.stringify(letter)) + 1;
+/** Keeps the newest entries that fit in the size limit. */
+export function withinSize(entries: readonly Letter[]): readonly Letter[] {
+  let left = MAX_OUTBOX_BYTES;
+  const first = entries.findLastIndex((entry) => {
+    left -= Buffer.byteLength(JSON.stringify(entry)) + 1;
     return left < 0;
   });
-  return first < 0 ? letters : letters.slice(first + 1);
+  return first < 0 ? entries : entries.slice(first + 1);
 }

@@ -1,4 +1,4 @@
-/** What the status of a RegionHealth says that people are told of. Pure. */
+/** Derives notifications from the status of a RegionHealth. Pure. */
 import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
@@ -6,15 +6,15 @@ import { type News, newsOf } from './news.ts';
 
 type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
 
-/** Nothing while nothing is known: a region does not get well, or worse, by going out of sight. */
+/** Returns nothing while the region's state is unknown: losing visibility is neither a failure nor a recovery. */
 export function regionNews(region: KubeObject): readonly News[] {
   const verdictSince = textAt(region, 'status', 'verdictSince');
   const event = eventOf(textAt(region, 'status', 'verdict'), numberAt(region, 'status', 'zonesFailed') ?? 0);
   if (event === undefined || verdictSince === undefined) return [];
   const { name } = region.metadata;
   const message = textAt(region, 'status', 'message') ?? '';
-  const since = event === 'RegionFailing' ? newestLoss(region, verdictSince) : verdictSince;
-  return [newsOf(region, { event, since, region: name, ...wordsFor(event, region, since, message) })];
+  const since = event === 'RegionFailing' ? latestZoneFailure(region, verdictSince) : verdictSince;
+  return [newsOf(region, { event, since, region: name, ...textFor(event, region, since, message) })];
 }
 
 function eventOf(verdict: string | undefined, zonesFailed: number): RegionEvent | undefined {
@@ -23,13 +23,13 @@ function eventOf(verdict: string | undefined, zonesFailed: number): RegionEvent 
   return verdict === 'Healthy' || verdict === 'Degraded' ? 'RegionRecovered' : undefined;
 }
 
-/** A region may have been Degraded for days before a zone of it is lost. */
-function newestLoss(region: KubeObject, verdictSince: string): string {
+/** Returns the time of the latest zone failure. The region may have been Degraded for days before it. */
+function latestZoneFailure(region: KubeObject, verdictSince: string): string {
   const lost = arrayAt(region, 'status', 'zones').filter((zone) => textAt(zone, 'state') === 'Failed');
   return [verdictSince, ...lost.flatMap((zone) => textAt(zone, 'since') ?? [])].toSorted().at(-1) ?? '';
 }
 
-function wordsFor(
+function textFor(
   event: RegionEvent,
   region: KubeObject,
   since: string,
@@ -39,23 +39,23 @@ function wordsFor(
   switch (event) {
     case 'RegionFailing':
       return {
-        summary: `Region ${name} is failing since ${since}: ${message}.`,
+        summary: `Region ${name} has been failing since ${since}: ${message}.`,
         action:
-          'If this goes on it may be judged Failed, and scenarios of it fail over. Have somebody ready.',
+          'If this continues, the region may be marked Failed and its scenarios may fail over. Make sure that an administrator is available.',
       };
     case 'RegionFailed': {
       const begun = textAt(region, 'status', 'failingSince') ?? since;
       return {
-        summary: `Region ${name} has failed. It began at ${begun}: ${message}.`,
+        summary: `Region ${name} has failed. The failure began at ${begun}: ${message}.`,
         action:
-          'Scenarios in mode Automatic fail over by themselves; each of the others waits for a person to create a DRExecution.',
+          'Scenarios in Automatic mode fail over automatically. For each other scenario, create a DRExecution to fail over.',
       };
     }
     case 'RegionRecovered':
       return {
-        summary: `Region ${name} is back since ${since}.`,
+        summary: `Region ${name} recovered at ${since}.`,
         action:
-          'What has failed over stays where it is. Stop what still runs of it in this region before users reach both.',
+          'Applications that failed over stay in their recovery region. Stop any of their workloads that still run in this region before users reach both (split-brain risk).',
       };
   }
 }

@@ -1,4 +1,4 @@
-/** All that people can be told of, as the status of one object says it now. Pure. */
+/** Derives all notifications from the current status of one object. Pure. */
 import type { KubeObject } from '../../api/object.ts';
 import { executionNews } from './execution-news.ts';
 import type { News } from './news.ts';

@@ -1,17 +1,17 @@
-/** What the status of a DRScenario says that people are told of. Pure. */
+/** Derives notifications from the status of a DRScenario. Pure. */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { elapsed, fromRfc3339, parseDuration } from '../time.ts';
 import { type News, newsOf } from './news.ts';
 
-/** Why no failover of a lost source has begun. */
-const HELD: readonly (string | undefined)[] = [
+/** The reasons why no failover has started although the source has failed. */
+const WAITING_REASONS: readonly (string | undefined)[] = [
   'ManualMode',
   'FailoverDenied',
 ] satisfies readonly DRScenarioReason[];
-/** Nothing can be captured then, and that is told already, or was asked for. */
-const KNOWN: readonly (string | undefined)[] = [
+/** These reasons prevent captures, but are either notified separately or intended. */
+const EXPECTED_REASONS: readonly (string | undefined)[] = [
   'SourceFailed',
   'ExecutionRunning',
   'Suspended',
@@ -24,39 +24,39 @@ export function scenarioNews(scenario: KubeObject): readonly News[] {
 function waiting(scenario: KubeObject): readonly News[] {
   const replicated = conditionOf(scenario, 'Replicated');
   const automatic = conditionOf(scenario, 'AutomaticFailover');
-  if (replicated.reason !== 'SourceFailed' || !HELD.includes(automatic.reason)) return [];
-  const { name, about } = aboutOf(scenario);
+  if (replicated.reason !== 'SourceFailed' || !WAITING_REASONS.includes(automatic.reason)) return [];
+  const { name, about } = subjectOf(scenario);
   const { recovery } = regionsOf(scenario);
   return [
     newsOf(scenario, {
       ...about,
       event: 'FailoverWaiting',
       since: replicated.since,
-      // After a failover that was of no use it waits anew, though the source is lost since the same moment.
+      // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
       occasion: textAt(scenario, 'status', 'lastExecution', 'name'),
-      summary: `The region of scenario ${name}, ${about.region}, is lost since ${replicated.since}, and its failover waits for a person: ${automatic.message}.`,
-      action: `Decide. To bring it up in ${recovery}, create a DRExecution of kind Failover for it.`,
+      summary: `Region ${about.region}, the source of scenario ${name}, failed at ${replicated.since}, and the failover is waiting for your decision: ${automatic.message}.`,
+      action: `Decide whether to fail over. To start the application in ${recovery}, create a DRExecution of kind Failover for the scenario.`,
     }),
   ];
 }
 
 function rpoMissed(scenario: KubeObject): readonly News[] {
-  const held = conditionOf(scenario, 'Protected');
+  const protection = conditionOf(scenario, 'Protected');
   const replicated = conditionOf(scenario, 'Replicated');
-  if (!isMissed(scenario, held) || KNOWN.includes(replicated.reason)) return [];
-  const { name, about } = aboutOf(scenario);
+  if (!isMissed(scenario, protection) || EXPECTED_REASONS.includes(replicated.reason)) return [];
+  const { name, about } = subjectOf(scenario);
   return [
     newsOf(scenario, {
       ...about,
       event: 'RPOMissed',
-      since: held.since,
-      summary: `Scenario ${name} misses its RPO since ${held.since}: ${held.message}.`,
-      action: `Were ${about.region} lost now, more would be lost than was agreed. Why: ${replicated.message}.`,
+      since: protection.since,
+      summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
+      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${replicated.message}.`,
     }),
   ];
 }
 
-/** A new scenario has no point yet, which is no news; one that has none any more is worse than one that is old. */
+/** A new scenario that has no recovery point yet does not miss its RPO, but one that has lost all its points does. */
 function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof conditionOf>): boolean {
   if (reason !== ('NoRecoveryPoint' satisfies DRScenarioReason))
     return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason);
@@ -67,13 +67,13 @@ function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof con
   return elapsed(created, lost) > rpo;
 }
 
-function aboutOf(scenario: KubeObject) {
+function subjectOf(scenario: KubeObject) {
   const { namespace = '', name } = scenario.metadata;
   const text = `${namespace}/${name}`;
   return { name: text, about: { scenario: text, region: regionsOf(scenario).source } };
 }
 
-/** In the direction in which it is copied. */
+/** Returns the regions in the current direction of replication. */
 function regionsOf(scenario: KubeObject) {
   const [source, recovery] = ['source', 'recovery'].map((side) => textAt(scenario, 'spec', side, 'region'));
   const [home, away] = ['home', 'away'].map((side) =>
@@ -86,7 +86,7 @@ function conditionOf(object: KubeObject, type: string) {
   const found = arrayAt(object, 'status', 'conditions').find((one) => textAt(one, 'type') === type);
   return {
     reason: textAt(found, 'reason'),
-    message: textAt(found, 'message') ?? 'not known',
+    message: textAt(found, 'message') ?? 'unknown',
     since: textAt(found, 'lastTransitionTime') ?? '',
   };
 }

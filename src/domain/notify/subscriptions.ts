@@ -1,24 +1,24 @@
-/** Who hears what: the receivers of each scenario, and those of the operator for all that has none of its own. Pure. */
+/** Builds the subscriptions: each scenario's own receivers, and the operator's default receivers for the rest. Pure. */
 import { at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { notify, type Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { News } from './news.ts';
 
 export interface Subscription {
-  /** `pager` of the operator, `dr/shop/pager` of a scenario. */
+  /** `pager` for a default receiver, `dr/shop/pager` for a scenario's. Stored in the ledger. */
   readonly key: string;
   readonly receiver: Receiver;
-  /** Undefined for one of the operator. */
+  /** Undefined for a default receiver. */
   readonly scenario: KubeObject | undefined;
   readonly hears: (news: News) => boolean;
 }
 
 export function subscriptionsOf(
   scenarios: readonly KubeObject[],
-  byDefault: readonly Receiver[],
+  defaultReceivers: readonly Receiver[],
 ): readonly Subscription[] {
   const own = new Set<string>();
-  const ofScenarios = scenarios.flatMap((scenario): readonly Subscription[] => {
+  const scenarioSubscriptions = scenarios.flatMap((scenario): readonly Subscription[] => {
     const parsed = notify.safeParse(at(scenario, 'spec', 'notify'));
     if (!parsed.success) return [];
     const { namespace = '', name } = scenario.metadata;
@@ -34,7 +34,7 @@ export function subscriptionsOf(
       hears: (news) => wants(receiver, news) && concerns(news),
     }));
   });
-  const ofOperator = byDefault.map(
+  const defaultSubscriptions = defaultReceivers.map(
     (receiver): Subscription => ({
       key: receiver.name,
       receiver,
@@ -42,7 +42,7 @@ export function subscriptionsOf(
       hears: (news) => wants(receiver, news) && !own.has(news.scenario ?? ''),
     }),
   );
-  return [...ofOperator, ...ofScenarios];
+  return [...defaultSubscriptions, ...scenarioSubscriptions];
 }
 
 const wants = ({ events }: Receiver, { event }: News): boolean => events?.includes(event) ?? true;

@@ -9,54 +9,60 @@ import { type Told, whatIsNew } from './told.ts';
 
 const at = (count: number) => fromRfc3339(minute(count)) ?? instant(0);
 
-function look(objects: readonly KubeObject[], told: Told, now: number) {
+function scan(objects: readonly KubeObject[], told: Told, now: number) {
   const present = new Set(
     objects.filter(({ kind }) => kind !== 'DRExecution').map(({ metadata }) => metadata.uid ?? ''),
   );
   return whatIsNew(objects.flatMap(saidBy), present, told, at(now));
 }
 
-/** What is told of a region that goes through these verdicts. */
-function toldOf(...states: readonly (readonly [string, number])[]): readonly string[] {
+/** Returns the events that are notified for a region that goes through these verdicts. */
+function notifiedEvents(...states: readonly (readonly [string, number])[]): readonly string[] {
   let told: Told = {};
   return states.flatMap(([verdict, zonesFailed], minuteOfIt) => {
-    const seen = look([aRegion(verdict, minuteOfIt, zonesFailed)], told, minuteOfIt);
-    ({ told } = seen);
-    return seen.news.map(({ event }) => event);
+    const result = scan([aRegion(verdict, minuteOfIt, zonesFailed)], told, minuteOfIt);
+    ({ told } = result);
+    return result.news.map(({ event }) => event);
   });
 }
 
-describe('what is new of a region', () => {
-  it('is nothing while all is well', () => {
-    expect(toldOf(['Healthy', 0], ['Degraded', 0], ['Unreachable', 0], ['Healthy', 0])).toEqual([]);
+describe('new notifications for a region', () => {
+  it('are empty while no zone fails', () => {
+    expect(notifiedEvents(['Healthy', 0], ['Degraded', 0], ['Unreachable', 0], ['Healthy', 0])).toEqual([]);
   });
 
-  it('is its whole way down and back, each step once', () => {
-    const way = toldOf(['Degraded', 1], ['Unreachable', 2], ['Failed', 3], ['Degraded', 1], ['Healthy', 0]);
+  it('cover each step of a failure and recovery once', () => {
+    const way = notifiedEvents(
+      ['Degraded', 1],
+      ['Unreachable', 2],
+      ['Failed', 3],
+      ['Degraded', 1],
+      ['Healthy', 0],
+    );
     expect(way).toEqual(['RegionFailing', 'RegionFailed', 'RegionFailing', 'RegionRecovered']);
   });
 
-  it('is not that it is back when it has only gone out of sight', () => {
-    expect(toldOf(['Failed', 3], ['Unknown', 0], ['Healthy', 0])).toEqual([
+  it('do not treat an Unknown verdict as a recovery', () => {
+    expect(notifiedEvents(['Failed', 3], ['Unknown', 0], ['Healthy', 0])).toEqual([
       'RegionFailed',
       'RegionRecovered',
     ]);
   });
 });
 
-describe('what is new of an execution', () => {
-  it('is all of it for who looks only at the end', () => {
+describe('new notifications for an execution', () => {
+  it('include its whole history if it is first seen at the end', () => {
     const execution = anExecution({ names: [2], phase: 'Succeeded', finished: 3 });
-    const { news, told } = look([execution], {}, 4);
+    const { news, told } = scan([execution], {}, 4);
     expect(news.map(({ event }) => event)).toEqual(['FailoverStarted', 'NamesMoved', 'FailoverEnded']);
-    expect(look([execution], told, 5).news).toEqual([]);
+    expect(scan([execution], told, 5).news).toEqual([]);
   });
 
-  it('is nothing a day after it, and nothing is remembered of it', () => {
+  it('are empty a day after it ended, when its IDs are forgotten', () => {
     const execution = anExecution({ phase: 'Succeeded', finished: 3 });
-    const { told } = look([execution], {}, 4);
-    expect(look([execution], told, 25 * 60)).toEqual({ news: [], told: {} });
-    expect(look([execution], {}, 25 * 60).news).toEqual([]);
+    const { told } = scan([execution], {}, 4);
+    expect(scan([execution], told, 25 * 60)).toEqual({ news: [], told: {} });
+    expect(scan([execution], {}, 25 * 60).news).toEqual([]);
   });
 });
 
@@ -71,7 +77,7 @@ const reasons = fc.constantFrom('RecoveryPointVerified', 'RecoveryPointTooOld');
 const moment = fc.record({ verdict: verdicts, rpo: reasons, goesOn: fc.boolean(), isKilled: fc.boolean() });
 type Moment = typeof moment extends fc.Arbitrary<infer T> ? T : never;
 
-/** Statuses as they follow each other, with times that change only when what they speak of does. */
+/** Builds a sequence of statuses whose timestamps change only when the state does. */
 function historyOf(moments: readonly Moment[]): readonly (readonly KubeObject[])[] {
   let verdictSince = 0;
   let rpoSince = 0;
@@ -89,27 +95,27 @@ function historyOf(moments: readonly Moment[]): readonly (readonly KubeObject[])
   });
 }
 
-/** @param isKilled at which moments the operator dies before what it noticed is written, and looks again */
-function tellAll(
+/** @param isKilled whether the operator dies at a step before writing the ledger, and repeats the scan */
+function notifyAll(
   history: readonly (readonly KubeObject[])[],
   isKilled: (moment: number) => boolean,
 ): readonly News[] {
   let kept = JSON.stringify({});
   return history.flatMap((objects, now) => {
-    if (isKilled(now)) look(objects, JSON.parse(kept), now);
-    const { news, told } = look(objects, JSON.parse(kept), now);
+    if (isKilled(now)) scan(objects, JSON.parse(kept), now);
+    const { news, told } = scan(objects, JSON.parse(kept), now);
     kept = JSON.stringify(told);
     return news;
   });
 }
 
 describe('over any history, with restarts at any moment,', () => {
-  it('nothing is lost, and no id is told twice', () => {
+  it('nothing is lost, and no ID is notified twice', () => {
     fc.assert(
       fc.property(fc.array(moment, { maxLength: 40 }), (moments) => {
         const history = historyOf(moments);
-        const ids = tellAll(history, (now) => moments[now]?.isKilled === true).map(({ id }) => id);
-        expect(ids).toEqual(tellAll(history, () => false).map(({ id }) => id));
+        const ids = notifyAll(history, (now) => moments[now]?.isKilled === true).map(({ id }) => id);
+        expect(ids).toEqual(notifyAll(history, () => false).map(({ id }) => id));
         expect(new Set(ids).size).toBe(ids.length);
         const wanted = history
           .flat()
@@ -123,7 +129,7 @@ describe('over any history, with restarts at any moment,', () => {
 });
 
 it('forgets objects that are gone', () => {
-  const { told } = look([aRegion('Failed', 0, 3)], {}, 1);
-  const other = look([aRegion('Failed', 0, 3, 'eu-north')], told, instant(minutes(0)));
+  const { told } = scan([aRegion('Failed', 0, 3)], {}, 1);
+  const other = scan([aRegion('Failed', 0, 3, 'eu-north')], told, instant(minutes(0)));
   expect(Object.keys(other.told)).toEqual(['uid-eu-north']);
 });

@@ -15,7 +15,7 @@ function problems(
 
 const names = (...pairs: readonly (readonly [string, string])[]) => pairs.map(([from, to]) => ({ from, to }));
 
-describe('reading the transforms of a scenario', () => {
+describe('compiling the transforms of a scenario', () => {
   it('accepts a swap of namespaces, and names for those that are only referred to', () => {
     expect(
       problems([
@@ -39,17 +39,17 @@ describe('reading the transforms of a scenario', () => {
     [
       'a value that is not JSON',
       [{ name: 'a', match: 'true', patch: [{ op: 'add', path: '/spec/x', value: 'nginx' }] }],
-      'spec.replication.transforms[a].patch[0].value is not JSON: write a text with its quotes',
+      'spec.replication.transforms[a].patch[0].value is not JSON: include the quotes of a string',
     ],
     [
-      'a path that is no pointer',
+      'an invalid JSON pointer',
       [{ name: 'a', match: 'true', patch: [{ op: 'remove', path: '/spec/a~b' }] }],
-      'spec.replication.transforms[a].patch[0].path is "/spec/a~b", which is no JSON pointer',
+      'spec.replication.transforms[a].patch[0].path is "/spec/a~b", which is not a valid JSON pointer',
     ],
     [
       'a patch of the name',
       [{ name: 'a', match: 'true', patch: [{ op: 'replace', path: '/metadata/name', value: '"x"' }] }],
-      'spec.replication.transforms[a].patch[0].path points at metadata.name, which tells which object it is',
+      'spec.replication.transforms[a].patch[0].path points at metadata.name, which identifies the object',
     ],
     [
       'a namespace that is mapped to two',
@@ -76,7 +76,7 @@ describe('reading the transforms of a scenario', () => {
     expect(problems(specs)).toEqual([expect.stringContaining(message)]);
   });
 
-  it('tells all problems at once', () => {
+  it('reports all problems at once', () => {
     expect(
       problems([
         { name: 'a', match: 'object.', images: names(['x', 'y']) },

@@ -1,7 +1,6 @@
 /**
- * Reads all transforms of a scenario once: either all of them can be applied, or
- * there is a list of what is wrong with them. Needs nothing but the spec, so that
- * a wrong one is refused before any cluster is asked.
+ * Validates and compiles the transforms of a scenario. The result is either all transforms or a list of problems. It
+ * needs only the spec, so an invalid transform is rejected before any cluster is contacted.
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { parseExpression } from '../graph/user-rules/cel.ts';
@@ -11,7 +10,7 @@ import { type Operation, type Pointer, parsePointer } from './patch.ts';
 
 export interface CompiledTransform {
   readonly name: string;
-  /** Undefined: every object. */
+  /** Undefined matches every object. */
   readonly match: Expression | undefined;
   readonly storageClasses: Mapping;
   readonly ingressClasses: Mapping;
@@ -20,7 +19,7 @@ export interface CompiledTransform {
   readonly patch: readonly { readonly operation: Operation; readonly text: string }[];
 }
 
-/** One mapping for all transforms: namespaces are named as in the source everywhere. */
+/** The combined namespace mapping of all transforms. Every transform refers to namespaces by their source names. */
 export interface NamespaceMapping {
   readonly to: Mapping;
   /** By old name, the transform that renames it. */
@@ -44,7 +43,7 @@ export type Compiled =
   | { readonly kind: 'compiled'; readonly transforms: CompiledTransforms }
   | { readonly kind: 'problems'; readonly problems: readonly [TransformProblem, ...TransformProblem[]] };
 
-/** @param protectedNamespaces those of the scenario, as in the source */
+/** @param protectedNamespaces the scenario's namespaces, by their source names */
 export function compileTransforms(
   specs: readonly TransformSpec[],
   protectedNamespaces: readonly string[],
@@ -60,23 +59,23 @@ export function compileTransforms(
     : { kind: 'problems', problems: [first, ...others] };
 }
 
-/** A sentence for people: where the problem is, what is wrong and what to do. */
+/** Formats a problem for users: where it is, what is wrong and how to fix it. */
 export function describeTransformProblem({ transform, field, message }: TransformProblem): string {
   return `spec.replication.transforms[${transform}].${field} ${message}`;
 }
 
-type Complain = (field: string, message: string) => void;
+type ReportProblem = (field: string, message: string) => void;
 
-function compileOne(spec: TransformSpec, complain: Complain): CompiledTransform {
+function compileOne(spec: TransformSpec, report: ReportProblem): CompiledTransform {
   return {
     name: spec.name,
-    match: spec.match === undefined ? undefined : compileMatch(spec.match, complain),
+    match: spec.match === undefined ? undefined : compileMatch(spec.match, report),
     storageClasses: mappingOf(spec.storageClasses),
     ingressClasses: mappingOf(spec.ingressClasses),
     images: mappingOf(spec.images),
     nodeLabels: labelMappingOf(spec.nodeLabels),
     patch: (spec.patch ?? []).flatMap((operation, index) => {
-      const compiled = compileOperation(operation, `patch[${index}]`, complain);
+      const compiled = compileOperation(operation, `patch[${index}]`, report);
       return compiled === undefined
         ? []
         : [{ operation: compiled, text: `${operation.op} ${operation.path}` }];
@@ -95,11 +94,11 @@ function labelMappingOf(labels: TransformSpec['nodeLabels'] = []): LabelMapping 
   return mapping;
 }
 
-function compileMatch(text: string, complain: Complain): Expression | undefined {
+function compileMatch(text: string, report: ReportProblem): Expression | undefined {
   const parsed = parseExpression(text, false, 'bool');
   if (parsed.kind === 'expression') return parsed.expression;
   const { message, column } = parsed.problem;
-  complain('match', `${message}${column === undefined ? '' : ` (at character ${column})`}`);
+  report('match', `${message}${column === undefined ? '' : ` (at character ${column})`}`);
   return undefined;
 }
 
@@ -108,29 +107,29 @@ type OperationSpec = NonNullable<TransformSpec['patch']>[number];
 function compileOperation(
   { op, path, value }: OperationSpec,
   field: string,
-  complain: Complain,
+  report: ReportProblem,
 ): Operation | undefined {
   const pointer = parsePointer(path);
   if (pointer === undefined) {
-    complain(
+    report(
       `${field}.path`,
-      `is "${path}", which is no JSON pointer: '~' inside a name is written ~0, '/' ~1`,
+      `is "${path}", which is not a valid JSON pointer: escape '~' in a name as ~0 and '/' as ~1`,
     );
     return undefined;
   }
   const identity = identityIn(pointer);
   if (identity !== undefined && op !== 'test') {
-    complain(`${field}.path`, `points at ${identity}, which tells which object it is: it cannot be patched`);
+    report(`${field}.path`, `points at ${identity}, which identifies the object and cannot be patched`);
     return undefined;
   }
   if (op === 'remove') return { op, path: pointer };
   const parsed = parseValue(value);
   if (parsed.kind === 'value') return { op, path: pointer, value: parsed.value };
-  complain(`${field}.value`, `is not JSON: write a text with its quotes, e.g. "\\"nginx\\"" or '"nginx"'`);
+  report(`${field}.value`, `is not JSON: include the quotes of a string, e.g. "\\"nginx\\"" or '"nginx"'`);
   return undefined;
 }
 
-/** What no operation may touch, whole or in part; of apiVersion the version may change, which is checked at the object. */
+/** The fields that no operation may change. The version in apiVersion may change, which is checked per object. */
 const IDENTITY: readonly string[] = [
   'kind',
   'metadata',
@@ -179,14 +178,14 @@ function compileNamespaces(
   return { to: new Map([...to].filter(([from, target]) => from !== target)), by };
 }
 
-/** Two protected namespaces in one place would overwrite each other's objects. */
+/** Two protected namespaces with the same target would overwrite each other's objects. */
 function collisions(
   protectedNamespaces: readonly string[],
   to: Mapping,
   by: ReadonlyMap<string, string>,
 ): readonly TransformProblem[] {
   const taken = new Map<string, string>();
-  // Those that stay come first, so that the complaint is about the transform.
+  // Namespaces that keep their name come first, so that the problem is attributed to the transform.
   const order = [...new Set(protectedNamespaces)].toSorted((a, b) => Number(by.has(a)) - Number(by.has(b)));
   return order.flatMap((namespace) => {
     const target = to.get(namespace) ?? namespace;

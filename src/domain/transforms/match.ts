@@ -1,7 +1,6 @@
 /**
- * Which objects each transform is about. Asked of the objects as they are in the
- * source, all at once: so the answer does not depend on other transforms nor on
- * the order of objects, and what all of it may cost can be limited.
+ * Evaluates the `match` expression of each transform. All objects are evaluated together and untransformed, so the
+ * result does not depend on other transforms or on the order of objects, and the total cost can be limited.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from '../graph/user-rules/meter.ts';
@@ -10,11 +9,11 @@ import { visibleTo } from '../graph/user-rules/visible.ts';
 import type { CompiledTransform } from './compile.ts';
 
 export interface Matches {
-  /** By name of the transform, the keys of its objects; those without `match` are not listed: they are about all. */
+  /** The keys of the matching objects, by transform name. Transforms without `match` apply to all and are not listed. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
-  /** By name of the transform, why its `match` could not be asked of all objects. */
+  /** By transform name, why its `match` could not be evaluated on all objects. */
   readonly refused: ReadonlyMap<string, string>;
-  /** A `match` that has a result for no object, e.g. because it misspells a field. */
+  /** Reports each `match` that fails on every object, for example because of a misspelled field. */
   readonly warnings: readonly string[];
 }
 
@@ -27,22 +26,22 @@ export function matchesOf(
   const refused = new Map<string, string>();
   const warnings: string[] = [];
   const meter = new Meter(budget);
-  const seen = objects.map((object) => ({ key: objectKey(object), object: visibleTo(object) }));
+  const visible = objects.map((object) => ({ key: objectKey(object), object: visibleTo(object) }));
   for (const { name, match } of transforms) {
     if (match === undefined) continue;
     meter.startRule();
     const trials = new Trials(match, meter);
     try {
-      const found = seen.filter(({ key, object }) => trials.isTrue(key, { name: 'object', value: object }));
-      keys.set(name, new Set(found.map(({ key }) => key)));
+      const matching = visible.filter(({ key, object }) =>
+        trials.isTrue(key, { name: 'object', value: object }),
+      );
+      keys.set(name, new Set(matching.map(({ key }) => key)));
     } catch (error) {
       if (!(error instanceof OverBudgetError)) throw error;
-      refused.set(name, `its match takes ${error.message} on these objects: make it simpler`);
+      refused.set(name, `its match takes ${error.message} on these objects: simplify the expression`);
     }
     if (trials.alwaysFailed !== undefined)
-      warnings.push(
-        `transform ${name}: its match has a result for no object: ${trials.alwaysFailed.message}`,
-      );
+      warnings.push(`transform ${name}: its match fails on every object: ${trials.alwaysFailed.message}`);
   }
   return { keys, refused, warnings };
 }

@@ -1,8 +1,7 @@
 /**
- * Texts that name a namespace which is renamed, as part of the address of a
- * Service: in the environment and arguments of containers, ConfigMaps, Secrets,
- * annotations. They are not changed, only found: what else such a text means is
- * known to its author alone.
+ * Finds Service addresses that contain a renamed namespace, for example in container environments and arguments,
+ * ConfigMaps, Secrets and annotations. They are reported but not rewritten, because only the author knows what the
+ * text means.
  */
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -13,17 +12,17 @@ import { type Path, pathText } from './rewrite.ts';
 export interface Mention {
   /** The field that holds the text. */
   readonly field: string;
-  /** The address in it, e.g. `db.shop.svc`; of a Secret only its end. Never the whole text. */
+  /** The address, such as `db.shop.svc`, and never the whole text. For a Secret, only the namespace is shown. */
   readonly address: string;
   /** The old name of the namespace. */
   readonly namespace: string;
 }
 
-/** Enough to know that an object must be looked at. */
-const MOST = 8;
-const DEPTH = 64;
-/** Objects hold no more than this in one text; a longer one is not searched to its end. */
-const SEARCHED = 1_048_576;
+/** This many mentions are enough to show that an object needs review. */
+const MAX_MENTIONS = 8;
+const MAX_DEPTH = 64;
+/** No string in a stored object is longer. The remainder of a longer one is not searched. */
+const MAX_SEARCHED_LENGTH = 1_048_576;
 
 /** kubectl's own copy of the object. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
@@ -33,12 +32,12 @@ const NOT_SEARCHED: ReadonlySet<string> = new Set([
   'openAPIV3Schema',
   LAST_APPLIED,
 ]);
-/** That of a Service is an address and nothing else: it was renamed, perhaps to what another was called. */
+/** A Service's externalName has already been rewritten, possibly to the old name of another namespace. */
 const EXTERNAL_NAME = 'externalName';
 
 export type Finder = (object: KubeObject) => readonly Mention[];
 
-/** @returns a function of objects as they are after the renaming */
+/** @returns a function to call on objects after their namespaces are renamed */
 export function mentionFinder(mapping: Mapping): Finder {
   if (mapping.size === 0) return () => [];
   const names = [...mapping.keys()].map((name) => name.replaceAll('-', '\\-')).join('|');
@@ -51,36 +50,36 @@ export function mentionFinder(mapping: Mapping): Finder {
 }
 
 function search(object: KubeObject, pattern: RegExp): readonly Mention[] {
-  const found: Mention[] = [];
+  const mentions: Mention[] = [];
   const kind = kindOf(object);
   const isSecret = kind === 'Secret';
   const isSearched = (name: string): boolean =>
     !NOT_SEARCHED.has(name) && (name !== EXTERNAL_NAME || kind !== 'Service');
   const path: (string | number)[] = [];
-  const look = (value: unknown): void => {
+  const visit = (value: unknown): void => {
     if (typeof value === 'string') {
       const text = isSecret && path[0] === 'data' ? Buffer.from(value, 'base64').toString('latin1') : value;
-      for (const mention of mentionsIn(text, path, pattern, isSecret)) found.push(mention);
+      for (const mention of mentionsIn(text, path, pattern, isSecret)) mentions.push(mention);
       return;
     }
-    if (found.length >= MOST || path.length >= DEPTH) return;
+    if (mentions.length >= MAX_MENTIONS || path.length >= MAX_DEPTH) return;
     const entries = Array.isArray(value) ? value.entries() : isFields(value) ? Object.entries(value) : [];
     for (const [name, inner] of entries) {
       if (typeof name === 'string' && !isSearched(name)) continue;
       path.push(name);
-      look(inner);
+      visit(inner);
       path.pop();
     }
   };
-  look(object);
-  return found.slice(0, MOST);
+  visit(object);
+  return mentions.slice(0, MAX_MENTIONS);
 }
 
 function mentionsIn(text: string, path: Path, pattern: RegExp, isSecret: boolean): readonly Mention[] {
-  const found = new Map<string, Mention>();
-  for (const [address, namespace = ''] of text.slice(0, SEARCHED).matchAll(pattern)) {
+  const mentions = new Map<string, Mention>();
+  for (const [address, namespace = ''] of text.slice(0, MAX_SEARCHED_LENGTH).matchAll(pattern)) {
     const shown = isSecret ? `….${namespace}` : address;
-    found.set(shown, { field: pathText(path), address: shown, namespace });
+    mentions.set(shown, { field: pathText(path), address: shown, namespace });
   }
-  return [...found.values()];
+  return [...mentions.values()];
 }

@@ -5,7 +5,7 @@ import { isCustom, kindOf } from '../graph/kinds.ts';
 import { imageRenamer } from './image-names.ts';
 import { mapFields, mapItems, type Path, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 
-/** Old names to new ones; never one to itself. */
+/** Maps old names to new ones. It never maps a name to itself. */
 export type Mapping = ReadonlyMap<string, string>;
 
 const mapped =
@@ -19,23 +19,24 @@ const mapped =
   };
 
 const parentOf = (path: Path): string | number | undefined => path.at(-2);
-const ofCustomKind = (object: KubeObject): boolean => isCustom(groupOf(object.apiVersion));
+const isCustomResource = (object: KubeObject): boolean => isCustom(groupOf(object.apiVersion));
 
-/** In claims, claim templates and volumes; custom resources also call it `storageClass`. */
+/** Rewrites PVCs, PVC templates and PersistentVolumes. Custom resources may also use the field `storageClass`. */
 export const storageClasses = (mapping: Mapping): Rewriter =>
   mapped(
     mapping,
-    ({ name, object }) => name === 'storageClassName' || (name === 'storageClass' && ofCustomKind(object)),
+    ({ name, object }) =>
+      name === 'storageClassName' || (name === 'storageClass' && isCustomResource(object)),
   );
 
-/** Of Ingresses and Gateways; a certificate issuer's solver calls it `ingress.class`. */
+/** Rewrites Ingresses and Gateways, and `ingress.class` in the solver of a certificate issuer. */
 export const ingressClasses = (mapping: Mapping): Rewriter =>
   mapped(
     mapping,
     ({ name, path, object }) =>
       name === 'ingressClassName' ||
       name === 'gatewayClassName' ||
-      (name === 'class' && parentOf(path) === 'ingress' && ofCustomKind(object)),
+      (name === 'class' && parentOf(path) === 'ingress' && isCustomResource(object)),
   );
 
 const CLASS_ANNOTATIONS = {
@@ -43,14 +44,14 @@ const CLASS_ANNOTATIONS = {
   ingress: 'kubernetes.io/ingress.class',
 } as const;
 
-/** The annotation that named the class before there was a field. */
+/** Rewrites the legacy class annotation that predates the field. */
 export function classAnnotation(
   object: KubeObject,
-  of: keyof typeof CLASS_ANNOTATIONS,
+  classType: keyof typeof CLASS_ANNOTATIONS,
   mapping: Mapping,
   report: Report,
 ): KubeObject {
-  return withAnnotation(object, CLASS_ANNOTATIONS[of], (value) => mapping.get(value), report);
+  return withAnnotation(object, CLASS_ANNOTATIONS[classType], (value) => mapping.get(value), report);
 }
 
 const CLASS_KINDS: Readonly<Record<keyof typeof CLASS_ANNOTATIONS, ReadonlySet<string>>> = {
@@ -58,16 +59,16 @@ const CLASS_KINDS: Readonly<Record<keyof typeof CLASS_ANNOTATIONS, ReadonlySet<s
   ingress: new Set(['IngressClass.networking.k8s.io', 'GatewayClass.gateway.networking.k8s.io']),
 };
 
-/** The class of the recovery region that takes the place of this one, which is a class itself. */
+/** If the object is a mapped class, returns the class that replaces it in the recovery region. */
 export function replacementOf(
   object: KubeObject,
-  of: keyof typeof CLASS_ANNOTATIONS,
+  classType: keyof typeof CLASS_ANNOTATIONS,
   mapping: Mapping,
 ): string | undefined {
-  return CLASS_KINDS[of].has(kindOf(object)) ? mapping.get(object.metadata.name) : undefined;
+  return CLASS_KINDS[classType].has(kindOf(object)) ? mapping.get(object.metadata.name) : undefined;
 }
 
-/** Of containers of all sorts and of image volumes, in Pod templates and wherever custom resources have one. */
+/** Rewrites the images of all container types and image volumes, in Pod templates and in custom resources. */
 export function images(mapping: Mapping): Rewriter {
   const renamed = imageRenamer(mapping);
   return ({ name, value, path }, report) => {
@@ -83,10 +84,10 @@ export function images(mapping: Mapping): Rewriter {
   };
 }
 
-/** By label, old values to new ones. */
+/** Maps old values to new ones, by label key. */
 export type LabelMapping = ReadonlyMap<string, Mapping>;
 
-/** Node selectors and affinities, of Pods and of volumes, and the places a StorageClass allows. */
+/** Rewrites the node selectors and affinities of Pods and volumes, and a StorageClass's allowedTopologies. */
 export const nodeLabels =
   (mapping: LabelMapping): Rewriter =>
   ({ name, value, path }, report) => {
@@ -95,7 +96,7 @@ export const nodeLabels =
     return changed === value ? undefined : changed;
   };
 
-/** Maps of label to value, and expressions with `key` and `values`, however they are wrapped. */
+/** Rewrites label maps, and expressions with `key` and `values`, at any depth. */
 function labelsInside(value: unknown, mapping: LabelMapping, path: Path, report: Report): unknown {
   if (Array.isArray(value))
     return mapItems(value, (item, index) => labelsInside(item, mapping, [...path, index], report));
@@ -125,7 +126,7 @@ function valuesInside(
   });
 }
 
-/** Labels of a PersistentVolume that say where it is. */
+/** Rewrites the topology labels of a PersistentVolume. */
 export function volumeLabels(object: KubeObject, mapping: LabelMapping, report: Report): KubeObject {
   const { labels } = object.metadata;
   if (kindOf(object) !== 'PersistentVolume' || labels === undefined) return object;

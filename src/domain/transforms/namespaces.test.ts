@@ -20,7 +20,7 @@ function outcome(object: KubeObject) {
   return found;
 }
 
-/** Without the one that every object in a namespace has. */
+/** Omits the change to metadata.namespace, which every namespaced object has. */
 const changes = (object: KubeObject) =>
   outcome(object)
     .changes.filter(({ field }) => field !== 'metadata.namespace')
@@ -67,7 +67,7 @@ describe('a namespace is renamed', () => {
       ],
     ],
     [
-      'rights to namespaces by name',
+      'RBAC rules that name namespaces',
       anObject('ClusterRole', 'reader', {
         rules: [
           { apiGroups: [''], resources: ['namespaces'], resourceNames: ['shop', 'x'], verbs: ['get'] },
@@ -140,7 +140,7 @@ describe('a namespace is renamed', () => {
       ['places spec.parentRefs[0].namespace: pay -> shop'],
     ],
     [
-      'fields of custom resources that end so',
+      'custom resource fields with a namespace suffix',
       anObject('Kustomization', 'x/apps', {
         apiVersion: 'kustomize.toolkit.fluxcd.io/v1',
         spec: { targetNamespace: 'shop', watchNamespaces: ['pay'], namespaceless: 'shop' },
@@ -289,8 +289,8 @@ describe('a namespace is renamed', () => {
   });
 });
 
-describe('a text that names a namespace is reported', () => {
-  it('with the address in it, and not with what is around it', () => {
+describe('a string that contains a namespace is reported', () => {
+  it('with the address only, without the surrounding text', () => {
     const object = aWorkload('Deployment', 'x/web', {
       containers: [
         {
@@ -315,7 +315,7 @@ describe('a text that names a namespace is reported', () => {
     ]);
   });
 
-  it('in ConfigMaps and Secrets, of these without the host', () => {
+  it('in ConfigMaps, and in Secrets without the host', () => {
     expect(mentions(anObject('ConfigMap', 'x/c', { data: { 'app.conf': 'host = db.shop.svc\n' } }))).toEqual([
       'data["app.conf"]: db.shop.svc',
     ]);
@@ -323,7 +323,7 @@ describe('a text that names a namespace is reported', () => {
     expect(mentions(anObject('Secret', 'x/s', { data }))).toEqual(['data.url: ….shop']);
   });
 
-  it('in a field of a custom resource that is called like the address of an ExternalName Service, and not in that', () => {
+  it('in the externalName of a custom resource, but not of a Service', () => {
     const spec = { externalName: 'db-0.db.shop.svc' };
     const custom = anObject('Endpoint', 'x/db', { apiVersion: 'db.example.com/v1', spec });
     expect(mentions(custom)).toEqual(['spec.externalName: db-0.db.shop.svc']);
@@ -332,7 +332,7 @@ describe('a text that names a namespace is reported', () => {
     expect(mentions(renamed)).toEqual([]);
   });
 
-  it('quickly, in a long text of nothing else', () => {
+  it('without slowing down on a long, repetitive string', () => {
     const object = anObject('ConfigMap', 'x/c', {
       data: { a: 'a.'.repeat(500_000), b: `://${'a-'.repeat(400_000)}` },
     });

@@ -1,7 +1,6 @@
 /**
- * Renames namespaces wherever an object names one in a field that means exactly
- * that. A name inside a longer text (an address, a script) is left alone and
- * reported by mentions.ts: only its author knows what else the text means.
+ * Renames namespaces in the fields that are known to hold a namespace name. A name inside a longer text, such as an
+ * address or a script, is left unchanged and reported by mentions.ts, because only the author knows what it means.
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../api/object.ts';
@@ -9,7 +8,7 @@ import { kindOf } from '../graph/kinds.ts';
 import type { Mapping } from './names.ts';
 import { mapFields, mapItems, type Path, type Report, type Rewriter, withAnnotation } from './rewrite.ts';
 
-/** The key of the same object in the recovery region. A text that is no key stays. */
+/** Returns an object's key in the recovery region. A string that is not a key is returned unchanged. */
 export function renamedKey(key: string, mapping: Mapping): string {
   const ref = parseRefKey(key);
   if (ref === undefined) return key;
@@ -19,7 +18,7 @@ export function renamedKey(key: string, mapping: Mapping): string {
   return to === undefined ? key : refKey({ ...ref, namespace: to });
 }
 
-/** Everything outside of metadata. */
+/** Rewrites all fields outside metadata. */
 export const namespaces =
   (mapping: Mapping): Rewriter =>
   (field, report) => {
@@ -34,20 +33,20 @@ export const namespaces =
   };
 
 /** `namespace`, `targetNamespace`; CSI drivers' `csi.storage.k8s.io/provisioner-secret-namespace`. */
-const NAMES_ONE = /(^n|N)amespace$|[-/]secret-namespace$/;
+const NAMESPACE_FIELD = /(^n|N)amespace$|[-/]secret-namespace$/;
 /** `namespaces`, `watchNamespaces`. */
-const NAMES_SEVERAL = /(^n|N)amespaces$/;
+const NAMESPACE_LIST_FIELD = /(^n|N)amespaces$/;
 
 function renamedText(name: string, value: string, object: KubeObject, mapping: Mapping): string | undefined {
-  if (NAMES_ONE.test(name)) return mapping.get(value);
+  if (NAMESPACE_FIELD.test(name)) return mapping.get(value);
   return name === 'externalName' && kindOf(object) === 'Service' ? renamedHost(value, mapping) : undefined;
 }
 
 /** `web.shop.svc`, `db-0.db.shop.svc.cluster.local`: the whole value is the address of a Service or of a Pod of one. */
 function renamedHost(host: string, mapping: Mapping): string | undefined {
-  const found = /^(.+)\.([^.]+)(\.svc(?:\..*)?)$/.exec(host);
-  const to = mapping.get(found?.[2] ?? '');
-  return to === undefined ? undefined : `${found?.[1]}.${to}${found?.[3]}`;
+  const match = /^(.+)\.([^.]+)(\.svc(?:\..*)?)$/.exec(host);
+  const to = mapping.get(match?.[2] ?? '');
+  return to === undefined ? undefined : `${match?.[1]}.${to}${match?.[3]}`;
 }
 
 function renamedStructure(
@@ -55,7 +54,8 @@ function renamedStructure(
   mapping: Mapping,
   report: Report,
 ) {
-  if (NAMES_SEVERAL.test(name) || isListOfNames(path)) return renamedItems(value, path, mapping, report);
+  if (NAMESPACE_LIST_FIELD.test(name) || isListOfNames(path))
+    return renamedItems(value, path, mapping, report);
   if (name === 'matchLabels') return renamedLabels(value, path, mapping, report);
   if (name === 'matchExpressions') return renamedExpressions(value, path, mapping, report);
   if (name === 'subjects' && Array.isArray(value))
@@ -79,17 +79,17 @@ function renamedItems(value: unknown, path: Path, mapping: Mapping, report: Repo
   });
 }
 
-/** What the selector of namespaces of the Prometheus operator's monitors has instead of labels. */
+/** Prometheus Operator monitors select namespaces by a list of names instead of labels. */
 const isListOfNames = (path: Path): boolean =>
   path.at(-1) === 'matchNames' && /(^n|N)amespaceSelector$/.test(String(path.at(-2)));
 
-/** Put on every namespace by the API server, and the way to select one by its name. */
+/** The API server sets this label on every namespace, so that selectors can match it by name. */
 const NAME_LABEL = 'kubernetes.io/metadata.name';
-/** As Cilium knows it and the namespace of an endpoint, with or without the source of the label before it. */
+/** Cilium's forms of that label and of an endpoint's namespace, with an optional source prefix. */
 const CILIUM_LABEL =
   /^(?:(?:k8s|any):)?io\.(?:kubernetes\.pod\.namespace|cilium\.k8s\.namespace\.labels\.kubernetes\.io\/metadata\.name)$/;
 
-/** Such a label has the name of a namespace in whatever selector it stands. */
+/** These labels hold a namespace name in any selector. */
 const isNameLabel = (label: unknown): boolean =>
   label === NAME_LABEL || (typeof label === 'string' && CILIUM_LABEL.test(label));
 
@@ -119,20 +119,20 @@ function renamedField(fields: Fields, name: string, path: Path, mapping: Mapping
   return { ...fields, [name]: to };
 }
 
-/** A ServiceAccount, by its namespace or by the name that the API server knows it by as a user. */
+/** Rewrites a ServiceAccount subject, given by its namespace or by its user or group name. */
 function renamedSubject(subject: unknown, path: Path, mapping: Mapping, report: Report): unknown {
   if (!isFields(subject)) return subject;
   const placed = renamedField(subject, 'namespace', path, mapping, report);
   const name = textAt(placed, 'name') ?? '';
-  const found = /^(system:serviceaccounts?:)([^:]+)(:.+)?$/.exec(name);
-  const to = mapping.get(found?.[2] ?? '');
+  const match = /^(system:serviceaccounts?:)([^:]+)(:.+)?$/.exec(name);
+  const to = mapping.get(match?.[2] ?? '');
   if (to === undefined) return placed;
-  const renamed = `${found?.[1]}${to}${found?.[3] ?? ''}`;
+  const renamed = `${match?.[1]}${to}${match?.[3] ?? ''}`;
   report([...path, 'name'], name, renamed);
   return { ...placed, name: renamed };
 }
 
-/** A right to namespaces by their names. */
+/** Rewrites an RBAC rule that grants access to namespaces by name. */
 function renamedRule(rule: unknown, path: Path, mapping: Mapping, report: Report): unknown {
   const resources = arrayAt(rule, 'resources');
   const isAboutNamespaces =
@@ -154,9 +154,9 @@ const REFERENCE_ANNOTATIONS: readonly string[] = [
   'nginx.ingress.kubernetes.io/proxy-ssl-secret',
 ];
 
-/** Where the object lies, what it is called when it is a Namespace itself, and what its metadata refers to. */
+/** Rewrites the object's namespace, the name of a Namespace, and references in the metadata. */
 export function renamedMetadata(object: KubeObject, mapping: Mapping, report: Report): KubeObject {
-  const placed = withOwners(withPlace(object, mapping, report), mapping);
+  const placed = withOwners(withNamespace(object, mapping, report), mapping);
   return REFERENCE_ANNOTATIONS.reduce(
     (current, annotation) =>
       withAnnotation(
@@ -173,7 +173,7 @@ export function renamedMetadata(object: KubeObject, mapping: Mapping, report: Re
   );
 }
 
-function withPlace(object: KubeObject, mapping: Mapping, report: Report): KubeObject {
+function withNamespace(object: KubeObject, mapping: Mapping, report: Report): KubeObject {
   const { metadata } = object;
   if (kindOf(object) === 'Namespace') {
     const to = mapping.get(metadata.name);
@@ -192,7 +192,7 @@ function labelsOf({ metadata: { labels = {} } }: KubeObject, name: string): Read
   return NAME_LABEL in labels ? { ...labels, [NAME_LABEL]: name } : labels;
 }
 
-/** What is owned by a Namespace names it as its owner. */
+/** Rewrites owner references to a renamed Namespace. */
 function withOwners(object: KubeObject, mapping: Mapping): KubeObject {
   const { ownerReferences } = object.metadata;
   const isRenamed = ({

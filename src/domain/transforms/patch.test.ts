@@ -42,7 +42,7 @@ describe('the examples of RFC 6902, appendix A', () => {
   it('A.9 tests a value with an error', () => {
     expect(apply({ baz: 'qux' }, { op: 'test', path: at('/baz'), value: 'bar' })).toMatchObject({
       kind: 'failed',
-      reason: 'finds another value',
+      reason: 'finds a different value',
     });
   });
 
@@ -60,7 +60,7 @@ describe('the examples of RFC 6902, appendix A', () => {
     expect(apply(document, { op: 'test', path: at('/~01'), value: 10 })).toEqual(patched(document));
   });
 
-  it('A.15 tells texts from numbers', () => {
+  it('A.15 distinguishes strings from numbers', () => {
     const document = { '/': 9, '~1': 10 };
     expect(apply(document, { op: 'test', path: at('/~01'), value: '10' }).kind).toBe('failed');
   });
@@ -72,14 +72,17 @@ describe('the examples of RFC 6902, appendix A', () => {
 });
 
 describe('pointers', () => {
-  it.each(['', 'spec', '/a~2b', '/a~'])('does not take %j for one', (text) => {
+  it.each(['rejects %j', 'spec', '/a~2b', '/a~'])('does not take %j for one', (text) => {
     expect(parsePointer(text)).toBeUndefined();
   });
 
-  it.each(['01', '-1', '1e0', '2', '-'])('takes %s for no element of a list of two', (token) => {
-    expect(apply({ list: ['a', 'b'] }, { op: 'remove', path: ['list', token] }).kind).toBe('failed');
-    expect(valueAt({ list: ['a', 'b'] }, ['list', token])).toBeUndefined();
-  });
+  it.each(['rejects %s as an index into a list of two', '-1', '1e0', '2', '-'])(
+    'takes %s for no element of a list of two',
+    (token) => {
+      expect(apply({ list: ['a', 'b'] }, { op: 'remove', path: ['list', token] }).kind).toBe('failed');
+      expect(valueAt({ list: ['a', 'b'] }, ['list', token])).toBeUndefined();
+    },
+  );
 
   it('reads own fields only', () => {
     expect(valueAt({}, ['constructor'])).toBeUndefined();

@@ -1,8 +1,7 @@
 /**
- * JSON patch (RFC 6902) on plain values: the operations that transforms offer.
- * `move` and `copy` are left out on purpose, since they would carry the content
- * of a Secret to where it can be read. Nothing is changed in place, and a patch
- * is applied whole or not at all.
+ * Applies the JSON patch (RFC 6902) operations that transforms support. `move` and `copy` are deliberately omitted,
+ * because they could copy the content of a Secret to a readable field. The input is never modified, and a patch is
+ * applied completely or not at all.
  */
 import { isFields } from '../../api/fields.ts';
 
@@ -59,47 +58,47 @@ export function applyOperation(document: unknown, operation: Operation): Patched
   if (operation.op === 'test') {
     const found = valueAt(document, operation.path);
     if (found !== undefined && isSame(found, operation.value)) return { kind: 'patched', value: document };
-    return { kind: 'failed', reason: found === undefined ? NOTHING_THERE : 'finds another value' };
+    return { kind: 'failed', reason: found === undefined ? NO_VALUE : 'finds a different value' };
   }
   return edit(document, operation.path, operation);
 }
 
-const NOTHING_THERE = 'finds no value at its path';
+const NO_VALUE = 'finds no value at its path';
 
 function edit(container: unknown, path: Pointer, operation: Exclude<Operation, { op: 'test' }>): Patched {
   const [token, ...rest] = path;
   if (token === undefined) return { kind: 'failed', reason: 'points at the whole object' };
   if (rest.length > 0) {
     const inner = step(container, token);
-    if (inner === undefined) return { kind: 'failed', reason: NOTHING_THERE };
+    if (inner === undefined) return { kind: 'failed', reason: NO_VALUE };
     const edited = edit(inner, rest, operation);
     return edited.kind === 'failed' ? edited : put(container, token, edited.value, 'replace');
   }
   if (operation.op !== 'add' && step(container, token) === undefined)
-    return { kind: 'failed', reason: NOTHING_THERE };
+    return { kind: 'failed', reason: NO_VALUE };
   return operation.op === 'remove'
-    ? take(container, token)
+    ? remove(container, token)
     : put(container, token, operation.value, operation.op);
 }
 
 function put(container: unknown, token: string, value: unknown, how: 'add' | 'replace'): Patched {
   if (Array.isArray(container)) {
     const index = token === '-' ? container.length : indexOf(token, container.length);
-    if (index === undefined) return { kind: 'failed', reason: `finds no place ${token} in the list` };
+    if (index === undefined) return { kind: 'failed', reason: `finds no index ${token} in the list` };
     return { kind: 'patched', value: container.toSpliced(index, how === 'add' ? 0 : 1, value) };
   }
-  if (!isFields(container)) return { kind: 'failed', reason: NOTHING_THERE };
+  if (!isFields(container)) return { kind: 'failed', reason: NO_VALUE };
   return { kind: 'patched', value: { ...container, [token]: value } };
 }
 
-/** The value is there. */
-function take(container: unknown, token: string): Patched {
+/** Removes a value that is known to exist. */
+function remove(container: unknown, token: string): Patched {
   if (Array.isArray(container)) return { kind: 'patched', value: container.toSpliced(Number(token), 1) };
   const kept = Object.entries(isFields(container) ? container : {}).filter(([name]) => name !== token);
   return { kind: 'patched', value: Object.fromEntries(kept) };
 }
 
-/** Equality of JSON values (RFC 6902, 4.6): the order of fields means nothing, that of lists does. */
+/** Compares JSON values (RFC 6902, 4.6): field order is ignored, and list order matters. */
 export function isSame(a: unknown, b: unknown): boolean {
   if (Array.isArray(a) && Array.isArray(b))
     return a.length === b.length && a.every((item, index) => isSame(item, b[index]));

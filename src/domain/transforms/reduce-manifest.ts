@@ -1,9 +1,9 @@
-/** The manifest of a recovery point without some of its objects: as if they had not been captured. */
+/** Removes objects from the manifest of a recovery point, as if they had not been captured. */
 import type { PointManifest } from '../protection/point.ts';
 
 /**
- * @param removed keys, as the manifest has them
- * @param reason why, for `leftOut`
+ * @param removed the objects' keys in the manifest
+ * @param reason recorded in `leftOut`
  */
 export function reduceManifest(
   manifest: PointManifest,

@@ -1,8 +1,7 @@
 /**
- * Walks through an object and lets rewriters change fields by their name,
- * wherever these are: custom resources put a claim, a Pod or a reference at any
- * place, and give them the names that built-in kinds do. What holds texts of the
- * user's own (data, labels, annotations, schemas) is not walked into.
+ * Walks an object and lets rewriters change fields by name at any depth. Custom resources embed PVCs, Pods and
+ * references anywhere, under the same field names as built-in kinds. User-defined content (data, labels, annotations,
+ * schemas) is skipped.
  */
 import { type Fields, isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -10,7 +9,7 @@ import { kindOf } from '../graph/kinds.ts';
 
 export type Path = readonly (string | number)[];
 
-/** Told every change: where, and the value before and after. */
+/** Called for every change, with the path and the old and new values. */
 export type Report = (path: Path, from: unknown, to: unknown) => void;
 
 export interface Field {
@@ -21,21 +20,21 @@ export interface Field {
   readonly object: KubeObject;
 }
 
-/** @returns the new value, which is not walked into; undefined when the field stays and is walked into */
+/** @returns the new value, which is not traversed; undefined to keep and traverse the field */
 export type Rewriter = (field: Field, report: Report) => unknown;
 
-/** Deeper structure is not searched: no kind has it, and the walk must end before the stack does. */
-const DEPTH = 64;
+/** Prevents a stack overflow. No real kind is nested this deeply. */
+const MAX_DEPTH = 64;
 
-/** Maps of the user's own words, and schemas, whose fields are named after fields without being them. */
+/** Maps with user-defined keys, and schemas, whose keys only look like the fields that they describe. */
 const OPAQUE: ReadonlySet<string> = new Set(['labels', 'annotations', 'matchLabels', 'openAPIV3Schema']);
-/** Metadata is looked at by whoever knows what is in it; status says nothing of the recovery region. */
+/** Metadata is rewritten separately, and status is irrelevant in the recovery region. */
 const NOT_SPEC: ReadonlySet<string> = new Set(['apiVersion', 'kind', 'metadata', 'status']);
 const DATA_KINDS: ReadonlySet<string> = new Set(['ConfigMap', 'Secret']);
 /** Here `selector` is a map of labels. */
 const PLAIN_SELECTOR_KINDS: ReadonlySet<string> = new Set(['Service', 'ReplicationController']);
 
-/** @returns `object` itself when nothing changes; what is not changed is shared */
+/** @returns `object` itself if nothing changes. Unchanged parts are shared with the input. */
 export function rewrite(object: KubeObject, rewriters: readonly Rewriter[], report: Report): KubeObject {
   if (rewriters.length === 0 || DATA_KINDS.has(kindOf(object))) return object;
   const path: (string | number)[] = [];
@@ -51,7 +50,7 @@ export function rewrite(object: KubeObject, rewriters: readonly Rewriter[], repo
     return result;
   };
   const inside = (value: unknown): unknown => {
-    if (path.length >= DEPTH) return value;
+    if (path.length >= MAX_DEPTH) return value;
     if (isFields(value)) return mapFields(value, field);
     if (!Array.isArray(value)) return value;
     return mapItems(value, (item, index) => {
@@ -102,7 +101,7 @@ export function pathText(path: Path): string {
   return text;
 }
 
-/** With an annotation changed by `change`, when the object has it and `change` gives another. */
+/** Applies `change` to an annotation, if the object has it. */
 export function withAnnotation(
   object: KubeObject,
   name: string,

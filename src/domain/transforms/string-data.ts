@@ -1,13 +1,12 @@
 /**
- * The texts that a patch gives a Secret as `stringData`, in its `data`: the API
- * server does the same when it is written and shows no `stringData` ever after,
- * so what is compared with a live Secret must have none.
+ * Merges the `stringData` that a patch sets on a Secret into its `data`. The API server does the same on write and
+ * never returns `stringData`, so an object that is compared with a live Secret must not have it.
  */
 import { at, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 
-/** @returns `object` itself when there is nothing to do, or the API server is to refuse what is there */
+/** @returns `object` itself if it has no `stringData`, or has invalid content that the API server should reject */
 export function withEncodedTexts(object: KubeObject): KubeObject {
   const texts = fieldsAt(object, 'stringData');
   if (texts === undefined || kindOf(object) !== 'Secret') return object;
@@ -17,6 +16,6 @@ export function withEncodedTexts(object: KubeObject): KubeObject {
   const data = at(object, 'data') ?? {};
   if (typeof data !== 'object' || encoded.length < Object.keys(texts).length) return object;
   const { stringData: _, ...others } = object;
-  // The text has precedence, as it has there.
+  // `stringData` takes precedence, as in the API server.
   return { ...others, data: { ...data, ...Object.fromEntries(encoded) } };
 }

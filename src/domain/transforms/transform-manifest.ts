@@ -1,15 +1,14 @@
-/** The manifest of a recovery point as it reads in the recovery region: keys renamed, classes that are replaced left out. */
+/** Transforms a recovery point's manifest for the recovery region: renames keys and omits replaced classes. */
 import type { PointManifest } from '../protection/point.ts';
 import { reduceManifest } from './reduce-manifest.ts';
 
-/** Why an object of the point is not restored, beside the reasons of a capture. */
+/** The `leftOut` reason for a class that a transform replaces. */
 export const REPLACED_BY_TRANSFORM = 'ReplacedByTransform';
 
 /**
- * Digests stay those of the captured objects, and so do the source's own names:
- * of its lists, and of its snapshots.
- * @param renamed the key in the recovery region
- * @param replaced keys, as in the source, of what is not restored
+ * Digests stay those of the captured objects, and the names of the source's lists and snapshots are unchanged.
+ * @param renamed returns a key in the recovery region
+ * @param replaced the source keys of the objects that are not restored
  */
 export function transformManifest(
   captured: PointManifest,

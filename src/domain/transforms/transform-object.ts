@@ -1,8 +1,6 @@
 /**
- * One object as it is to be in the recovery region, with a note of every field
- * that differs and why. The transforms act in the order they are listed;
- * namespaces are renamed last, so that everything before speaks of them as the
- * source does.
+ * Transforms one object for the recovery region and records every changed field. Transforms are applied in the order
+ * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
 import { fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { cut } from '../../api/fitted.ts';
@@ -29,10 +27,10 @@ export interface FieldChange {
   readonly transform: string;
   /** e.g. `spec.ingressClassName` */
   readonly field: string;
-  /** As text; JSON where it is none; cut when long; never out of a Secret's data. */
+  /** The value as a string or as JSON, truncated if long. Secret data is never shown. */
   readonly from: string;
   readonly to: string;
-  /** Of what a patch has set. */
+  /** The path of the value, if a patch set it. */
   readonly set?: Pointer;
 }
 
@@ -43,7 +41,7 @@ export type Transformed =
       readonly changes: readonly FieldChange[];
       readonly mentions: readonly Mention[];
     }
-  /** A class whose place is taken by another, which the recovery region has: it is not restored. */
+  /** The object is a class that an existing class in the recovery region replaces, so it is not restored. */
   | { readonly kind: 'replaced'; readonly transform: string; readonly by: string }
   /** `reason` says what is wrong and what to do. */
   | { readonly kind: 'failed'; readonly transform: string; readonly reason: string };
@@ -51,9 +49,9 @@ export type Transformed =
 type Failed = Extract<Transformed, { kind: 'failed' }>;
 type Replaced = Extract<Transformed, { kind: 'replaced' }>;
 
-/** What is decided about all objects together. */
+/** Results that are computed over all objects together. */
 export interface Around {
-  /** Whether a transform is about this object; a text says why that is not known. */
+  /** Whether a transform applies to this object, or why that could not be evaluated. */
   readonly applies: (transform: CompiledTransform) => boolean | { readonly refused: string };
   readonly mentions: (object: KubeObject) => readonly Mention[];
 }
@@ -66,10 +64,10 @@ export function transformObject(
   const changes: FieldChange[] = [];
   let current = object;
   for (const transform of transforms) {
-    const isAbout = applies(transform);
-    if (typeof isAbout === 'object')
-      return { kind: 'failed', transform: transform.name, reason: isAbout.refused };
-    if (!isAbout) continue;
+    const isMatch = applies(transform);
+    if (typeof isMatch === 'object')
+      return { kind: 'failed', transform: transform.name, reason: isMatch.refused };
+    if (!isMatch) continue;
     const step = transformOnce(current, transform, changes);
     if (step.kind !== 'changed') return step;
     current = step.object;
@@ -85,7 +83,7 @@ export function transformObject(
   return { kind: 'transformed', object: renamed, changes, mentions: mentions(renamed) };
 }
 
-/** The namespace within what was renamed: itself, a part of a host, of a user's name, of `namespace/name`. */
+/** Extracts the old namespace from a renamed value: a namespace, a host, a user name or `namespace/name`. */
 function oldNamespace(from: unknown, by: ReadonlyMap<string, string>): string {
   const parts = String(from).split(/[./:]/);
   return parts.find((part) => by.has(part)) ?? '';
@@ -131,16 +129,16 @@ function patchOnce(
   object: KubeObject,
   operation: Operation,
 ): { readonly object: KubeObject } | { readonly reason: string } {
-  // A test could spell out the data of a Secret, which whoever writes a scenario may not be allowed to read.
+  // A `test` operation could be used to guess Secret data, which the scenario's author may not be allowed to read.
   const document = operation.op === 'test' ? visibleTo(object) : object;
   const patched = applyOperation(document, operation);
   if (patched.kind === 'failed') return patched;
   if (operation.op === 'test') return { object };
   const result = asObject(patched.value);
-  if (result === undefined) return { reason: 'leaves something that is no object' };
+  if (result === undefined) return { reason: 'produces an invalid Kubernetes object' };
   return objectKey(result) === objectKey(object)
     ? { object: result }
-    : { reason: 'makes another object of it: group, kind, name and namespace must stay' };
+    : { reason: 'changes the identity of the object: group, kind, name and namespace must not change' };
 }
 
 function asObject(value: unknown): KubeObject | undefined {
@@ -153,14 +151,14 @@ function asObject(value: unknown): KubeObject | undefined {
 }
 
 function isMeta(metadata: unknown): metadata is ObjectMeta {
-  const isTexts = (value: unknown): boolean =>
+  const isStringMap = (value: unknown): boolean =>
     value === undefined ||
     (isFields(value) && Object.values(value).every((text) => typeof text === 'string'));
   return (
     isFields(metadata) &&
     textAt(metadata, 'name') !== undefined &&
-    isTexts(metadata['labels']) &&
-    isTexts(metadata['annotations'])
+    isStringMap(metadata['labels']) &&
+    isStringMap(metadata['annotations'])
   );
 }
 
@@ -173,23 +171,24 @@ function patchChanges(
   if (operation.op === 'test') return [];
   const { op, path } = operation;
   const field = path.map((token) => (/^\d+$/.test(token) ? Number(token) : token));
-  // What was moved aside in a list is not what the new item takes the place of.
+  // Adding to a list shifts the existing item instead of replacing it.
   const from =
     op === 'add' && typeof field.at(-1) === 'number' ? undefined : valueAt(visibleTo(before), path);
   const to = op === 'remove' ? undefined : operation.value;
-  const told = change(transform, field, from, to, kindOf(after) === 'Secret');
-  return [op === 'remove' ? told : { ...told, set: path }];
+  const recorded = change(transform, field, from, to, kindOf(after) === 'Secret');
+  return [op === 'remove' ? recorded : { ...recorded, set: path }];
 }
 
 function change(transform: string, path: Path, from: unknown, to: unknown, isSecret: boolean): FieldChange {
   const isHidden = isSecret && path[0] !== 'metadata' && path[0] !== 'type';
-  const show = (value: unknown): string => (isHidden && value !== undefined ? '(hidden)' : shown(value));
+  const show = (value: unknown): string =>
+    isHidden && value !== undefined ? '(hidden)' : formatValue(value);
   return { transform, field: pathText(path), from: show(from), to: show(to) };
 }
 
-const SHOWN = 120;
+const MAX_VALUE_LENGTH = 120;
 
-function shown(value: unknown): string {
+function formatValue(value: unknown): string {
   if (value === undefined) return '(none)';
-  return cut(typeof value === 'string' ? value : JSON.stringify(value), SHOWN);
+  return cut(typeof value === 'string' ? value : JSON.stringify(value), MAX_VALUE_LENGTH);
 }

@@ -48,19 +48,19 @@ describe('storage classes', () => {
 
   it.each([
     [
-      'a claim',
+      'a PVC',
       anObject('PersistentVolumeClaim', 'shop/data', { spec: { storageClassName: 'fast' } }),
       'spec.storageClassName',
     ],
     [
-      'a claim template',
+      'a PVC template',
       anObject('StatefulSet', 'shop/db', {
         spec: { volumeClaimTemplates: [{ spec: { storageClassName: 'fast' } }] },
       }),
       'spec.volumeClaimTemplates[0].spec.storageClassName',
     ],
     [
-      'a volume made for one Pod',
+      'an ephemeral volume',
       aWorkload('Deployment', 'shop/web', {
         volumes: [{ name: 'a', ephemeral: { volumeClaimTemplate: { spec: { storageClassName: 'fast' } } } }],
       }),
@@ -90,7 +90,7 @@ describe('storage classes', () => {
     expect(changes(object, { storageClasses })).toEqual([`${field}: fast -> premium`]);
   });
 
-  it('does not restore the class itself, which the recovery region has another of', () => {
+  it('omits a class that is replaced in the recovery region', () => {
     expect(transform(anObject('StorageClass', 'fast'), { storageClasses })).toEqual({
       kind: 'replaced',
       transform: 't0',
@@ -99,14 +99,14 @@ describe('storage classes', () => {
     expect(changes(anObject('StorageClass', 'slow'), { storageClasses })).toEqual([]);
   });
 
-  it('leaves texts of the user alone', () => {
+  it('leaves user data and labels unchanged', () => {
     const config = anObject('ConfigMap', 'shop/settings', { data: { storageClassName: 'fast' } });
     const labelled = aWorkload('Deployment', 'shop/web', {}, { labels: { storageClassName: 'fast' } });
     expect(changes(config, { storageClasses })).toEqual([]);
     expect(changes(labelled, { storageClasses })).toEqual([]);
   });
 
-  it('goes on from what an earlier transform made', () => {
+  it('applies to the result of an earlier transform', () => {
     const claim = anObject('PersistentVolumeClaim', 'shop/data', { spec: { storageClassName: 'fast' } });
     const chain = [{ storageClasses }, { storageClasses: one('premium', 'gold') }];
     expect(at(objectAfter(claim, ...chain), 'spec', 'storageClassName')).toBe('gold');
@@ -183,7 +183,7 @@ describe('images', () => {
     ],
     ['docker.io/nginx', 'x.example/nginx', ['nginx:1', 'docker.io/library/nginx:1']],
     ['index.docker.io/library/nginx', 'x.example/nginx', ['nginx:1', 'docker.io/nginx:1']],
-  ])('of Docker Hub are known by all of their names: %s', (from, to, names) => {
+  ])('from Docker Hub match in every spelling: %s', (from, to, names) => {
     const request = { images: [...one('docker.io', 'mirror.example/hub'), { from, to }] };
     for (const image of names) {
       const pod = anObject('Pod', 'shop/a', { spec: { containers: [{ image }] } });
@@ -191,7 +191,7 @@ describe('images', () => {
     }
   });
 
-  it('of a user of Docker Hub are known by the name of that user', () => {
+  it("of a Docker Hub user match the user's name", () => {
     const request = { images: one('grafana', 'x.example/graphs') };
     const pod = anObject('Pod', 'shop/a', { spec: { containers: [{ image: 'docker.io/grafana/loki:3' }] } });
     expect(changes(pod, request)).toEqual([
@@ -263,7 +263,7 @@ describe('node labels', () => {
     ]);
   });
 
-  it('are changed in volumes and in the places that a StorageClass allows', () => {
+  it('are changed in volumes and in allowedTopologies', () => {
     const expressions = [{ key: zone, operator: 'In', values: ['west-a'] }];
     const volume = anObject('PersistentVolume', 'pv-1', {
       metadata: { labels: { [zone]: 'west-a', app: 'west-a' } },
@@ -291,7 +291,7 @@ describe('patches', () => {
     patch: [value === undefined ? { op, path } : { op, path, value }],
   });
 
-  it('change objects that match, and say what', () => {
+  it('change matching objects and record the changes', () => {
     const request = patch('replace', '/spec/rules/0/host', '"shop.north.example"');
     expect(changes(ingress, request)).toEqual([
       'spec.rules[0].host: shop.west.example -> shop.north.example',
@@ -307,23 +307,23 @@ describe('patches', () => {
     });
     expect(transform(ingress, patch('test', '/spec/ingressClassName', '"nginx"'))).toMatchObject({
       kind: 'failed',
-      reason: 'test /spec/ingressClassName finds another value',
+      reason: 'test /spec/ingressClassName finds a different value',
     });
   });
 
-  it('cannot make another object of it', () => {
+  it('cannot change the identity of an object', () => {
     expect(changes(ingress, patch('replace', '/apiVersion', '"example.com/v1"'))).toEqual([
-      expect.stringContaining('makes another object of it'),
+      expect.stringContaining('changes the identity of the object'),
     ]);
     expect(objectAfter(ingress, patch('replace', '/apiVersion', '"networking.k8s.io/v2"')).apiVersion).toBe(
       'networking.k8s.io/v2',
     );
     expect(changes(ingress, patch('add', '/metadata/labels', '{"a": 1}'))).toEqual([
-      expect.stringContaining('leaves something that is no object'),
+      expect.stringContaining('produces an invalid Kubernetes object'),
     ]);
   });
 
-  it('neither show nor tell the content of a Secret', () => {
+  it('do not reveal the content of a Secret', () => {
     const secret = anObject('Secret', 'shop/db', { data: { password: 'aHVudGVyMg==' } });
     const match = 'true';
     const replace = { op: 'replace', path: '/data/password', value: '"bmV3"' } as const;
@@ -333,7 +333,7 @@ describe('patches', () => {
     expect(changes(secret, { match: 'has(object.data)', patch: [replace] })).toEqual([]);
   });
 
-  it('give a Secret a text as the API server keeps it, in its data, and leave to that what is none', () => {
+  it('merge stringData into data, and leave invalid stringData for the API server to reject', () => {
     const secret = anObject('Secret', 'shop/db', { data: { host: 'YQ==', password: 'YQ==' } });
     const after = (stringData: string) =>
       objectAfter(secret, { match: 'true', patch: [{ op: 'add', path: '/stringData', value: stringData }] });
@@ -353,12 +353,12 @@ describe('patches', () => {
     expect(changes(ingress, ...requests)).toContain('spec.tls: (none) -> []');
   });
 
-  it('say that a match has no result for any object', () => {
+  it('warn about a match that fails on every object', () => {
     const result = transformObjects(
       [ingress],
       compiled([{ ...patch('remove', '/spec/tls'), match: 'object.spec.clas == 1' }]),
     );
-    expect(result.warnings).toEqual(['transform t0: its match has a result for no object: there is no clas']);
+    expect(result.warnings).toEqual(['transform t0: its match fails on every object: there is no clas']);
   });
 
   it('fail all objects when a match takes too long, whichever comes first', () => {
@@ -370,11 +370,14 @@ describe('patches', () => {
     const { outcomes } = transformObjects(objects, compiled([{ match, images: one('a', 'b') }]));
     expect(outcomes.size).toBe(40);
     for (const outcome of outcomes.values())
-      expect(outcome).toMatchObject({ kind: 'failed', reason: expect.stringContaining('make it simpler') });
+      expect(outcome).toMatchObject({
+        kind: 'failed',
+        reason: expect.stringContaining('simplify the expression'),
+      });
   });
 });
 
-describe('laws', () => {
+describe('properties', () => {
   const name = fc.constantFrom('shop', 'pay', 'mail', 'obs');
   const label = fc.constantFrom('a', 'b', 'c');
   const anyObject = fc
@@ -439,7 +442,7 @@ describe('laws', () => {
     );
   });
 
-  it('the order of objects means nothing', () => {
+  it('the order of objects does not affect the result', () => {
     const requests: readonly TransformRequest[] = [
       { namespaces: [{ from: 'shop', to: 'pay-dr' }], images: one('a', 'mirror.example') },
       { match: "object.metadata.name == 'a'", patch: [{ op: 'test', path: '/spec/ref/name', value: '"a"' }] },
@@ -458,7 +461,7 @@ describe('laws', () => {
   });
 });
 
-it('fails both of two objects that would be one', () => {
+it('fails both objects when two would get the same key', () => {
   const objects = [
     anObject('ConfigMap', 'shop/a'),
     anObject('ConfigMap', 'other/a'),

@@ -1,4 +1,4 @@
-/** All objects of a recovery point as they are to be in the recovery region. The order they come in means nothing. */
+/** Transforms all objects of a recovery point for the recovery region. The result does not depend on their order. */
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';
 import { matchesOf } from './match.ts';
@@ -32,18 +32,18 @@ export function transformObjects(
   return { outcomes, warnings };
 }
 
-/** Objects that would have the same name in the recovery region, when one of them is renamed to that. */
+/** Finds objects that would have the same key in the recovery region after namespaces are renamed. */
 function collisions(
   outcomes: ReadonlyMap<string, Transformed>,
   { namespaces }: CompiledTransforms,
 ): ReadonlyMap<string, Extract<Transformed, { kind: 'failed' }>> {
-  const places = new Map<string, string[]>();
+  const byTarget = new Map<string, string[]>();
   for (const key of outcomes.keys()) {
-    const place = renamedKey(key, namespaces.to);
-    places.set(place, [...(places.get(place) ?? []), key]);
+    const target = renamedKey(key, namespaces.to);
+    byTarget.set(target, [...(byTarget.get(target) ?? []), key]);
   }
   return new Map(
-    [...places].flatMap(([place, keys]) =>
+    [...byTarget].flatMap(([target, keys]) =>
       keys.length < 2
         ? []
         : keys.map((key) => {
@@ -51,8 +51,9 @@ function collisions(
               .filter((other) => other !== key)
               .toSorted()
               .join(', ');
-            const reason = `${others} would be ${place} too: map the namespaces to names of their own`;
-            const transform = keys.flatMap((one) => namespaces.by.get(namespaceOf(one)) ?? []).at(0) ?? '';
+            const reason = `${others} would also become ${target}: map each namespace to a distinct name`;
+            const transform =
+              keys.flatMap((sourceKey) => namespaces.by.get(namespaceOf(sourceKey)) ?? []).at(0) ?? '';
             return [key, { kind: 'failed', transform, reason } as const] as const;
           }),
     ),

@@ -1,9 +1,9 @@
-/** Objects whose statuses people are told of, from the little that a test is about. */
+/** Builds minimal resources with the statuses that notifications are derived from. */
 import type { KubeObject } from '../../../src/api/object.ts';
 import { instant, minutes, toRfc3339 } from '../../../src/domain/time.ts';
 import { anObject } from '../objects.ts';
 
-/** RFC 3339, so many minutes after a fixed moment. */
+/** Returns the RFC 3339 time `count` minutes after a fixed instant. */
 export const minute = (count: number): string => toRfc3339(instant(1_800_000_000_000 + minutes(count)));
 
 const apiVersion = 'antipode.dev/v1alpha1';
@@ -15,7 +15,7 @@ export const aRegion = (verdict: string, since: number, zonesFailed = 0, name = 
     status: { verdict, verdictSince: minute(since), zonesFailed, message: 'what was seen' },
   });
 
-/** @param reasons of conditions by type, with the minute of their transition */
+/** @param reasons by condition type, the reason and the minute of the transition */
 export function aScenario(
   reasons: Readonly<Record<string, readonly [string, number]>> = {},
   parts: { readonly notify?: readonly object[]; readonly lastExecution?: string } = {},
@@ -43,7 +43,7 @@ export interface ExecutionParts {
   readonly kind?: string;
   readonly phase?: string;
   readonly started?: number;
-  /** Minutes at which names moved; undefined: not yet. */
+  /** For each DNS record, the minute at which it was switched; undefined if it has not been. */
   readonly names?: readonly (number | undefined)[];
   readonly finished?: number | undefined;
   readonly name?: string;
