@@ -32,9 +32,7 @@ export async function measure(clusters: Clusters, load: Load): Promise<Measured>
     load.storageClass === 'local-path' && { bareRestic: await bareRestic(clusters, volume, load) };
   await volume.protect();
   const memory = isMover ? await watchMemory() : undefined;
-  await volume.until('a first point', ({ recoveryPoint }) => recoveryPoint !== undefined);
-  if (isMover)
-    await volume.until('a first pre-fill', ({ volumes }) => volumes?.[0]?.prefill?.state === 'Ready');
+  await untilFirstCopy(volume, load);
   const cycles = await incrementalCycles(clusters, volume, load);
   if (isMover)
     await volume.until(
@@ -42,12 +40,51 @@ export async function measure(clusters: Clusters, load: Load): Promise<Measured>
       ({ volumes, recoveryPoint }) => volumes?.[0]?.prefill?.asOf === recoveryPoint?.capturedAt,
     );
   const checksum = await volume.checksum(clusters.source);
-  const failover = await volume.failOver();
-  if ((await volume.checksum(clusters.recovery)) !== checksum)
-    throw new Error(`${load.name}: the failover restored other data`);
+  const failover = await checkedFailover(clusters, volume, checksum);
   const ofMover = memory && { failback: await failBack(clusters, volume, load), memoryMiB: await memory() };
-  await volume.remove();
+  await remove(volume, load);
   return { ...cycles, failover, ...ofMover, ...bare };
+}
+
+/**
+ * Fails over from the first copy. The scenario is suspended first: the lab's CSI driver copies every file for a
+ * snapshot, so another capture of a large volume would compete with the restore for the disk.
+ * @returns the seconds until the PVC is bound
+ */
+export async function measureFailover(clusters: Clusters, load: Load): Promise<number> {
+  const volume = volumeOn(clusters, load);
+  await volume.create();
+  const checksum = await volume.checksum(clusters.source);
+  await volume.protect();
+  await untilFirstCopy(volume, load);
+  await volume.suspend();
+  const failover = await checkedFailover(clusters, volume, checksum);
+  await remove(volume, load);
+  return failover;
+}
+
+async function untilFirstCopy(volume: BenchVolume, { method }: Load): Promise<void> {
+  await volume.until('a first point', ({ recoveryPoint }) => recoveryPoint !== undefined);
+  if (method === 'Mover')
+    await volume.until('a first pre-fill', ({ volumes }) => volumes?.[0]?.prefill?.state === 'Ready');
+}
+
+async function checkedFailover(
+  { recovery }: Clusters,
+  volume: BenchVolume,
+  checksum: string,
+): Promise<number> {
+  const seconds = await volume.failOver();
+  if ((await volume.checksum(recovery)) !== checksum) throw new Error('the failover restored other data');
+  return seconds;
+}
+
+const repositoryOf = ({ name }: Load): string => `/storage/s3/points/antipode/volumes/dr.${name}`;
+
+/** Frees the disk for the next measurement. */
+async function remove(volume: BenchVolume, load: Load): Promise<void> {
+  await volume.remove();
+  await onNode('objective', `rm -rf ${repositoryOf(load)} /storage/s3/points/bare`);
 }
 
 /** One file in a thousand changes before each. */
@@ -91,8 +128,7 @@ async function failBack(
   volume: BenchVolume,
   load: Load,
 ): Promise<number> {
-  const repository = `/storage/s3/points/antipode/volumes/dr.${load.name}`;
-  const stored = async () => Number.parseInt(await onNode('objective', `du -sb ${repository}`), 10);
+  const stored = async () => Number.parseInt(await onNode('objective', `du -sb ${repositoryOf(load)}`), 10);
   const before = await stored();
   await volume.write(recovery, Math.ceil(load.files / 100));
   const checksum = await volume.checksum(recovery);

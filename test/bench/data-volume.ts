@@ -121,6 +121,17 @@ export function volumeOn({ source, recovery, objective }: Clusters, load: Load) 
       await inVolume(source, "find . -type f -exec touch -d '1 hour ago' {} +");
     },
     protect: async () => apply(objective, await scenarioOf(load)),
+    suspend: () =>
+      objective.kubectl([
+        '-n',
+        'dr',
+        'patch',
+        'drs',
+        name,
+        '--type=merge',
+        '-p',
+        '{"spec":{"suspend":true}}',
+      ]),
     /** @returns the seconds until the PVC is bound in the recovery region */
     failOver: async (): Promise<number> => {
       const since = performance.now();

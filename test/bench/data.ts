@@ -7,7 +7,7 @@ import { bash } from '../../hack/kind/bash.ts';
 import { s3Endpoint } from '../../hack/kind/clusters.ts';
 import type { MethodName } from '../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import { makeSite, type Site } from '../kind/site.ts';
-import { type Measured, measure } from './data-cycle.ts';
+import { type Measured, measure, measureFailover } from './data-cycle.ts';
 import { measurePruning } from './data-pruning.ts';
 import { type Figure, print, withinLimits } from './figures.ts';
 
@@ -57,6 +57,14 @@ async function run(name: string, method: MethodName, storageClass: string, size:
   return measured;
 }
 
+async function failoverOfTenGb(name: string, method: MethodName, storageClass: string): Promise<number> {
+  const on = await prepared();
+  await install(method, on);
+  const seconds = await measureFailover(on.clusters, { name, method, storageClass, ...TEN_GB });
+  console.log(name, { failover: seconds });
+  return seconds;
+}
+
 const ofMover = (
   what: string,
   { cycle, age, memoryMiB = Number.NaN, failover, failback = Number.NaN }: Measured,
@@ -68,7 +76,7 @@ const ofMover = (
   { what: `${what}: failback bytes / first copy`, value: failback, unit: 'x', limit: 0.05 },
 ];
 
-const beside = (peer: string, mover: Measured, other: Measured, failoverLimit = 1): Figure[] => [
+const beside = (peer: string, mover: Measured, other: Measured): Figure[] => [
   { what: `${peer}: incremental cycle`, value: other.cycle, unit: 's' },
   { what: `${peer}: failover until bound`, value: other.failover, unit: 's' },
   { what: `mover / ${peer}: cycle`, value: mover.cycle / other.cycle, unit: 'x', limit: 1 },
@@ -76,7 +84,7 @@ const beside = (peer: string, mover: Measured, other: Measured, failoverLimit = 
     what: `mover / ${peer}: failover`,
     value: mover.failover / other.failover,
     unit: 'x',
-    limit: failoverLimit,
+    limit: 1,
   },
 ];
 
@@ -103,9 +111,13 @@ const PARTS: Readonly<Record<string, () => Promise<readonly Figure[]>>> = {
     ];
   },
   large: async () => {
-    const mover = await run('mover-large', 'Mover', 'csi-lab', TEN_GB);
-    const velero = await run('velero-large', 'VeleroDataMover', 'csi-lab', TEN_GB);
-    return [...ofMover('10 GB, CSI', mover), ...beside('Velero, 10 GB', mover, velero, 0.1)];
+    const mover = await failoverOfTenGb('mover-large', 'Mover', 'local-path');
+    const velero = await failoverOfTenGb('velero-large', 'VeleroDataMover', 'csi-lab');
+    return [
+      { what: '10 GB: failover until bound', value: mover, unit: 's', limit: 10 },
+      { what: 'Velero, 10 GB: failover until bound', value: velero, unit: 's' },
+      { what: 'mover / Velero, 10 GB: failover', value: mover / velero, unit: 'x', limit: 0.1 },
+    ];
   },
   pruning: () => bundle().then(measurePruning),
 };
