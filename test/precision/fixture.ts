@@ -1,14 +1,13 @@
 /**
- * Reads the reviewed applications of test/fixtures/charts: the manifests, and
- * the edges that a person said they must lead to. Expectations are data, so
- * that a rule is never judged by what the rule itself would find.
+ * Loads the applications in test/fixtures/charts: their manifests and the edges that they are expected to produce.
+ * The expectations are stored as data, so that a rule is never checked against its own output.
  */
 import { readdirSync, readFileSync } from 'node:fs';
 import { loadAll } from 'js-yaml';
 import { arrayAt, textAt } from '../../src/api/fields.ts';
 import { type KubeObject, objectKey } from '../../src/api/object.ts';
 
-/** An edge as a person sees it: `from` needs `to`. Both are keys as `refKey` writes them. */
+/** An expected edge: `from` needs `to`. Both are keys in `refKey` format. */
 export interface ReviewedEdge {
   readonly from: string;
   readonly to: string;
@@ -19,19 +18,22 @@ export interface ReviewedEdge {
 export interface Fixture {
   readonly name: string;
   readonly objects: readonly KubeObject[];
-  /** Must be found, and be certain. */
+  /** Edges that must be found as certain. */
   readonly certain: readonly ReviewedEdge[];
-  /** Would be good to find: names of Services in settings, objects that a webhook judges. */
+  /** Edges that should be found, such as Service names in settings and objects that a webhook reviews. */
   readonly likely: readonly ReviewedEdge[];
-  /** True, but nothing waits for it in vain when it is missing; neither asked for nor held against a rule. */
+  /** Edges that are correct but not required. Finding or missing them does not affect the score. */
   readonly accepted: readonly ReviewedEdge[];
-  /** Traps: wrong to find, also as a reference to something that is not there. */
+  /** Traps: edges that must not be found, not even as references to missing objects. */
   readonly forbidden: readonly ReviewedEdge[];
 }
 
 const CHARTS = new URL('../fixtures/charts/', import.meta.url);
 
-/** All applications by name. @throws Error when one names an object it does not have */
+/**
+ * Returns all applications, sorted by name.
+ * @throws Error if an expectation names an object that is not in the manifests
+ */
 export function loadFixtures(): readonly Fixture[] {
   const folders = readdirSync(CHARTS, { withFileTypes: true }).filter((entry) => entry.isDirectory());
   return folders.map(({ name }) => loadFixture(name)).toSorted((a, b) => (a.name < b.name ? -1 : 1));
@@ -52,7 +54,8 @@ function loadFixture(name: string): Fixture {
   const known = new Set(objects.map((object) => objectKey(object)));
   for (const { from, to } of [...fixture.certain, ...fixture.likely, ...fixture.accepted]) {
     const unknown = [from, to].find((key) => !known.has(key));
-    if (unknown !== undefined) throw new Error(`${name}/expected.json names ${unknown}, which is not there.`);
+    if (unknown !== undefined)
+      throw new Error(`${name}/expected.json names ${unknown}, which is not in the manifests.`);
   }
   return fixture;
 }

@@ -1,18 +1,17 @@
 /**
- * Edges that follow from an expectation by a rule instead of being listed:
- * every object needs its Namespace, and what needs a Service may as well wait
- * for the workloads that answer for it. Written apart from src/domain/graph,
- * which is what is being measured.
+ * Derives the expected edges that the fixtures do not list: every object needs its Namespace, and a dependant of a
+ * Service may also wait for the workloads behind it. This deliberately shares no code with src/domain/graph, which
+ * is being measured.
  */
 import { at, fieldsAt, textAt } from '../../src/api/fields.ts';
 import { type KubeObject, objectKey } from '../../src/api/object.ts';
 import type { Fixture } from './fixture.ts';
 
-/** `from` and `to` as one text, to compare edges by. */
+/** Joins `from` and `to` into a key for comparing edges. */
 export const edgeKey = ({ from, to }: { readonly from: string; readonly to: string }): string =>
   `${from} -> ${to}`;
 
-/** Every namespaced object to its Namespace, when that is among the objects. */
+/** Returns an edge from every namespaced object to its Namespace, if that is among the objects. */
 export function namespaceEdges({ objects }: Fixture): ReadonlySet<string> {
   const namespaces = new Set(
     objects.filter(({ kind }) => kind === 'Namespace').map(({ metadata }) => metadata.name),

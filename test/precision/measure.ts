@@ -1,17 +1,17 @@
-/** Compares what the rules find in one application with what a person expects, and counts. Pure. */
+/** Scores the edges that the rules find in one application against the expected edges. Pure. */
 import { refKey } from '../../src/api/object.ts';
 import { references } from '../../src/domain/graph/references.ts';
 import type { ObjectEdge } from '../../src/domain/graph/types.ts';
 import type { Fixture, ReviewedEdge } from './fixture.ts';
 import { answeringEdges, edgeKey, namespaceEdges } from './implied.ts';
 
-/** How many there are, and how many of them are right. */
+/** The number of correct edges out of a total. */
 export interface Share {
   readonly right: number;
   readonly of: number;
 }
 
-/** Namespace edges are in none of the shares: they are many, easy, and would hide the others. */
+/** The scores exclude namespace edges, which are numerous and trivial and would mask the others. */
 export interface Measured {
   readonly name: string;
   readonly objects: number;
@@ -22,7 +22,7 @@ export interface Measured {
   readonly findings: readonly Finding[];
 }
 
-/** A finding for people. `fatal`: the goal is not met, whatever the shares are. */
+/** A difference from the expectations. A `fatal` one fails the goal regardless of the scores. */
 export interface Finding {
   readonly what: string;
   readonly edge: string;
@@ -40,14 +40,14 @@ export function measure(fixture: Fixture): Measured {
   const doubtful = likely.filter((edge) => !sets.mayBeLikely.has(edgeKey(edge)));
   const missed = fixture.certain.filter((edge) => found.get(edgeKey(edge))?.certainty !== 'certain');
   const missedLikely = fixture.likely.filter((edge) => !found.has(edgeKey(edge)));
-  const demanded = missing
+  const required = missing
     .filter(({ optional }) => !optional)
     .map(({ from, to }) => edgeKey({ from, to: refKey(to) }));
   const trapped = fixture.forbidden.filter(
-    (edge) => found.has(edgeKey(edge)) || demanded.includes(edgeKey(edge)),
+    (edge) => found.has(edgeKey(edge)) || required.includes(edgeKey(edge)),
   );
   const withoutNamespace = [...sets.namespaces].filter(
-    (edge) => !namespaces.some((one) => edgeKey(one) === edge),
+    (edge) => !namespaces.some((item) => edgeKey(item) === edge),
   );
   return {
     name: fixture.name,
@@ -73,7 +73,7 @@ interface Expectations {
   readonly mayBeLikely: ReadonlySet<string>;
 }
 
-/** A rule may be less sure than the reviewer, never surer. */
+/** A rule may be less certain than the expectation, but never more certain. */
 function expectations(fixture: Fixture): Expectations {
   const forbidden = new Set(fixture.forbidden.map(edgeKey));
   const implied = [...answeringEdges(fixture)].filter((edge) => !forbidden.has(edge));
@@ -91,8 +91,8 @@ function strongest(edges: readonly ObjectEdge[]): ReadonlyMap<string, ObjectEdge
   return found;
 }
 
-function split<T>(all: readonly T[], isFirst: (one: T) => boolean): readonly [readonly T[], readonly T[]] {
-  return [all.filter(isFirst), all.filter((one) => !isFirst(one))];
+function split<T>(all: readonly T[], isFirst: (item: T) => boolean): readonly [readonly T[], readonly T[]] {
+  return [all.filter(isFirst), all.filter((item) => !isFirst(item))];
 }
 
 const share = (all: readonly unknown[], wrong: readonly unknown[]): Share => ({

@@ -1,7 +1,6 @@
 /**
- * `npx tsx test/precision/precision.ts`: how right the inferred edges are on
- * applications that people use, against edges reviewed by hand. Ends with 1
- * when the goal is not met.
+ * `npx tsx test/precision/precision.ts` measures the precision and recall of the inferred edges on widely used
+ * applications, against the expected edges in test/fixtures/charts. It exits with 1 if the goal is not met.
  */
 import { loadFixtures } from './fixture.ts';
 import { measure } from './measure.ts';

@@ -1,7 +1,7 @@
-/** What people read of a measurement, and whether the goal is met. Pure. */
+/** Formats the measurements as a report and decides whether the goal is met. Pure. */
 import type { Measured, Share } from './measure.ts';
 
-/** Of all edges found, in the applications together; recall on certain edges must be whole. */
+/** Applies to all edges found across all applications. Recall of certain edges must be 100%. */
 const PRECISION_GOAL = 0.98;
 
 export interface Report {
@@ -13,10 +13,10 @@ export function report(measured: readonly Measured[]): Report {
   const total: Measured = {
     name: `all ${measured.length}`,
     objects: measured.reduce((sum, { objects }) => sum + objects, 0),
-    certainRecall: sum(measured.map((one) => one.certainRecall)),
-    certainPrecision: sum(measured.map((one) => one.certainPrecision)),
-    likelyRecall: sum(measured.map((one) => one.likelyRecall)),
-    likelyPrecision: sum(measured.map((one) => one.likelyPrecision)),
+    certainRecall: sum(measured.map((application) => application.certainRecall)),
+    certainPrecision: sum(measured.map((application) => application.certainPrecision)),
+    likelyRecall: sum(measured.map((application) => application.likelyRecall)),
+    likelyPrecision: sum(measured.map((application) => application.likelyPrecision)),
     findings: measured.flatMap(({ findings }) => findings),
   };
   const precision = sum([total.certainPrecision, total.likelyPrecision]);
@@ -35,14 +35,14 @@ export function report(measured: readonly Measured[]): Report {
   };
 }
 
-const rowOf = (one: Measured): string =>
+const rowOf = (application: Measured): string =>
   row(
-    one.name,
-    String(one.objects),
-    percent(one.certainRecall),
-    percent(one.certainPrecision),
-    percent(one.likelyRecall),
-    percent(one.likelyPrecision),
+    application.name,
+    String(application.objects),
+    percent(application.certainRecall),
+    percent(application.certainPrecision),
+    percent(application.likelyRecall),
+    percent(application.likelyPrecision),
   );
 
 const row = (name: string, ...cells: readonly string[]): string =>

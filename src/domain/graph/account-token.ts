@@ -1,6 +1,6 @@
 /**
- * Secrets that hold the token of a ServiceAccount. The token controller of each
- * cluster fills them in, and deletes one whose account is not there.
+ * Recognises ServiceAccount token Secrets. Each cluster's token controller populates them, and deletes any whose
+ * ServiceAccount does not exist.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -12,23 +12,24 @@ const TOKEN_TYPE = 'kubernetes.io/service-account-token';
 export const isAccountToken = (object: KubeObject): boolean =>
   kindOf(object) === 'Secret' && at(object, 'type') === TOKEN_TYPE;
 
-/** Name of the account, in the namespace of the Secret; undefined when it is no token Secret. */
+/** Returns the ServiceAccount name (in the Secret's namespace), or undefined if this is not a token Secret. */
 export function accountOfToken(object: KubeObject): string | undefined {
   return isAccountToken(object) ? object.metadata.annotations?.[ACCOUNT_ANNOTATION] : undefined;
 }
 
-/** What the token controller put behind the name of the account. */
-const GENERATED = /^[a-z0-9]{5}$/;
+/** The random suffix that the token controller appends to the name. */
+const GENERATED_SUFFIX = /^[a-z0-9]{5}$/;
 
 /**
- * Whether a token Secret was made by the token controller, as clusters before
- * 1.24 had one made for each account, and not by a user: it is named after the
- * account, which lists it.
- * @param account undefined when it is not known; then the name decides
+ * Whether the token controller, rather than a user, created a token Secret. Before Kubernetes 1.24 it created one
+ * for every ServiceAccount. Such a Secret is named after the ServiceAccount, which lists it in `secrets`.
+ * @param account undefined if the ServiceAccount is unknown, in which case only the name is checked
  */
 export function isGeneratedToken(secret: KubeObject, account: KubeObject | undefined): boolean {
   const { name } = secret.metadata;
-  const stem = `${accountOfToken(secret) ?? ''}-token-`;
-  if (!name.startsWith(stem) || !GENERATED.test(name.slice(stem.length))) return false;
-  return account === undefined || arrayAt(account, 'secrets').some((each) => textAt(each, 'name') === name);
+  const prefix = `${accountOfToken(secret) ?? ''}-token-`;
+  if (!name.startsWith(prefix) || !GENERATED_SUFFIX.test(name.slice(prefix.length))) return false;
+  return (
+    account === undefined || arrayAt(account, 'secrets').some((listed) => textAt(listed, 'name') === name)
+  );
 }

@@ -1,7 +1,6 @@
 /**
- * This file takes units apart where they need each other in a cycle although their objects do
- * not: web's Service is needed by the queue, and web's ConfigMap waits for the queue. Grouping
- * must never make an order impossible.
+ * Splits units that form a cycle although their objects do not. For example, the queue needs web's Service, and
+ * web's ConfigMap waits for the queue. Grouping must never make a valid order impossible.
  */
 import { compareText } from './sorting.ts';
 import { components, isCycle, type Needs } from './topology.ts';
@@ -9,10 +8,9 @@ import type { ObjectEdge } from './types.ts';
 import { append, type Grouping } from './units.ts';
 
 /**
- * Dissolves, in every cycle of units, the smaller half of those that have more
- * than one object (each object is then a unit) until no cycle is left. Halving
- * keeps this to a logarithmic number of passes.
- * @param edges between objects, without cycles: hence it ends
+ * In every cycle of units, splits the smaller half of the multi-object units into one unit per object, and repeats
+ * until no cycle is left. Halving keeps the number of passes logarithmic.
+ * @param edges between objects; they must be acyclic, which guarantees termination
  */
 export function takeApart(grouping: Grouping, edges: readonly ObjectEdge[]): Grouping {
   const unitOf = new Map(grouping);
@@ -43,14 +41,14 @@ function smallerHalf(
   return bySize.slice(0, Math.max(1, Math.floor(bySize.length / 2)));
 }
 
-/** Returns the keys of each unit, in the order of the grouping. */
+/** Returns the object keys of each unit, in the order of the grouping. */
 export function membersOf(unitOf: Grouping): ReadonlyMap<string, readonly string[]> {
   const members = new Map<string, string[]>();
   for (const [key, unit] of unitOf) append(members, unit, key);
   return members;
 }
 
-/** Returns what each unit needs of other units, without duplicates. */
+/** Returns the units that each unit depends on, without duplicates. */
 export function unitNeeds(unitOf: Grouping, edges: readonly ObjectEdge[]): Needs {
   const needs = new Map<string, Set<string>>();
   for (const edge of edges) {
@@ -59,5 +57,5 @@ export function unitNeeds(unitOf: Grouping, edges: readonly ObjectEdge[]): Needs
     if (from === undefined || to === undefined || from === to) continue;
     needs.set(from, (needs.get(from) ?? new Set()).add(to));
   }
-  return new Map([...needs].map(([unit, found]) => [unit, [...found]]));
+  return new Map([...needs].map(([unit, targets]) => [unit, [...targets]]));
 }

@@ -1,7 +1,6 @@
 /**
- * This file decides which likely edges give way. A guess that contradicts what is certain, or
- * another guess, is not followed: neither of two services that name each other is known to
- * come first, and both start. What is certain never gives way here.
+ * Drops likely edges that would create a cycle with certain edges or with other likely edges. If two services
+ * refer to each other, neither is known to come first, so both start. Certain edges are never dropped here.
  */
 import { grouped } from './grouped.ts';
 import { components, type Needs, pathBetween } from './topology.ts';
@@ -10,30 +9,29 @@ import type { Grouping } from './units.ts';
 
 export interface Acyclic {
   readonly kept: readonly ObjectEdge[];
-  /** There is one sentence for each piece of evidence that was not followed, with the path that shows why. */
+  /** One warning for each piece of evidence that was ignored, with the cycle that it would create. */
   readonly warnings: readonly string[];
 }
 
-/** People do not read more cycles than this; finding each path costs as much as the cycle is large. */
-const SHOWN = 50;
+/** Nobody reads more cycles than this, and finding each path takes time proportional to the size of the cycle. */
+const MAX_CYCLE_WARNINGS = 50;
 
 /**
- * Drops every likely edge that lies on a cycle, with whatever else the same
- * text was evidence of. The result does not depend on the order of the edges,
- * and without cycles among the certain ones there are none left.
+ * Drops every likely edge that lies on a cycle, together with the other edges inferred from the same text. The
+ * result does not depend on the order of the edges, and is acyclic if the certain edges are.
  * @param keys all nodes
- * @param firm edges without cycles
- * @param unitOf when given, cycles are those of units
+ * @param certain the certain edges, which must be acyclic
+ * @param unitOf if given, cycles are detected between units instead of objects
  */
 export function withoutCycles(
   keys: readonly string[],
-  firm: readonly ObjectEdge[],
+  certain: readonly ObjectEdge[],
   likely: readonly ObjectEdge[],
   unitOf?: Grouping,
 ): Acyclic {
   if (likely.length === 0) return { kept: [], warnings: [] };
   const nodeOf = (key: string) => unitOf?.get(key) ?? key;
-  const needs = needsBetween([...firm, ...likely], nodeOf);
+  const needs = needsBetween([...certain, ...likely], nodeOf);
   const cycleOf = new Map<string, number>();
   for (const [index, members] of components([...new Set(keys.map(nodeOf))], needs).entries()) {
     for (const node of members) cycleOf.set(node, index);
@@ -44,27 +42,30 @@ export function withoutCycles(
   };
   const dropped = grouped(likely.filter(closesCycle), evidenceOf);
   const kept = likely.filter((edge) => !dropped.has(evidenceOf(edge)));
-  const warnings = [...dropped.values()].slice(0, SHOWN).flatMap(([edge]) => {
+  const warnings = [...dropped.values()].slice(0, MAX_CYCLE_WARNINGS).flatMap(([edge]) => {
     if (edge === undefined) return [];
     const inCycle = (node: string) => cycleOf.get(node) === cycleOf.get(nodeOf(edge.from));
     return describe(edge, pathBetween(nodeOf(edge.to), nodeOf(edge.from), needs, inCycle));
   });
-  const unsaid = dropped.size - SHOWN;
+  const unreported = dropped.size - MAX_CYCLE_WARNINGS;
   return {
     kept,
     warnings:
-      unsaid > 0 ? [...warnings, `and ${unsaid} more likely dependencies are not followed`] : warnings,
+      unreported > 0 ? [...warnings, `and ${unreported} more likely dependencies are ignored`] : warnings,
   };
 }
 
-/** A text that names a Service is one piece of evidence, also of the workloads behind it; any other edge is its own. */
+/**
+ * A text that names a Service is one piece of evidence for the Service and its workloads. Other edges count
+ * separately.
+ */
 function evidenceOf({ from, to, rule, field, matched }: ObjectEdge): string {
   return [from, rule, field, matched ?? to].join(' ');
 }
 
 function describe({ from, to, rule, field, matched }: ObjectEdge, path: readonly string[]): string {
   const text = matched === undefined ? '' : ` "${matched}"`;
-  return `${from} likely needs ${to} (${rule}: ${field}${text}), which is not followed because it closes a cycle: ${[path.at(-1), ...path].join(' -> ')}`;
+  return `${from} likely needs ${to} (${rule}: ${field}${text}), but this dependency is ignored because it would create a cycle: ${[path.at(-1), ...path].join(' -> ')}`;
 }
 
 function needsBetween(edges: readonly ObjectEdge[], nodeOf: (key: string) => string): Needs {
@@ -76,5 +77,5 @@ function needsBetween(edges: readonly ObjectEdge[], nodeOf: (key: string) => str
     if (known === undefined) needs.set(from, new Set([to]));
     else known.add(to);
   }
-  return new Map([...needs].map(([node, found]) => [node, [...found]]));
+  return new Map([...needs].map(([node, targets]) => [node, [...targets]]));
 }

@@ -3,20 +3,20 @@ import { anObject, type ObjectParts } from '../../../test/support/objects.ts';
 import { withoutElection } from './elections.ts';
 import { leavingOut } from './left-out.ts';
 
-const fateOf = (kind: string, parts: ObjectParts) =>
+const outcomeOf = (kind: string, parts: ObjectParts) =>
   leavingOut({ get: () => undefined })(anObject(kind, 'shop/x', parts)) ?? 'copied';
 const annotated = (annotations: Record<string, string>, parts: object = {}) => ({
   ...parts,
   metadata: { annotations },
 });
 
-describe('the running state of the source', () => {
+describe('runtime state of the source cluster', () => {
   it.each<[string, string, ObjectParts, string]>([
-    ['who leads a database', 'Endpoints', annotated({ leader: 'db-0', ttl: '30' }), 'Transient'],
-    ['that a database is initialised', 'ConfigMap', annotated({ initialize: '758' }), 'Transient'],
+    ['a database leader record', 'Endpoints', annotated({ leader: 'db-0', ttl: '30' }), 'Transient'],
+    ['a database initialisation marker', 'ConfigMap', annotated({ initialize: '758' }), 'Transient'],
     ['the settings of a database', 'Endpoints', annotated({ config: '{}', initialize: '758' }), 'copied'],
     ['a ConfigMap with data', 'ConfigMap', annotated({ leader: 'Ada' }, { data: { a: '1' } }), 'copied'],
-    ['an election of Spring', 'ConfigMap', { data: { 'leader.id.jobs': 'web-1' } }, 'Transient'],
+    ['a Spring leader election', 'ConfigMap', { data: { 'leader.id.jobs': 'web-1' } }, 'Transient'],
     [
       'Endpoints of Pods',
       'Endpoints',
@@ -29,19 +29,19 @@ describe('the running state of the source', () => {
       { subsets: [{ addresses: [{ ip: '192.0.2.1' }] }] },
       'copied',
     ],
-    ['a machine of Longhorn', 'Node', { apiVersion: 'longhorn.io/v1beta2' }, 'ClusterOwned'],
-    ['a setting of Longhorn', 'Setting', { apiVersion: 'longhorn.io/v1beta2' }, 'copied'],
+    ['a Longhorn node', 'Node', { apiVersion: 'longhorn.io/v1beta2' }, 'ClusterOwned'],
+    ['a Longhorn setting', 'Setting', { apiVersion: 'longhorn.io/v1beta2' }, 'copied'],
     [
       'the database of LINSTOR',
       'Resources',
       { apiVersion: 'internal.linstor.linbit.com/v1' },
       'ClusterOwned',
     ],
-  ])('%s (%s)', (_, kind, parts, fate) => {
-    expect(fateOf(kind, parts)).toBe(fate);
+  ])('%s (%s)', (_, kind, parts, outcome) => {
+    expect(outcomeOf(kind, parts)).toBe(outcome);
   });
 
-  it('is taken away from the settings beside it', () => {
+  it('is stripped from an object that also holds configuration', () => {
     const object = anObject('Endpoints', 'shop/db-config', annotated({ config: '{}', initialize: '758' }));
 
     expect(withoutElection(object).metadata.annotations).toEqual({ config: '{}' });

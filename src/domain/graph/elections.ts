@@ -1,17 +1,17 @@
 /**
- * Elections that are kept in ConfigMaps and Endpoints: who leads is a process of
- * the lost region. An object that holds nothing else is not copied; of one that
- * holds configuration too, the election is taken away.
+ * Recognises leader election state in ConfigMaps and Endpoints. The recorded leader is a process in the source
+ * region, so the state must not be restored. An object that holds only election state is not copied. An object
+ * that also holds configuration is copied without the election state.
  */
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from './kinds.ts';
 
-/** client-go before it had Leases, and what was built on it. */
+/** The annotation that client-go, and software built on it, used before Leases existed. */
 const LEADER_RECORD = 'control-plane.alpha.kubernetes.io/leader';
 
-/** Annotations of Patroni: who leads, whether and as what the database was initialised, which timelines it had. */
-const PATRONI: ReadonlySet<string> = new Set([
+/** Patroni's annotations for the leader, the initialisation state of the database and its timeline history. */
+const PATRONI_ANNOTATIONS: ReadonlySet<string> = new Set([
   'acquireTime',
   'failsafe',
   'history',
@@ -28,25 +28,25 @@ const PATRONI: ReadonlySet<string> = new Set([
   'transitions',
   'ttl',
 ]);
-/** The settings of a database cluster, which Patroni keeps beside its elections. */
+/** The annotation with the database cluster's configuration, which Patroni stores next to its election state. */
 const PATRONI_SETTINGS = 'config';
 
-const HOLDERS: ReadonlySet<string> = new Set(['ConfigMap', 'Endpoints']);
+const ELECTION_KINDS: ReadonlySet<string> = new Set(['ConfigMap', 'Endpoints']);
 
-/** Whether an object is nothing but an election. */
+/** Whether an object holds nothing but leader election state. */
 export function isElection(object: KubeObject): boolean {
   const annotations = object.metadata.annotations ?? {};
   if (annotations[LEADER_RECORD] !== undefined) return true;
-  return isSpringElection(object) || (isOfPatroni(object) && annotations[PATRONI_SETTINGS] === undefined);
+  return isSpringElection(object) || (isPatroniObject(object) && annotations[PATRONI_SETTINGS] === undefined);
 }
 
-/** Patroni writes annotations alone: a ConfigMap with data is somebody else's. */
-function isOfPatroni(object: KubeObject): boolean {
-  if (!HOLDERS.has(kindOf(object)) || fieldsAt(object, 'data') !== undefined) return false;
-  return Object.keys(object.metadata.annotations ?? {}).some((name) => PATRONI.has(name));
+/** Patroni writes only annotations, so a ConfigMap with data belongs to something else. */
+function isPatroniObject(object: KubeObject): boolean {
+  if (!ELECTION_KINDS.has(kindOf(object)) || fieldsAt(object, 'data') !== undefined) return false;
+  return Object.keys(object.metadata.annotations ?? {}).some((name) => PATRONI_ANNOTATIONS.has(name));
 }
 
-/** Spring Cloud Kubernetes: `leader.id.<role>`. */
+/** Spring Cloud Kubernetes records leaders in `leader.id.<role>` keys. */
 function isSpringElection(object: KubeObject): boolean {
   const keys = Object.keys(fieldsAt(object, 'data') ?? {});
   return (
@@ -54,23 +54,25 @@ function isSpringElection(object: KubeObject): boolean {
   );
 }
 
-/** The object without the election that it holds beside its settings; the same one, when there is none. */
+/** Strips election state from an object that also holds configuration. Returns any other object unchanged. */
 export function withoutElection(object: KubeObject): KubeObject {
   const { annotations = {} } = object.metadata;
-  if (annotations[PATRONI_SETTINGS] === undefined || !isOfPatroni(object)) return object;
-  const kept = Object.fromEntries(Object.entries(annotations).filter(([name]) => !PATRONI.has(name)));
+  if (annotations[PATRONI_SETTINGS] === undefined || !isPatroniObject(object)) return object;
+  const kept = Object.fromEntries(
+    Object.entries(annotations).filter(([name]) => !PATRONI_ANNOTATIONS.has(name)),
+  );
   return { ...object, metadata: { ...object.metadata, annotations: kept } };
 }
 
-/** Whether Endpoints or an EndpointSlice lead to Pods, which have other addresses wherever else they run. */
+/** Whether an Endpoints or EndpointSlice object points to Pods, whose addresses differ in every cluster. */
 export function leadsToPods(object: KubeObject): boolean {
-  const isOfPod = (address: unknown): boolean =>
+  const isPodAddress = (address: unknown): boolean =>
     textAt(address, 'targetRef', 'kind') === 'Pod' || textAt(address, 'nodeName') !== undefined;
   const subsets = arrayAt(object, 'subsets');
   return (
-    arrayAt(object, 'endpoints').some(isOfPod) ||
+    arrayAt(object, 'endpoints').some(isPodAddress) ||
     subsets.some((subset) =>
-      [...arrayAt(subset, 'addresses'), ...arrayAt(subset, 'notReadyAddresses')].some(isOfPod),
+      [...arrayAt(subset, 'addresses'), ...arrayAt(subset, 'notReadyAddresses')].some(isPodAddress),
     )
   );
 }

@@ -1,26 +1,23 @@
-/** This file puts findings of the graph in sentences for people. */
+/** Formats the errors of graph building as messages for users. */
 import type { GraphResult, ObjectEdge } from './types.ts';
 
-/** Describes the cycle, and where each of its steps comes from: one of them has to go. */
+/** Describes a cycle and the origin of each edge in it, so that the user can decide which one to remove. */
 export function describeCycle({ path, because }: Extract<GraphResult, { kind: 'cycle' }>): string {
   const steps = because.map(describeEdge).join('; ');
   return `dependencies form a cycle: ${path.join(' -> ')}; ${steps}`;
 }
 
-/**
- * Names the edge that names something else than one object of the selection, and says what to
- * write instead.
- */
+/** Describes an explicit edge that does not resolve to exactly one selected object, and lists any candidates. */
 export function describeUnknownEdge({
   key,
   edge,
   candidates = [],
 }: Extract<GraphResult, { kind: 'unknown-edge' }>): string {
-  const what =
+  const problem =
     candidates.length === 0
       ? 'which is not part of the selection'
-      : `which could be ${candidates.join(' or ')}: write one of them`;
-  return `spec.dependencies.edges (${edge.before} before ${edge.after}) names ${key}, ${what}`;
+      : `which is ambiguous: specify ${candidates.join(' or ')}`;
+  return `spec.dependencies.edges (${edge.before} before ${edge.after}) names ${key}, ${problem}`;
 }
 
 const describeEdge = ({ from, to, rule, field }: ObjectEdge): string =>

@@ -36,7 +36,7 @@ describe('explicitEdges', () => {
 
   it.each([
     ['the core kind wins over others of its name', 'Service/shop/web', 'Service/shop/web'],
-    ['a group tells apart', 'Cluster.kafka.example/shop/main', 'Cluster.kafka.example/shop/main'],
+    ['a group disambiguates a kind', 'Cluster.kafka.example/shop/main', 'Cluster.kafka.example/shop/main'],
     ['cluster-scoped objects have no namespace', 'Namespace/shop', 'Namespace/shop'],
   ])('%s', (_, text, key) => {
     expect(resolve(text, 'Deployment/shop/web')).toMatchObject({ kind: 'edges', edges: [{ to: key }] });
@@ -46,7 +46,7 @@ describe('explicitEdges', () => {
     ['Job/shop/migrate', 'Deployment/shop/web'],
     ['Job.batch/shop/migrate', 'Deployment/shop/web'],
     ['Deployment/shop/web', 'Job/shop/migrate'],
-  ])('is satisfied when an end is left out: %s before %s', (before, after) => {
+  ])('is satisfied when one end is omitted: %s before %s', (before, after) => {
     expect(resolve(before, after)).toEqual({ kind: 'edges', edges: [] });
   });
 
@@ -56,7 +56,7 @@ describe('explicitEdges', () => {
     ['Deployment.extensions/shop/web', 'StatefulSet/shop/db', 'Deployment.extensions/shop/web'],
     ['Job.other/shop/migrate', 'StatefulSet/shop/db', 'Job.other/shop/migrate'],
     ['Deployment', 'StatefulSet/shop/db', 'Deployment'],
-  ])('names what it does not know: %s before %s', (before, after, key) => {
+  ])('reports an unknown name: %s before %s', (before, after, key) => {
     expect(resolve(before, after)).toEqual({ kind: 'unknown-edge', key, edge: { before, after } });
   });
 

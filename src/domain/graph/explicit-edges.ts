@@ -1,6 +1,6 @@
 /**
- * Turns the edges a user wrote (`before`, `after`, often without API groups)
- * into edges between objects.
+ * Resolves the edges in `spec.dependencies.edges` (`before` and `after`, often without API groups) to edges
+ * between objects.
  */
 import { type ObjectRef, parseRefKey, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -18,21 +18,20 @@ type UnknownEdge = Extract<GraphResult, { kind: 'unknown-edge' }>;
 export type ExplicitEdges = { readonly kind: 'edges'; readonly edges: readonly ObjectEdge[] } | UnknownEdge;
 
 /**
- * An edge that names something left out (a Job that is completed, a generated
- * Pod) is satisfied already and makes no edge. The first that names nothing,
- * or several things, is the result.
- * @param keys of all objects
- * @param lookup what kinds are called
+ * An edge that names an excluded object (a completed Job, a generated Pod) is already satisfied and is skipped.
+ * The first name that matches no object, or several, is returned as an `unknown-edge` result.
+ * @param keys the keys of all objects
+ * @param lookup resolves kind names
  */
 export function explicitEdges(
-  written: readonly ExplicitEdge[],
+  specified: readonly ExplicitEdge[],
   keys: Iterable<string>,
   leftOut: readonly LeftOut[],
   lookup: KindLookup = NO_LOOKUP,
 ): ExplicitEdges {
-  const find = finder(keys, leftOut, lookup);
+  const find = nameResolver(keys, leftOut, lookup);
   const edges: ObjectEdge[] = [];
-  for (const [index, edge] of written.entries()) {
+  for (const [index, edge] of specified.entries()) {
     const before = find(edge.before);
     const after = find(edge.after);
     if (before.kind === 'unknown') return unknownEdge(edge.before, edge, before.candidates);
@@ -45,34 +44,34 @@ export function explicitEdges(
 }
 
 function unknownEdge(key: string, edge: ExplicitEdge, candidates: readonly string[]): UnknownEdge {
-  const found = { kind: 'unknown-edge', key, edge } as const;
-  return candidates.length === 0 ? found : { ...found, candidates };
+  const result = { kind: 'unknown-edge', key, edge } as const;
+  return candidates.length === 0 ? result : { ...result, candidates };
 }
 
-type Named =
+type ResolvedName =
   | { readonly kind: 'object'; readonly key: string }
   | { readonly kind: 'left-out' }
   | { readonly kind: 'unknown'; readonly candidates: readonly string[] };
 
-function finder(
+function nameResolver(
   keys: Iterable<string>,
   leftOut: readonly LeftOut[],
   lookup: KindLookup,
-): (text: string) => Named {
+): (text: string) => ResolvedName {
   const objects = byName(keys);
   const absent = byName(leftOut.map(({ key }) => key));
   return (text) => {
     const named = namedObject(text, lookup);
     if (named === undefined) return { kind: 'unknown', candidates: [] };
-    const isMeant = (ref: ObjectRef) => named.isMeant(ref);
-    const candidates = (objects.get(named.name) ?? []).filter(isMeant);
+    const matchesName = (ref: ObjectRef) => named.matches(ref);
+    const candidates = (objects.get(named.name) ?? []).filter(matchesName);
     // The core group wins: `Service/shop/web` is the core Service even where another API has a kind of that name.
     const core = candidates.filter(({ group }) => group === '');
     const [only, ...others] = core.length === 1 ? core : candidates;
     if (only !== undefined && others.length === 0) return { kind: 'object', key: refKey(only) };
     if (only !== undefined)
       return { kind: 'unknown', candidates: candidates.map(refKey).toSorted(compareText) };
-    return (absent.get(named.name) ?? []).some(isMeant)
+    return (absent.get(named.name) ?? []).some(matchesName)
       ? { kind: 'left-out' }
       : { kind: 'unknown', candidates: [] };
   };

@@ -1,7 +1,7 @@
 /**
- * This file orders objects by what is certain, and says what gives way where that closes a
- * cycle: ownership to need, and what an object says to what the user says. Any other cycle is
- * a finding. What is only likely comes later: cycles.ts.
+ * Orders objects by their certain edges and resolves the cycles that can be resolved: ownership yields to a real
+ * dependency, and an inferred edge yields to one that the user specified. Any other cycle is reported. Likely
+ * edges are handled afterwards, in cycles.ts.
  */
 import { EXPLICIT_RULE } from './explicit-edges.ts';
 import { STATE_RULE } from './infer/state-first.ts';
@@ -16,32 +16,32 @@ type Cycle = Extract<GraphResult, { kind: 'cycle' }>;
 export type FirmOrder =
   | {
       readonly kind: 'ordered';
-      /** Every key comes after what it needs. */
+      /** Every key comes after its dependencies. */
       readonly order: readonly string[];
-      /** Those that gave way are not among them. */
+      /** The edges that remain after cycles were resolved. */
       readonly edges: readonly ObjectEdge[];
-      /** There is one sentence for each thing that the user overrode. */
+      /** One warning for each edge that the user overrode. */
       readonly warnings: readonly string[];
     }
   | Cycle;
 
 /**
- * These rules give way to need without a word, the first of them first. State need not come
- * before the resource of its operator: a token needs its account, which the operator makes.
- * Ownership gives way, since a Pod that mounts a ConfigMap it owns is common and no mistake of
- * anyone, and ownership can be written later, once the owner has a uid.
+ * Edges of these rules are dropped without a warning, in this order, when they lie on a cycle. Operator state does
+ * not have to precede the custom resource: a token needs its ServiceAccount, which the operator creates. Ownership
+ * yields because it is common and valid for a Pod to mount a ConfigMap that it owns, and the owner reference can
+ * be written later, once the owner has a UID.
  */
-const YIELDING: readonly string[] = [STATE_RULE, OWNER_RULE];
+const YIELDING_RULES: readonly string[] = [STATE_RULE, OWNER_RULE];
 
-/** Nobody can override these: without its namespace or definition no object can be created. */
-const UNALTERABLE: ReadonlySet<string> = new Set(
+/** These rules cannot be overridden, because no object can be created without its namespace or CRD. */
+const FIXED_RULES: ReadonlySet<string> = new Set(
   structureRules.map(({ name }) => name).filter((name) => name !== OWNER_RULE),
 );
 
-/** Each costs a look at all edges; who contradicts more than this means something else. */
-const MOST_OVERRIDDEN = 128;
+/** Each override scans all edges. A spec that needs more overrides than this is almost certainly a mistake. */
+const MAX_OVERRIDES = 128;
 
-/** @param all certain edges, sorted */
+/** @param all the certain edges, sorted */
 export function firmOrder(keys: readonly string[], all: readonly ObjectEdge[]): FirmOrder {
   const warnings: string[] = [];
   for (let edges = all; ; ) {
@@ -52,43 +52,45 @@ export function firmOrder(keys: readonly string[], all: readonly ObjectEdge[]): 
     if (first === undefined) return { kind: 'ordered', order: parts.flat(), edges, warnings };
     const cycleOf = new Map(cycles.flatMap((part) => part.map((key) => [key, part] as const)));
     const isInside = ({ from, to }: ObjectEdge) => cycleOf.has(from) && cycleOf.get(from) === cycleOf.get(to);
-    const yielding = YIELDING.find((rule) => edges.some((edge) => edge.rule === rule && isInside(edge)));
+    const yielding = YIELDING_RULES.find((rule) =>
+      edges.some((edge) => edge.rule === rule && isInside(edge)),
+    );
     if (yielding !== undefined) {
       edges = edges.filter((edge) => edge.rule !== yielding || !isInside(edge));
       continue;
     }
     const overridden = overriddenIn(edges.filter(isInside));
     if (overridden.kind === 'cycle') return overridden;
-    if (overridden.edges.length === 0 || warnings.length >= MOST_OVERRIDDEN) return cycleAmong(first, edges);
+    if (overridden.edges.length === 0 || warnings.length >= MAX_OVERRIDES) return cycleAmong(first, edges);
     warnings.push(...overridden.edges.map((edge) => describeOverridden(edge, overridden.by)));
     edges = edges.filter((edge) => !overridden.edges.includes(edge));
   }
 }
 
-const isOfUser = (edge: ObjectEdge): boolean => edge.rule === EXPLICIT_RULE || isByUserRule(edge);
+const isUserEdge = (edge: ObjectEdge): boolean => edge.rule === EXPLICIT_RULE || isByUserRule(edge);
 
 type Overridden =
   | {
       readonly kind: 'overridden';
       readonly edges: readonly ObjectEdge[];
-      /** The user says this instead; undefined when that is nothing. */
+      /** The user's edge that takes precedence, or undefined if the cycles contain none. */
       readonly by: ObjectEdge | undefined;
     }
   | Cycle;
 
 /**
- * Finds what of a cycle the user has overridden: the last step of the chain that leads back,
- * which names what the user wants to come later. A cycle of the user's own words is the
- * result.
- * @param inside the edges of cycles
+ * Finds the edges of a cycle that the user overrides. They are the last step on the path back, which points to the
+ * object that the user wants to come later. If the user's edges and the fixed ones form a cycle, returns that
+ * cycle.
+ * @param inside the edges that lie on cycles
  */
 function overriddenIn(inside: readonly ObjectEdge[]): Overridden {
-  const fixed = inside.filter((edge) => isOfUser(edge) || UNALTERABLE.has(edge.rule));
+  const fixed = inside.filter((edge) => isUserEdge(edge) || FIXED_RULES.has(edge.rule));
   const nodes = [...new Set(fixed.flatMap(({ from, to }) => [from, to]))];
   const fixedNeeds = needsOf(fixed);
   const contradiction = components(nodes, fixedNeeds).find((part) => isCycle(part, fixedNeeds));
   if (contradiction !== undefined) return cycleAmong(contradiction, fixed);
-  const by = inside.find(isOfUser);
+  const by = inside.find(isUserEdge);
   if (by === undefined) return { kind: 'overridden', edges: [], by };
   const path = pathBetween(by.to, by.from, needsOf(inside), () => true);
   const steps = path
@@ -99,7 +101,7 @@ function overriddenIn(inside: readonly ObjectEdge[]): Overridden {
 }
 
 function describeOverridden({ from, to, rule, field }: ObjectEdge, by: ObjectEdge | undefined): string {
-  return `${from} needs ${to} (${rule}: ${field}), which is not followed because ${by?.field} says that ${by?.from} comes after ${by?.to}`;
+  return `${from} needs ${to} (${rule}: ${field}), but this dependency is ignored because ${by?.field} specifies that ${by?.from} comes after ${by?.to}`;
 }
 
 function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycle {
@@ -111,7 +113,7 @@ function cycleAmong(part: readonly string[], edges: readonly ObjectEdge[]): Cycl
   return { kind: 'cycle', path, because };
 }
 
-/** @param edges sorted, so that several between the same two follow each other */
+/** @param edges sorted, so that edges between the same two objects are adjacent */
 export function needsOf(edges: readonly ObjectEdge[]): Needs {
   const needs = new Map<string, string[]>();
   for (const { from, to } of edges) if (needs.get(from)?.at(-1) !== to) append(needs, from, to);

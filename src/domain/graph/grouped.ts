@@ -1,4 +1,4 @@
-/** Lists by key, keys in the order they first appear; `Map.groupBy` without waiting for the run time that has it. */
+/** Groups items by key, in order of first appearance. Equivalent to `Map.groupBy`, which not every runtime has. */
 export function grouped<T, K>(items: Iterable<T>, keyOf: (item: T) => K): ReadonlyMap<K, readonly T[]> {
   const groups = new Map<K, T[]>();
   for (const item of items) {

@@ -27,7 +27,7 @@ const guarded = (kind: string, ...services: string[]) =>
   });
 
 describe('inclusions', () => {
-  it('tells of each object the shortest chain back to the selection', () => {
+  it('gives each object the shortest chain back to the selection', () => {
     const role = anObject('ClusterRole', 'all', {
       aggregationRule: { clusterRoleSelectors: [{ matchLabels: { part: 'a' } }] },
     });
@@ -40,12 +40,12 @@ describe('inclusions', () => {
 
     const reasons = inclusions(objects, new Set([keyOf(web)]), { infer: true });
 
-    const told = [...reasons].map(([key, reason]) =>
+    const descriptions = [...reasons].map(([key, reason]) =>
       reason.kind === 'selected'
         ? `${key}: selected`
         : `${key}: ${reason.by} by ${reason.rule}, ${reason.field}`,
     );
-    expect(told).toEqual([
+    expect(descriptions).toEqual([
       'ClusterRole.rbac.authorization.k8s.io/all: ClusterRoleBinding.rbac.authorization.k8s.io/web by binding-role, roleRef.name',
       'ClusterRole.rbac.authorization.k8s.io/part: ClusterRole.rbac.authorization.k8s.io/all by aggregated-role, aggregationRule.clusterRoleSelectors[0]',
       'ClusterRoleBinding.rbac.authorization.k8s.io/web: Deployment.apps/shop/web by granted-by, spec.template.spec.serviceAccountName',
@@ -57,7 +57,7 @@ describe('inclusions', () => {
     ]);
   });
 
-  it('tells of the owner that is looked for with what goes before it', () => {
+  it('includes the owner of operator-managed state', () => {
     const managed = anObject('Database', 'shop/db', { apiVersion: 'tools.example/v1' });
     const secret = anObject('Secret', 'shop/pw', { metadata: controlledBy(managed) });
 
@@ -66,7 +66,7 @@ describe('inclusions', () => {
     expect(reasons.get(keyOf(managed))).toMatchObject({ by: keyOf(secret), rule: 'owner' });
   });
 
-  it('says nothing of an object that nothing leads to', () => {
+  it('has no entry for an unreachable object', () => {
     const reasons = inclusions([web, anObject('Secret', 'other/idle')], new Set([keyOf(web)]), {
       infer: true,
     });
@@ -75,22 +75,22 @@ describe('inclusions', () => {
   });
 });
 
-describe('what serves known objects without being referred to', () => {
+describe('objects that serve known objects without being referenced', () => {
   it.each<{ what: string; known: readonly KubeObject[]; candidate: KubeObject; rule: string | undefined }>([
     {
-      what: 'a webhook that a known Service answers',
+      what: 'a webhook backed by a known Service',
       known: [db],
       candidate: guarded('ValidatingWebhookConfiguration', 'db'),
       rule: 'webhook-backend',
     },
     {
-      what: 'a webhook that is answered elsewhere too',
+      what: 'a webhook configuration with an unknown backend',
       known: [db],
       candidate: guarded('MutatingWebhookConfiguration', 'db', 'gone'),
       rule: undefined,
     },
     {
-      what: 'an aggregated API that a known Service answers',
+      what: 'an aggregated API backed by a known Service',
       known: [db],
       candidate: anObject('APIService', 'v1.x.example', {
         spec: { group: 'x.example', version: 'v1', service: { namespace: 'shop', name: 'db' } },
@@ -119,7 +119,7 @@ describe('what serves known objects without being referred to', () => {
     },
     { what: 'another workload', known: [db], candidate: web, rule: undefined },
     {
-      what: 'a slice made by hand for a known Service',
+      what: 'a manually created slice for a known Service',
       known: [anObject('Service', 'shop/ext', { spec: {} })],
       candidate: anObject('EndpointSlice', 'shop/ext-1', {
         metadata: { labels: { 'kubernetes.io/service-name': 'ext' } },
@@ -164,7 +164,7 @@ describe('what serves known objects without being referred to', () => {
       rule: 'route-backend',
     },
     {
-      what: 'an autoscaler of KEDA',
+      what: 'a KEDA ScaledObject',
       known: [web],
       candidate: anObject('ScaledObject', 'shop/web', {
         apiVersion: 'keda.sh/v1alpha1',
@@ -173,13 +173,13 @@ describe('what serves known objects without being referred to', () => {
       rule: 'keda-scale-target',
     },
     {
-      what: 'a claim of a set that has too many to name',
+      what: 'a PVC of a StatefulSet with too many replicas to enumerate',
       known: [manyOf(100_000)],
       candidate: anObject('PersistentVolumeClaim', 'shop/data-many-99999'),
       rule: 'claim-of-template',
     },
     {
-      what: 'a claim of a pod that the set had once',
+      what: 'a PVC left over from a scale-down',
       known: [manyOf(3)],
       candidate: anObject('PersistentVolumeClaim', 'shop/data-many-3'),
       rule: undefined,
@@ -196,9 +196,9 @@ describe('what serves known objects without being referred to', () => {
       }),
       rule: undefined,
     },
-    { what: 'something known already', known: [db, database], candidate: database, rule: undefined },
+    { what: 'an object that is already known', known: [db, database], candidate: database, rule: undefined },
   ])('$what: $rule', ({ known, candidate, rule }) => {
-    expect(servingOf(known, [candidate], () => false).map((one) => one.rule)).toEqual(
+    expect(servingOf(known, [candidate], () => false).map((served) => served.rule)).toEqual(
       rule === undefined ? [] : [rule],
     );
     expect(servingOf(known, [candidate], () => true)).toEqual([]);

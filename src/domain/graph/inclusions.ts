@@ -1,7 +1,6 @@
 /**
- * Says of every object of a recovery point why it is in it: the user's
- * selection names it, or something that is in it refers to it or is served by
- * it. The shortest chain back to the selection is the one that is told.
+ * Explains why each object is in a recovery point: the user selected it, an included object refers to it, or it
+ * serves an included object. The reason given follows the shortest chain back to the selection.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { grouped } from './grouped.ts';
@@ -18,18 +17,18 @@ export interface InclusionOptions {
 }
 
 /**
- * @param objects everything that is included
- * @param chosen refKeys of those that the selection itself names
- * @returns by refKey, sorted; an object that nothing leads to is absent
+ * @param objects all included objects
+ * @param chosen refKeys of the objects that the user selected directly
+ * @returns the reasons by refKey, sorted; an object that cannot be reached from the selection has no entry
  */
 export function inclusions(
   objects: readonly KubeObject[],
   chosen: ReadonlySet<string>,
   options: InclusionOptions,
 ): ReadonlyMap<string, Inclusion> {
-  const byName = new Map(objects.map((object) => [objectKey(object), object]));
+  const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const reasons = new Map<string, Inclusion>();
-  for (const key of [...byName.keys()].toSorted(compareText)) {
+  for (const key of [...byKey.keys()].toSorted(compareText)) {
     if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
   }
   const from = grouped(leadsIn(indexed(objects, options.lookup), options.infer), (edge) => edge.from);
@@ -47,7 +46,7 @@ export function inclusions(
   return new Map([...reasons].toSorted(([a], [b]) => compareText(a, b)));
 }
 
-/** Breadth first: the map grows while it is walked, nearest objects first. */
+/** Searches breadth first, by adding to the map while iterating over it. */
 function followReferences(
   reasons: Map<string, Inclusion>,
   from: ReadonlyMap<string, readonly ObjectEdge[]>,

@@ -55,7 +55,7 @@ describe('a kind is named by', () => {
     expect(namingKinds([text], definedKinds([definition]))(kindOf(kind))).toBe(false);
   });
 
-  it('its plural where nobody can be asked for its definition', () => {
+  it('its plural, even without a CRD', () => {
     expect(namingKinds(['certificates'])(kindOf('Certificate.cert-manager.io'))).toBe(true);
   });
 });

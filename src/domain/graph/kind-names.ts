@@ -1,9 +1,7 @@
 /**
- * How people write kinds: as kubectl takes them. `Secret`, `secrets`, `deploy`,
- * `Deployments.apps` and `deployments.v1.apps` all name a kind, in any case.
- * What a cluster or a definition says of a kind counts besides; without either,
- * as after the loss of the source, kinds are known by their own names and those
- * of Kubernetes by the short ones too.
+ * Matches kind names the way kubectl does, ignoring case: `Secret`, `secrets`, `deploy`, `Deployments.apps` and
+ * `deployments.v1.apps` all name a kind. Names from discovery or from a CRD are accepted too. Without either (for
+ * example when the source is lost), a kind matches its own name, and a built-in kind also its short names.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
@@ -42,7 +40,7 @@ const SHORT_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
 
 export type Kind = Pick<ObjectRef, 'group' | 'kind'>;
 
-/** All that a kind is called without its group, in lower case; its own name first. */
+/** Returns every name of a kind in lower case and without its group, starting with the kind itself. */
 export function callingsOf({ group, kind }: Kind, lookup: KindLookup = NO_LOOKUP): ReadonlySet<string> {
   const served = lookup(group, kind);
   const own = kind.toLowerCase();
@@ -52,8 +50,8 @@ export function callingsOf({ group, kind }: Kind, lookup: KindLookup = NO_LOOKUP
 }
 
 /**
- * Whether any of some texts names a kind. A text without a group means that kind of every group.
- * @returns a function that remembers its answers: it is asked for every object
+ * Returns a predicate for the kinds that any of the texts names. A text without a group matches in every group.
+ * The predicate caches its results, because it is called for every object.
  */
 export function namingKinds(
   texts: readonly string[],
@@ -63,26 +61,26 @@ export function namingKinds(
     const [name = '', ...group] = text.toLowerCase().split('.');
     return { name, group: group.join('.') };
   });
-  const known = new Map<string, boolean>();
+  const cache = new Map<string, boolean>();
   return (kind) => {
     const key = kindName(kind.group, kind.kind);
-    const before = known.get(key);
-    if (before !== undefined) return before;
-    const callings = callingsOf(kind, lookup);
-    const isNamed = written.some(({ name, group }) => callings.has(name) && isGroup(group, kind.group));
-    known.set(key, isNamed);
+    const cached = cache.get(key);
+    if (cached !== undefined) return cached;
+    const aliases = callingsOf(kind, lookup);
+    const isNamed = written.some(({ name, group }) => aliases.has(name) && isGroup(group, kind.group));
+    cache.set(key, isNamed);
     return isNamed;
   };
 }
 
-/** kubectl takes a version before the group, and the beginning of a group that is not Kubernetes' own: `cert-manager`. */
+/** kubectl accepts a version before the group, and a prefix of a custom group such as `cert-manager`. */
 function isGroup(written: string, group: string): boolean {
   const rest = written.replace(/^v\d+(?:(?:alpha|beta)\d+)?(?:\.|$)/, '');
   if (written === '' || written === group || rest === group) return true;
   return rest !== '' && isCustom(rest) && group.startsWith(rest);
 }
 
-/** What the definitions among some objects say of the kinds that they define. */
+/** Builds a kind lookup from the CRDs among the objects. */
 export function definedKinds(objects: Iterable<KubeObject>): KindLookup {
   const defined = new Map<string, ReturnType<KindLookup>>();
   for (const object of objects) {
@@ -101,7 +99,10 @@ export function definedKinds(objects: Iterable<KubeObject>): KindLookup {
   return (group, kind) => defined.get(kindName(group, kind));
 }
 
-/** As `meta.UnsafeGuessKindToResource` of apimachinery does. @param kind in lower case */
+/**
+ * Guesses the plural like apimachinery's `meta.UnsafeGuessKindToResource`.
+ * @param kind in lower case
+ */
 export function pluralOf(kind: string): string {
   if (kind === 'endpoints') return kind;
   if (/(?:s|x|ch|sh)$/.test(kind)) return `${kind}es`;

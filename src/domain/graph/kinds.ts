@@ -1,14 +1,13 @@
 /**
- * What is known of kinds as such: how one is named without its version, which
- * belong to Kubernetes itself, and in which order they are applied when no
- * reference says otherwise.
+ * Facts about kinds: their version-independent names, which of them are built into Kubernetes, and the order in
+ * which they are applied when no reference determines it.
  */
 import { groupOf, type KubeObject, type ObjectRef } from '../../api/object.ts';
 
-/** Objects are never changed, and every rule asks. */
+/** Cached, because objects are immutable and every rule needs the kind. */
 const kinds = new WeakMap<KubeObject, string>();
 
-/** `Deployment.apps`, `Secret`: a kind with its group, whatever the version. */
+/** Returns the kind with its group and without a version, such as `Deployment.apps` or `Secret`. */
 export function kindOf(object: KubeObject): string {
   const known = kinds.get(object);
   if (known !== undefined) return known;
@@ -21,12 +20,12 @@ export function kindName(group: string, kind: string): string {
   return group === '' ? kind : `${kind}.${group}`;
 }
 
-/** The same for something that is only referred to. */
+/** Like {@link kindOf}, for a reference. */
 export const kindOfRef = (ref: ObjectRef): string => kindName(ref.group, ref.kind);
 
 /**
- * What a cluster's discovery says of a kind; undefined when it does not serve
- * it. A list of `ResourceType`s answers it with `find`.
+ * Returns a cluster's discovery information for a kind, or undefined if the cluster does not serve it. It can be
+ * implemented with `find` on a list of `ResourceType`s.
  */
 export type KindLookup = (
   group: string,
@@ -35,7 +34,7 @@ export type KindLookup = (
   | {
       readonly resource: string;
       readonly namespaced: boolean;
-      /** What else kubectl calls it: its singular, short names. */
+      /** Other names that kubectl accepts: the singular and the short names. */
       readonly names?: readonly string[];
     }
   | undefined;
@@ -43,9 +42,8 @@ export type KindLookup = (
 export const NO_LOOKUP: KindLookup = () => undefined;
 
 /**
- * The groups the API server serves by itself (k8s.io/api v0.35, `k8s.io/kubernetes/pkg/apis`).
- * A kind of any other group comes from a CustomResourceDefinition, also those
- * whose group merely ends in k8s.io, like Gateway API or VolumeSnapshot.
+ * The API groups built into the API server (k8s.io/api v0.35, `k8s.io/kubernetes/pkg/apis`). Kinds in any other
+ * group are custom, even if the group ends in k8s.io, like Gateway API or VolumeSnapshot.
  */
 const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
   '',
@@ -77,8 +75,8 @@ const BUILT_IN_GROUPS: ReadonlySet<string> = new Set([
 export const isCustom = (group: string): boolean => !BUILT_IN_GROUPS.has(group);
 
 /**
- * Order of application among objects that do not refer to each other. What
- * limits or admits pods comes before pods, what sends load to them after.
+ * The apply order for objects that do not refer to each other. Objects that limit or admit pods come before
+ * workloads, and objects that send traffic to them come after.
  */
 const APPLY_ORDER: readonly string[] = [
   'CustomResourceDefinition.apiextensions.k8s.io',
@@ -110,7 +108,7 @@ const APPLY_ORDER: readonly string[] = [
   'Job.batch',
   'CronJob.batch',
 ];
-/** After every workload; custom resources and unknown kinds come in between. */
+/** These are applied after every workload. Custom resources and unknown kinds come between the two lists. */
 const APPLY_LAST: readonly string[] = [
   'HorizontalPodAutoscaler.autoscaling',
   'PodDisruptionBudget.policy',
@@ -122,5 +120,5 @@ const RANKS: ReadonlyMap<string, number> = new Map([
   ...APPLY_LAST.map((kind, rank) => [kind, APPLY_ORDER.length + 1 + rank] as const),
 ]);
 
-/** Smaller is applied earlier. */
+/** Kinds with a lower rank are applied earlier. */
 export const applyRank = (kind: string): number => RANKS.get(kind) ?? APPLY_ORDER.length;

@@ -24,12 +24,12 @@ describe('matches', () => {
 });
 
 describe('reading selectors and labels of unknown objects', () => {
-  it('takes only what is a label', () => {
+  it('ignores values that are not strings', () => {
     expect(labelsAt({ labels: { a: 'x', b: 1, c: null } }, 'labels')).toEqual({ a: 'x' });
     expect(labelsAt({}, 'labels')).toEqual({});
   });
 
-  it('tells no selector from an empty one', () => {
+  it('distinguishes a missing selector from an empty one', () => {
     expect(selectorAt({}, 'selector')).toBeUndefined();
     expect(selectorAt({ selector: {} }, 'selector')).toEqual({ matchExpressions: [] });
   });

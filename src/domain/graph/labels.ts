@@ -1,12 +1,12 @@
 /**
- * Matching labels by a selector, and finding what a selector matches without
- * asking every object: a namespace may hold thousands of each.
+ * Matches labels against selectors, and indexes labels so that a selector need not be tested against every object.
+ * A namespace may hold thousands of both.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
-/** A LabelSelector as the API writes it; several versions of it differ only in what is optional. */
+/** A Kubernetes LabelSelector. Its API versions differ only in which fields are optional. */
 export interface LabelSelector {
   readonly matchLabels?: Labels | undefined;
   readonly matchExpressions?:
@@ -27,12 +27,12 @@ export function matches(selector: LabelSelector, labels: Labels): boolean {
     if (operator === 'In') return value !== undefined && values.includes(value);
     if (operator === 'NotIn') return value === undefined || !values.includes(value);
     if (operator === 'Exists') return value !== undefined;
-    // Anything else but DoesNotExist is no operator; matching nothing is the safe reading.
+    // Any remaining operator other than DoesNotExist is invalid, and matching nothing is the safe choice.
     return operator === 'DoesNotExist' && value === undefined;
   });
 }
 
-/** The string entries of the labels at a path; others are no labels. */
+/** Returns the labels at a path, ignoring entries that are not strings. */
 export function labelsAt(value: unknown, ...path: readonly string[]): Labels {
   const entries = Object.entries(fieldsAt(value, ...path) ?? {});
   return Object.fromEntries(
@@ -42,15 +42,17 @@ export function labelsAt(value: unknown, ...path: readonly string[]): Labels {
 
 /** @returns undefined when there is no selector at the path. */
 export function selectorAt(value: unknown, ...path: readonly string[]): LabelSelector | undefined {
-  const found = fieldsAt(value, ...path);
-  if (found === undefined) return undefined;
-  const matchExpressions = arrayAt(found, 'matchExpressions').map((expression) => ({
+  const selector = fieldsAt(value, ...path);
+  if (selector === undefined) return undefined;
+  const matchExpressions = arrayAt(selector, 'matchExpressions').map((expression) => ({
     key: textAt(expression, 'key') ?? '',
     operator: textAt(expression, 'operator') ?? '',
     values: arrayAt(expression, 'values').filter((item) => typeof item === 'string'),
   }));
-  const hasLabels = at(found, 'matchLabels') !== undefined;
-  return hasLabels ? { matchLabels: labelsAt(found, 'matchLabels'), matchExpressions } : { matchExpressions };
+  const hasLabels = at(selector, 'matchLabels') !== undefined;
+  return hasLabels
+    ? { matchLabels: labelsAt(selector, 'matchLabels'), matchExpressions }
+    : { matchExpressions };
 }
 
 interface Labelled {
@@ -58,7 +60,7 @@ interface Labelled {
   readonly labels: Labels;
 }
 
-/** Things with labels, found by the rarest label that a selector asks for. */
+/** An index of labelled items. A search starts from the selector's least common label. */
 export class LabelIndex {
   readonly #all: Labelled[] = [];
   readonly #byPair = new Map<string, Labelled[]>();
@@ -74,12 +76,12 @@ export class LabelIndex {
     }
   }
 
-  /** Keys of what `selector` matches, in order of addition. */
+  /** Returns the keys that `selector` matches, in insertion order. */
   find(selector: LabelSelector): readonly string[] {
     let candidates: readonly Labelled[] = this.#all;
     for (const [name, value] of Object.entries(selector.matchLabels ?? {})) {
-      const having = this.#byPair.get(`${name}=${value}`) ?? [];
-      if (having.length < candidates.length) candidates = having;
+      const withLabel = this.#byPair.get(`${name}=${value}`) ?? [];
+      if (withLabel.length < candidates.length) candidates = withLabel;
     }
     return candidates.filter(({ labels }) => matches(selector, labels)).map(({ key }) => key);
   }

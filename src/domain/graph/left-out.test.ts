@@ -4,12 +4,12 @@ import { objectKey } from '../../api/object.ts';
 import { leavingOut } from './left-out.ts';
 
 const condition = (type: string, status: string) => ({ conditions: [{ type, status }] });
-const fateOf = (apiVersion: string, kind: string, status: object | undefined) => {
+const outcomeOf = (apiVersion: string, kind: string, status: object | undefined) => {
   const object = anObject(kind, 'shop/x', { apiVersion, ...(status === undefined ? {} : { status }) });
   return leavingOut({ get: () => undefined })(object) ?? 'copied';
 };
 
-describe('what runs once and is not copied, being at its end', () => {
+describe('a finished run-once object is not copied', () => {
   it.each<[string, string, object]>([
     ['v1', 'Pod', { phase: 'Succeeded' }],
     ['batch/v1', 'Job', condition('Failed', 'True')],
@@ -32,7 +32,7 @@ describe('what runs once and is not copied, being at its end', () => {
     ['psmdb.percona.com/v1', 'PerconaServerMongoDBRestore', { state: 'ready' }],
     ['velero.io/v1', 'Restore', { phase: 'PartiallyFailed' }],
   ])('%s %s with %j', (apiVersion, kind, status) => {
-    expect(fateOf(apiVersion, kind, status)).toBe('Completed');
+    expect(outcomeOf(apiVersion, kind, status)).toBe('Completed');
   });
 
   it.each<[string, string, object | undefined]>([
@@ -49,25 +49,25 @@ describe('what runs once and is not copied, being at its end', () => {
     ['pxc.percona.com/v1', 'PerconaXtraDBClusterBackup', { state: 'Succeeded' }],
     ['db.example/v1', 'PipelineRun', condition('Succeeded', 'True')],
   ])('but %s %s with %j is copied', (apiVersion, kind, status) => {
-    expect(fateOf(apiVersion, kind, status)).toBe('copied');
+    expect(outcomeOf(apiVersion, kind, status)).toBe('copied');
   });
 
-  it('takes along what it alone owns', () => {
+  it('nor are the objects that only it owns', () => {
     const run = anObject('PipelineRun', 'shop/migrate-1', {
       apiVersion: 'tekton.dev/v1',
       status: condition('Succeeded', 'True'),
     });
-    const claim = anObject('PersistentVolumeClaim', 'shop/workspace', {
+    const pvc = anObject('PersistentVolumeClaim', 'shop/workspace', {
       metadata: { ownerReferences: [ownedBy(run)] },
     });
 
     const reasonOf = leavingOut({ get: (key) => (key === objectKey(run) ? run : undefined) });
 
-    expect(reasonOf(claim)).toBe('Completed');
+    expect(reasonOf(pvc)).toBe('Completed');
   });
 });
 
-it('of VolSync, what copies a claim for a point is not copied, nor what VolSync has made for it; that of a user is', () => {
+it("omits Antipode's VolSync objects and their children, but copies those of a user", () => {
   const sync = (name: string, labels: Record<string, string>) =>
     anObject('ReplicationSource', `shop/${name}`, {
       apiVersion: 'volsync.backube/v1alpha1',
@@ -75,13 +75,13 @@ it('of VolSync, what copies a claim for a point is not copied, nor what VolSync 
     });
   const ours = sync('antipode-db', { 'antipode.dev/volume-purpose': 'volsync' });
   const theirs = sync('nightly', {});
-  const madeFor = (owner: typeof ours) =>
+  const childOf = (owner: typeof ours) =>
     anObject('Job', `shop/volsync-${owner.metadata.name}`, {
       metadata: { ownerReferences: [ownedBy(owner)] },
     });
   const objects = new Map([ours, theirs].map((object) => [objectKey(object), object]));
-  const fate = leavingOut({ get: (key) => objects.get(key) });
+  const outcome = leavingOut({ get: (key) => objects.get(key) });
 
-  expect([ours, madeFor(ours)].map(fate)).toEqual(['Bookkeeping', 'Bookkeeping']);
-  expect([theirs, madeFor(theirs)].map(fate)).toEqual([undefined, undefined]);
+  expect([ours, childOf(ours)].map(outcome)).toEqual(['Bookkeeping', 'Bookkeeping']);
+  expect([theirs, childOf(theirs)].map(outcome)).toEqual([undefined, undefined]);
 });

@@ -1,7 +1,6 @@
 /**
- * This file decides which live objects are never copied, because the recovery cluster makes
- * them itself, or because a copy would do harm: two sets of Pods, a migration run twice, a
- * second snapshot of an empty volume.
+ * Decides which live objects are never copied, either because the recovery cluster creates them itself or because
+ * a copy would do harm: duplicate Pods, a migration that runs twice, a new snapshot of an empty volume.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../../api/object.ts';
@@ -21,17 +20,18 @@ import { aggregatedVersionOf } from './world.ts';
 
 const VOLSYNC_GROUP = groupOf(VOLSYNC_API);
 
-/** These are all objects of the selection, as far as one object's fate depends on others. */
+/** Gives access to the other selected objects, because the decision about one object can depend on them. */
 export interface Neighbours {
   get(key: string): KubeObject | undefined;
 }
 
-/** The verdict says why an object is not copied; it is 'kept' when it is. */
+/** The reason why an object is not copied, or 'kept' if it is copied. */
 type Verdict = LeftOutReason | 'kept';
 
 /**
- * @param neighbours the same for as long as the function is used: what it has found out of an owner it does not look at again
- * @returns says why an object is left out; undefined when it is to be copied
+ * @param neighbours must not change while the returned function is in use, because decisions about owners are
+ *   cached
+ * @returns a function that gives the reason why an object is omitted, or undefined if it is copied
  */
 export function leavingOut(neighbours: Neighbours): (object: KubeObject) => LeftOutReason | undefined {
   const verdicts = new Map<string, Verdict>();
@@ -43,33 +43,38 @@ export function leavingOut(neighbours: Neighbours): (object: KubeObject) => Left
 }
 
 /**
- * Decides about owners first, each once, and from a list instead of by recursion: whoever may
- * write ConfigMaps decides how many owners there are and how long their chains.
+ * Decides on owners first, each once. It uses a stack instead of recursion, because anyone who can write
+ * ConfigMaps can create many owners and long owner chains.
  */
 function decideWithOwners(first: KubeObject, neighbours: Neighbours, verdicts: Map<string, Verdict>): void {
-  const open = new Set<string>();
-  const waiting = [first];
-  for (let object = waiting.at(-1); object !== undefined; object = waiting.at(-1)) {
+  const visiting = new Set<string>();
+  const stack = [first];
+  for (let object = stack.at(-1); object !== undefined; object = stack.at(-1)) {
     const key = objectKey(object);
     const known = verdicts.get(key) ?? ownReason(object, neighbours);
-    if (known !== undefined || open.has(key)) {
+    if (known !== undefined || visiting.has(key)) {
       verdicts.set(key, known ?? inheritedVerdict(object, verdicts));
-      waiting.pop();
+      stack.pop();
       continue;
     }
-    open.add(key);
+    visiting.add(key);
     for (const ownedBy of ownerKeys(object)) {
       const owner = neighbours.get(ownedBy);
-      // One that is open leads back to itself: objects that own each other are kept.
-      if (owner !== undefined && !open.has(ownedBy)) waiting.push(owner);
+      // An owner that is still being visited means an ownership cycle. Objects that own each other are kept.
+      if (owner !== undefined && !visiting.has(ownedBy)) stack.push(owner);
     }
   }
 }
 
 function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | undefined {
   const kind = kindOf(object);
-  const isGate = object.metadata.labels?.[GATE_LABEL] !== undefined;
-  if (groupOf(object.apiVersion) === GROUP || isOwnSync(object) || isOfMover(object) || isGate)
+  const isFence = object.metadata.labels?.[GATE_LABEL] !== undefined;
+  if (
+    groupOf(object.apiVersion) === GROUP ||
+    isOwnVolSyncObject(object) ||
+    isInMoverNamespace(object) ||
+    isFence
+  )
     return 'Bookkeeping';
   if (object.metadata.deletionTimestamp !== undefined) return 'BeingDeleted';
   if (isTransient(object, kind)) return 'Transient';
@@ -80,18 +85,18 @@ function ownReason(object: KubeObject, neighbours: Neighbours): LeftOutReason | 
 }
 
 /**
- * Tells whether Antipode has VolSync copy a claim by it: in the recovery region it would begin
- * to send what was just restored.
+ * Whether this is a VolSync object that Antipode created to replicate a PVC. In the recovery region, a copy would
+ * start replicating the data that was just restored.
  */
-const isOwnSync = ({ apiVersion, metadata }: KubeObject): boolean =>
+const isOwnVolSyncObject = ({ apiVersion, metadata }: KubeObject): boolean =>
   groupOf(apiVersion) === VOLSYNC_GROUP && metadata.labels?.[PURPOSE_LABEL] !== undefined;
 
-/** The mover's namespace has credentials and copies of other PVCs, and no application. */
-const isOfMover = ({ metadata }: KubeObject): boolean => metadata.namespace === MOVER_NAMESPACE;
+/** The mover's namespace holds credentials and copies of other PVCs, but no application. */
+const isInMoverNamespace = ({ metadata }: KubeObject): boolean => metadata.namespace === MOVER_NAMESPACE;
 
 /**
- * These reasons also hold for what the object owns: in the other cluster it would have no
- * owner, and be collected.
+ * These reasons also apply to the objects that the omitted object owns. In the recovery cluster they would have no
+ * owner and would be garbage collected.
  */
 const INHERITED: ReadonlySet<LeftOutReason> = new Set([
   'Bookkeeping',
@@ -101,8 +106,8 @@ const INHERITED: ReadonlySet<LeftOutReason> = new Set([
 ]);
 
 /**
- * An object lives as long as one of its owners does, so every owner must be left
- * out for it to follow; one that is not there, or not decided about yet, is none of those.
+ * An object lives as long as any of its owners, so it is omitted only if all of them are. An owner that is missing
+ * or not yet decided counts as kept.
  */
 function inheritedVerdict(object: KubeObject, verdicts: ReadonlyMap<string, Verdict>): Verdict {
   const owners = ownerKeys(object).map((key) => verdicts.get(key) ?? 'kept');
@@ -118,7 +123,7 @@ function ownerKeys({ metadata }: KubeObject): readonly string[] {
   });
 }
 
-/** Volume data travels by itself; a restored snapshot object would take a snapshot of the new, still empty claim. */
+/** Volume data is replicated separately. A restored snapshot object would snapshot the new, still empty PVC. */
 const VOLUME_KINDS: ReadonlySet<string> = new Set([
   'PersistentVolume',
   'VolumeSnapshot.snapshot.storage.k8s.io',
@@ -145,7 +150,7 @@ function isClusterOwned(object: KubeObject, kind: string, neighbours: Neighbours
     case 'ServiceAccount':
       return name === 'default' && !isCustomised(object);
     case 'Secret':
-      return isMadeForAccount(object, neighbours);
+      return isClusterManagedToken(object, neighbours);
     case 'Service':
       return namespace === 'default' && name === 'kubernetes';
     case 'Endpoints':
@@ -157,7 +162,7 @@ function isClusterOwned(object: KubeObject, kind: string, neighbours: Neighbours
     case 'EndpointSlice.discovery.k8s.io':
       return isApiServer(object) || isManagedSlice(object) || leadsToPods(object);
     case 'APIService.apiregistration.k8s.io':
-      // Those without a server behind them are made for every group the cluster serves.
+      // The cluster creates an APIService without a backend for every group that it serves itself.
       return aggregatedVersionOf(object) === undefined;
     case 'CSIStorageCapacity.storage.k8s.io':
       return true;
@@ -166,8 +171,8 @@ function isClusterOwned(object: KubeObject, kind: string, neighbours: Neighbours
   }
 }
 
-/** One that names no account is taken by no server. */
-function isMadeForAccount(secret: KubeObject, neighbours: Neighbours): boolean {
+/** Also true for a token Secret that names no ServiceAccount, which no API server accepts. */
+function isClusterManagedToken(secret: KubeObject, neighbours: Neighbours): boolean {
   if (!isAccountToken(secret)) return false;
   const { namespace = '' } = secret.metadata;
   const account = accountOfToken(secret);
@@ -183,11 +188,11 @@ const isApiServer = ({ metadata }: KubeObject): boolean =>
 const hasSelector = (service: KubeObject | undefined): boolean =>
   at(service, 'spec', 'selector') !== undefined;
 
-/** The endpoint slice controllers make these, from a Service or by mirroring Endpoints; others are a user's. */
+/** Whether a controller created the slice, from a Service or by mirroring Endpoints. Other slices belong to users. */
 const isManagedSlice = ({ metadata }: KubeObject): boolean =>
   metadata.labels?.['endpointslice.kubernetes.io/managed-by']?.endsWith('-controller.k8s.io') ?? false;
 
-/** Token Secrets in `secrets` were put there by clusters before 1.24, not by a user. */
+/** Token Secrets in `secrets` do not count: Kubernetes added them before 1.24. */
 function isCustomised(account: KubeObject): boolean {
   return (
     arrayAt(account, 'imagePullSecrets').length > 0 ||
@@ -198,9 +203,9 @@ function isCustomised(account: KubeObject): boolean {
 }
 
 /**
- * The controlling owner makes objects of these kinds anew. For Pods and the like any
- * controller counts: whatever runs Pods (a Deployment, a database operator, a Rollout)
- * replaces those it misses, and copies would stand beside them.
+ * Kinds that their controlling owner recreates, with the owner kinds that do so. For Pods and similar kinds any
+ * controller counts: whatever runs Pods (a Deployment, a database operator, a Rollout) replaces missing ones, and
+ * copies would be duplicates.
  */
 const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
   string,
@@ -210,29 +215,29 @@ const GENERATED: ReadonlyMap<string, ReadonlySet<string> | 'any'> = new Map<
   ['ReplicaSet.apps', 'any'],
   ['ControllerRevision.apps', 'any'],
   ['Job.batch', new Set(['CronJob.batch'])],
-  ...[...GENERATED_BY_OPERATORS].map(([kind, makers]) => [kind, new Set(makers)] as const),
+  ...[...GENERATED_BY_OPERATORS].map(([kind, ownerKinds]) => [kind, new Set(ownerKinds)] as const),
 ]);
 
 function isGenerated(object: KubeObject, kind: string): boolean {
-  const makers = GENERATED.get(kind);
+  const ownerKinds = GENERATED.get(kind);
   const controller = object.metadata.ownerReferences?.find((owner) => owner.controller === true);
-  if (makers === undefined || controller === undefined) return false;
-  return makers === 'any' || makers.has(kindName(groupOf(controller.apiVersion), controller.kind));
+  if (ownerKinds === undefined || controller === undefined) return false;
+  return ownerKinds === 'any' || ownerKinds.has(kindName(groupOf(controller.apiVersion), controller.kind));
 }
 
-const ENDS: ReadonlyMap<string, readonly EndSign[]> = new Map(
+const FINISH_SIGNALS: ReadonlyMap<string, readonly EndSign[]> = new Map(
   runOnceKinds.flatMap(({ kinds, ends }) => kinds.map((kind) => [kind, ends] as const)),
 );
 
 const isCompleted = (object: KubeObject, kind: string): boolean =>
-  ENDS.get(kind)?.some((sign) => hasEnded(object, sign)) ?? false;
+  FINISH_SIGNALS.get(kind)?.some((signal) => hasFinished(object, signal)) ?? false;
 
-function hasEnded(object: KubeObject, sign: EndSign): boolean {
-  if ('condition' in sign) {
-    const { condition, is } = sign;
+function hasFinished(object: KubeObject, signal: EndSign): boolean {
+  if ('condition' in signal) {
+    const { condition, is } = signal;
     const status = conditionOf(object, condition)?.status;
     return is.some((value) => value === status);
   }
-  const found = textAt(object, 'status', ...sign.path);
-  return found !== undefined && (sign.is?.includes(found) ?? true);
+  const fieldValue = textAt(object, 'status', ...signal.path);
+  return fieldValue !== undefined && (signal.is?.includes(fieldValue) ?? true);
 }

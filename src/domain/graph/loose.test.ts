@@ -50,7 +50,7 @@ describe('objects that nothing refers to', () => {
     ]);
   });
 
-  it('stay apart when a user orders them, or has a rule of their readiness', () => {
+  it('stay separate when a user orders them or a readiness rule matches them', () => {
     const objects = [secret('a'), secret('b'), secret('c'), secret('d'), secret('e')];
     const compiled = compileReadiness([
       { name: 'filled', match: "object.metadata.name == 'c'", ready: 'has(object.data.key)' },
@@ -69,7 +69,7 @@ describe('objects that nothing refers to', () => {
     ]);
   });
 
-  it('are not those that have to become ready, or that somebody else makes ready', () => {
+  it('are not batched if they have to become ready or are workloads', () => {
     const objects = [
       secret('a'),
       anObject('PersistentVolumeClaim', 'shop/data'),
@@ -82,7 +82,7 @@ describe('objects that nothing refers to', () => {
     expect(graph(objects).units.every((unit) => unit.objects.length === 1)).toBe(true);
   });
 
-  it('are not those that a workload uses, be it only likely', () => {
+  it('are not batched if a workload uses them, even through a likely edge', () => {
     const envFrom = [{ secretRef: { name: 'used' } }];
     const env = [{ name: 'NOTES_CONFIGMAP', value: 'notes' }];
     const named = web({ containers: [{ envFrom, env }] });

@@ -1,8 +1,7 @@
 /**
- * This file puts what nothing refers to, and what refers to nothing but its namespace, into
- * common units: ten Helm releases leave a hundred Secrets that nobody waits for, and each as a
- * unit of its own would be a step of every execution. Such units need their namespace only,
- * and nothing ever waits for them.
+ * Batches standalone objects into shared units. An object is standalone if nothing refers to it and it refers only
+ * to its namespace. Ten Helm releases leave a hundred such Secrets, and a unit for each would add a step to every
+ * execution. The batches depend only on their namespace, and nothing waits for them.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { membersOf } from './apart.ts';
@@ -14,18 +13,17 @@ import { type Grouping, standsAlone } from './units.ts';
 import type { World } from './world.ts';
 
 /**
- * A unit has at most so many objects: as long as one of them is refused for now, the others
- * are looked at again with it, and when it is given up the unit counts as not recovered.
+ * Limits the size of a batch. While one object is being rejected, the others are checked again with it, and if it
+ * finally fails the whole unit counts as not recovered.
  */
-const LARGEST = 200;
+const MAX_BATCH_SIZE = 200;
 
 /**
- * Returns the grouping with loose objects together, by namespace; each unit is named after its
- * first.
- * @param keys all keys in the order they are applied
- * @param edges all that are followed, the likely ones too
- * @param withRule the keys of what the user's rules of readiness are about: they stay units of
- *   their own
+ * Returns the grouping with the standalone objects batched by namespace. Each batch is named after its first
+ * object.
+ * @param keys all keys, in apply order
+ * @param edges all edges that were kept, including the likely ones
+ * @param withRule keys of the objects that the user's readiness rules match, which remain separate units
  */
 export function withLooseTogether(
   { objects }: World,
@@ -38,18 +36,19 @@ export function withLooseTogether(
   const attached = new Set(
     edges.flatMap(({ from, to, rule }) => (rule === NAMESPACE_RULE ? [to] : [from, to])),
   );
-  const isLoose = (key: string): boolean => {
+  const isStandalone = (key: string): boolean => {
     const object = objects.get(key);
     const isAlone = grouping.get(key) === key && members.get(key)?.length === 1;
     return object !== undefined && isAlone && !attached.has(key) && !withRule.has(key) && isPassive(object);
   };
   const namespaceOf = (key: string) => objects.get(key)?.metadata.namespace;
-  const together = new Map(grouping);
-  for (const loose of grouped(keys.filter(isLoose), namespaceOf).values()) {
-    for (const [index, key] of loose.entries()) together.set(key, loose[index - (index % LARGEST)] ?? key);
+  const batched = new Map(grouping);
+  for (const standalone of grouped(keys.filter(isStandalone), namespaceOf).values()) {
+    for (const [index, key] of standalone.entries())
+      batched.set(key, standalone[index - (index % MAX_BATCH_SIZE)] ?? key);
   }
-  return together;
+  return batched;
 }
 
-/** Tells whether it is neither a workload nor anything that has to become ready. */
+/** Whether an object neither needs a unit of its own (as a workload does) nor has to become ready. */
 export const isPassive = (object: KubeObject): boolean => !standsAlone(object) && !hasReadiness(object);

@@ -1,8 +1,7 @@
 /**
- * What is known of well-known operators, as data: which fields of their objects
- * name other objects, what they make, and what they make anew. Read by
- * infer/operators.ts and left-out.ts; a new operator is a row here and no code.
- * What runs once is in operators/run-once.ts.
+ * Data tables for well-known operators: which fields of their resources refer to other objects, which objects they
+ * produce, and which they recreate. infer/operators.ts and omitted-objects.ts read the tables, so supporting
+ * another operator takes only a new row. Run-once kinds are in operators/run-once.ts.
  */
 import { dataReferences } from './operators/data.ts';
 import { deliveryReferences } from './operators/delivery.ts';
@@ -12,37 +11,38 @@ import { traefikReferences } from './operators/traefik.ts';
 import { trafficReferences } from './operators/traffic.ts';
 import { watchingReferences } from './operators/watching.ts';
 
-/** Fields that every managed resource of Crossplane has, whatever its provider calls it. */
+/** Fields that every Crossplane managed resource has, regardless of its provider and kind. */
 const ANY_CUSTOM_KIND: readonly OperatorReference[] = [
   {
     rule: 'crossplane-provider-config',
     from: ['custom kinds'],
     path: 'spec.providerConfigRef',
     to: 'sibling',
-    unnamed: 'ProviderConfig',
-    sentence: 'A managed resource is made with the credentials that a provider configuration names.',
+    defaultKind: 'ProviderConfig',
+    description:
+      'A managed resource is provisioned with the credentials that a provider configuration names.',
   },
   {
     rule: 'crossplane-credentials',
     from: ['custom kinds'],
     path: 'spec.credentials.secretRef',
     to: ['Secret'],
-    stays: true,
-    sentence: 'A provider configuration logs in with the credentials in a Secret.',
+    protectedNamespacesOnly: true,
+    description: 'A provider configuration logs in with the credentials in a Secret.',
   },
   {
     rule: 'crossplane-composition',
     from: ['custom kinds'],
     path: 'spec.compositionRef',
     to: ['Composition.apiextensions.crossplane.io'],
-    sentence: 'A composite resource is made as its Composition says.',
+    description: 'A composite resource is built from its Composition.',
   },
   {
     rule: 'crossplane-composition-v2',
     from: ['custom kinds'],
     path: 'spec.crossplane.compositionRef',
     to: ['Composition.apiextensions.crossplane.io'],
-    sentence: 'A composite resource is made as its Composition says.',
+    description: 'A composite resource is built from its Composition.',
   },
 ];
 
@@ -56,7 +56,7 @@ export const operatorReferences: readonly OperatorReference[] = [
   ...ANY_CUSTOM_KIND,
 ];
 
-/** Kinds of the tables without a namespace, which a reference to them does not show. */
+/** The cluster-scoped kinds in the tables. A reference does not show the scope of its target. */
 export const CLUSTER_WIDE_KINDS: ReadonlySet<string> = new Set([
   'Namespace',
   'StorageClass.storage.k8s.io',
@@ -115,7 +115,7 @@ export const operatorProducts: readonly OperatorProduct[] = [
   },
 ];
 
-/** Kinds that their controlling owner makes anew, beyond those of Kubernetes itself: kind, and kinds of owners. */
+/** Maps each kind that an operator recreates to the kinds of controlling owner that do so. */
 export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = new Map<
   string,
   readonly string[]
@@ -126,7 +126,8 @@ export const GENERATED_BY_OPERATORS: ReadonlyMap<string, readonly string[]> = ne
   ['HorizontalPodAutoscaler.autoscaling', ['ScaledObject.keda.sh']],
   ['StrimziPodSet.core.strimzi.io', ['Kafka.kafka.strimzi.io', 'KafkaConnect.kafka.strimzi.io']],
   ['AnalysisRun.argoproj.io', ['Rollout.argoproj.io', 'Experiment.argoproj.io']],
-  // What Rook writes down of its daemons and their disks: found again, it would wait for those that are gone.
+  // Rook records its daemons and their disks in these. If they were restored, it would wait for ones that are
+  // gone.
   ...['ConfigMap', 'Deployment.apps', 'Secret', 'Service'].map(
     (kind) => [kind, ['CephCluster.ceph.rook.io']] as const,
   ),

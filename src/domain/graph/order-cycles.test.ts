@@ -4,7 +4,7 @@ import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
 import { buildGraph } from './order.ts';
 
 describe('cycles', () => {
-  it('are shown with their path and what causes them', () => {
+  it('are reported with their path and the cause of each edge', () => {
     const objects = [web(), api(), aWorkload('StatefulSet', 'shop/db')];
     const explicit = [
       { before: 'Deployment/shop/web', after: 'Deployment/shop/api' },
@@ -23,7 +23,7 @@ describe('cycles', () => {
     });
   });
 
-  it('do not arise where the user contradicts a reference: that gives way, and a warning says so', () => {
+  it('do not arise when the user contradicts a reference, which is dropped with a warning', () => {
     const explicit = [{ before: 'Deployment/shop/web', after: 'Secret/shop/pw' }];
 
     const result = buildGraph([web(using('pw')), secret('pw')], explicit, true, []);
@@ -39,7 +39,7 @@ describe('cycles', () => {
     });
   });
 
-  it('arise where the user wants something before its namespace, which nobody can have', () => {
+  it('arise when the user orders an object before its namespace', () => {
     const explicit = [{ before: 'Secret/shop/pw', after: 'Namespace/shop' }];
 
     const result = buildGraph([anObject('Namespace', 'shop'), secret('pw')], explicit, true, []);
@@ -47,13 +47,13 @@ describe('cycles', () => {
     expect(result).toMatchObject({ kind: 'cycle' });
   });
 
-  it('may be of one object that is to come before itself', () => {
+  it('can consist of one object that is ordered before itself', () => {
     const explicit = [{ before: 'Deployment/shop/web', after: 'Deployment.apps/shop/web' }];
 
     expect(buildGraph([web()], explicit, true, [])).toMatchObject({ kind: 'cycle', path: [WEB, WEB] });
   });
 
-  it('are not made by ownership: a driver that owns the ConfigMap it mounts comes after it', () => {
+  it('are not caused by ownership: a driver that owns the ConfigMap it mounts comes after it', () => {
     const driver = anObject('Pod', 'shop/driver', { spec: { volumes: [{ configMap: { name: 'conf' } }] } });
     const conf = anObject('ConfigMap', 'shop/conf', { metadata: { ownerReferences: [ownedBy(driver)] } });
 
@@ -62,7 +62,7 @@ describe('cycles', () => {
     });
   });
 
-  it('are not made by an account whose Secret is made by what the account logs in for', () => {
+  it('are not caused by a ServiceAccount whose Secret is fetched using that ServiceAccount', () => {
     const external = 'external-secrets.io/v1';
     const store = anObject('SecretStore', 'shop/vault', {
       apiVersion: external,

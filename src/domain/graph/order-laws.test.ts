@@ -22,7 +22,7 @@ import { worldOf } from './world.ts';
 const keyOf = (object: KubeObject) => objectKey(object);
 const name = fc.constantFrom('a', 'b', 'c');
 const names = fc.uniqueArray(name, { maxLength: 2 });
-/** One object of a kind that takes part in grouping, referring to others at random, present or not. */
+/** Generates an object of a kind that takes part in grouping, with random references that may dangle. */
 const someObject: fc.Arbitrary<KubeObject> = fc.oneof(
   fc
     .record({ at: name, secrets: names, configs: names, account: name, calls: names })
@@ -75,8 +75,9 @@ const someInput = someObjects.chain((objects) => {
 });
 
 /**
- * What must hold between objects: ownership and what is only likely aside, because they may give way.
- * @param warnings of the graph: what they tell of gave way to the user
+ * Returns the edges that the order must respect. Ownership and likely edges are excluded, because they may be
+ * dropped.
+ * @param warnings the graph's warnings, which name the edges that the user overrode
  */
 function needed(
   objects: readonly KubeObject[],
@@ -84,7 +85,7 @@ function needed(
   warnings: readonly string[] = [],
 ) {
   const inferred = references(objects, { infer: true }).edges.filter(
-    (edge) => edge.rule !== OWNER_RULE && edge.certainty === 'certain' && !isTold(warnings, edge),
+    (edge) => edge.rule !== OWNER_RULE && edge.certainty === 'certain' && !isReported(warnings, edge),
   );
   return [
     ...inferred,
@@ -92,7 +93,7 @@ function needed(
   ];
 }
 
-/** By taking away what needs nothing until nothing is left: independent of the code under test. */
+/** Detects a cycle by repeatedly removing nodes without dependencies, independently of the code under test. */
 function hasCycle(edges: readonly { from: string; to: string }[]): boolean {
   let left = edges;
   for (;;) {
@@ -102,15 +103,15 @@ function hasCycle(edges: readonly { from: string; to: string }[]): boolean {
   }
 }
 
-describe('laws of the graph', () => {
+describe('properties of the graph', () => {
   it('a cycle is reported exactly when the objects have one, and its path follows their edges', () => {
     fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const edges = needed(objects, explicit);
-        const isOfUser = ({ rule }: { rule: string }) => rule === 'explicit';
-        // What the user says wins over what objects say.
+        const isExplicit = ({ rule }: { rule: string }) => rule === 'explicit';
+        // The user's edges override inferred ones.
         const isCyclic =
-          hasCycle(edges.filter(isOfUser)) || hasCycle(edges.filter((edge) => !isOfUser(edge)));
+          hasCycle(edges.filter(isExplicit)) || hasCycle(edges.filter((edge) => !isExplicit(edge)));
 
         const result = buildGraph(objects, explicit, true, []);
 
@@ -127,7 +128,7 @@ describe('laws of the graph', () => {
     );
   });
 
-  it('units partition the objects, and are named after one of theirs', () => {
+  it('units partition the objects, and each is named after one of its objects', () => {
     fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const result = buildGraph(objects, explicit, true, []);
@@ -141,7 +142,7 @@ describe('laws of the graph', () => {
     );
   });
 
-  it("replay by startable units applies every object after what it needs, and a user's edges wait for readiness", () => {
+  it("starting units as they become startable applies dependencies first, and a user's edges wait for readiness", () => {
     fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const result = buildGraph(objects, explicit, true, []);
@@ -164,7 +165,7 @@ describe('laws of the graph', () => {
     );
   });
 
-  it('adding an edge by hand removes no edge without a warning, or makes a cycle', () => {
+  it('adding an explicit edge removes no edge without a warning, unless it creates a cycle', () => {
     fc.assert(
       fc.property(someInput, ({ objects, explicit }) => {
         const [added, ...fewer] = explicit;
@@ -183,11 +184,11 @@ describe('laws of the graph', () => {
         );
 
         for (const edge of before.graph.edges.flatMap(({ because }) => because)) {
-          const isKept = kept.some((one) => compareEdges(one, edge) === 0);
+          const isKept = kept.some((candidate) => compareEdges(candidate, edge) === 0);
           const isInside = unitOf.get(edge.from) === unitOf.get(edge.to);
-          // An owner gives way without a word: it can be written later.
-          const givesWay = edge.rule === OWNER_RULE || isTold(after.warnings, edge);
-          expect(isKept || isInside || givesWay).toBe(true);
+          // An owner edge is dropped without a warning, because the owner reference can be written later.
+          const isDropped = edge.rule === OWNER_RULE || isReported(after.warnings, edge);
+          expect(isKept || isInside || isDropped).toBe(true);
         }
         for (const { from, to } of needed(objects, fewer, after.warnings)) {
           expect(applied.get(to)).toBeLessThan(applied.get(from) ?? -1);
@@ -217,15 +218,15 @@ describe('laws of the graph', () => {
 
         for (const edge of likely) {
           const isInside = unitOf.get(edge.from) === unitOf.get(edge.to);
-          const isKept = kept.some((one) => compareEdges(one, edge) === 0);
-          expect(isTold(warnings, edge) || isInside || isKept).toBe(true);
+          const isKept = kept.some((candidate) => compareEdges(candidate, edge) === 0);
+          expect(isReported(warnings, edge) || isInside || isKept).toBe(true);
         }
         for (const { from, to } of kept) expect(applied.get(to)).toBeLessThan(applied.get(from) ?? -1);
       }),
     );
   });
 
-  it('objects that nobody refers to change neither the order nor the units of the others', () => {
+  it('unreferenced objects change neither the order nor the units of the others', () => {
     const more = fc.integer({ min: 1, max: 250 });
     fc.assert(
       fc.property(someInput, more, ({ objects, explicit }, count) => {
@@ -242,7 +243,7 @@ describe('laws of the graph', () => {
 
         expect(after.graph.edges).toEqual(before.graph.edges);
         expect(after.warnings).toEqual(before.warnings);
-        // Only what nobody refers to either has been put together with them.
+        // Only other unreferenced objects were batched with them.
         for (const { from, to } of before.graph.edges) expect(free.has(from) || free.has(to)).toBe(false);
       }),
       { numRuns: 40 },
@@ -257,13 +258,13 @@ describe('laws of the graph', () => {
     );
   });
 
-  it("nor on the order of edges, of the user's edges but for their numbers, and of the user's rules", () => {
+  it('the result does not depend on the order of inferred edges, explicit edges (apart from indexes) or user rules', () => {
     const withOrders = someInput.chain((input) => {
-      const world = worldOf(input.objects);
-      const edges = edgesIn(world, true);
+      const inventory = worldOf(input.objects);
+      const edges = edgesIn(inventory, true);
       return fc.record({
         input: fc.constant(input),
-        world: fc.constant(world),
+        inventory: fc.constant(inventory),
         edges: fc.constant(edges),
         otherEdges: fc.shuffledSubarray([...edges], { minLength: edges.length }),
         otherExplicit: fc.shuffledSubarray(input.explicit, { minLength: input.explicit.length }),
@@ -271,12 +272,12 @@ describe('laws of the graph', () => {
       });
     });
     fc.assert(
-      fc.property(withOrders, ({ input, world, edges, otherEdges, otherExplicit, otherNeeds }) => {
+      fc.property(withOrders, ({ input, inventory, edges, otherEdges, otherExplicit, otherNeeds }) => {
         const { objects, explicit } = input;
         const built = (some: readonly ExplicitEdge[], rules: readonly CompiledRule[]) =>
           withoutNumbers(buildGraph(objects, some, true, [], { needs: rules, readiness: [] }));
 
-        expect(graphOfEdges(world, otherEdges, true)).toEqual(graphOfEdges(world, edges, true));
+        expect(graphOfEdges(inventory, otherEdges, true)).toEqual(graphOfEdges(inventory, edges, true));
         expect(built(otherExplicit, otherNeeds)).toEqual(built(explicit, needs));
       }),
     );
@@ -306,13 +307,15 @@ const compiled = compileRules([
 if (compiled.kind === 'problems') throw new Error(compiled.problems[0].message);
 const needs = [...compiled.rules];
 
-/** With the warnings, which follow the order of the rules, sorted, and without the places of the user's edges. */
+/**
+ * Normalises a result: sorts the warnings, which follow the rule order, and removes the indexes of explicit edges.
+ */
 function withoutNumbers(result: GraphResult): unknown {
   const sorted = result.kind === 'graph' ? { ...result, warnings: result.warnings.toSorted() } : result;
   return JSON.parse(JSON.stringify(sorted).replaceAll(/spec\.dependencies\.edges\[\d+\]/g, 'an edge'));
 }
 
-const isTold = (warnings: readonly string[], { from, field }: ObjectEdge): boolean =>
+const isReported = (warnings: readonly string[], { from, field }: ObjectEdge): boolean =>
   warnings.some(
     (text) => /^\S+ (?:likely )?needs /.test(text) && text.startsWith(`${from} `) && text.includes(field),
   );

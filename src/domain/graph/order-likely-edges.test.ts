@@ -7,7 +7,7 @@ describe('likely edges', () => {
   const calling = (kind: string, where: string, host: string) =>
     aWorkload(kind, where, { containers: [{ env: [{ name: 'NEXT_HOST', value: host }] }] });
 
-  it('make a workload wait for what answers for the Service that it calls', () => {
+  it('make a workload wait for the workloads behind a Service that it calls', () => {
     const { edges } = graph([
       calling('Deployment', 'shop/web', 'db'),
       service('db'),
@@ -25,7 +25,7 @@ describe('likely edges', () => {
     });
   });
 
-  it('are not followed where two call each other: both start, and people are told once for each', () => {
+  it('are dropped when two workloads call each other: both start, with one warning each', () => {
     const result = buildGraph(
       [
         calling('Deployment', 'shop/web', 'api'),
@@ -40,12 +40,12 @@ describe('likely edges', () => {
 
     expect(result).toMatchObject({ kind: 'graph', graph: { edges: [] } });
     expect(result.kind === 'graph' && result.warnings).toEqual([
-      `${API} likely needs ${WEB} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "web"), which is not followed because it closes a cycle: ${API} -> ${WEB} -> ${API}`,
-      `${WEB} likely needs ${API} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "api"), which is not followed because it closes a cycle: ${WEB} -> ${API} -> ${WEB}`,
+      `${API} likely needs ${WEB} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "web"), but this dependency is ignored because it would create a cycle: ${API} -> ${WEB} -> ${API}`,
+      `${WEB} likely needs ${API} (service-name-in-environment: spec.template.spec.containers[0].env[0].value "api"), but this dependency is ignored because it would create a cycle: ${WEB} -> ${API} -> ${WEB}`,
     ]);
   });
 
-  it('give way to what a user wrote', () => {
+  it('yield to explicit edges', () => {
     const explicit = [{ before: 'Deployment/shop/web', after: 'StatefulSet/shop/db' }];
     const objects = [
       calling('Deployment', 'shop/web', 'db'),
@@ -61,7 +61,7 @@ describe('likely edges', () => {
     expect(result.kind === 'graph' && result.warnings).toHaveLength(1);
   });
 
-  it('that close a thousand cycles are all dropped, and fifty of them told', () => {
+  it('on a cycle of a thousand are all dropped, and fifty are reported', () => {
     const objects = Array.from({ length: 1000 }, (_, index) => [
       calling('Deployment', `shop/w${index}`, `w${(index + 1) % 1000}`),
       service(`w${index}`),

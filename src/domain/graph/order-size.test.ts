@@ -12,7 +12,7 @@ import { recordTiming } from '../../../test/support/timing.ts';
 import { buildGraph } from './order.ts';
 import { references } from './references.ts';
 
-/** Workloads of five objects each, about four edges an object, among them shared Secrets and a chain of explicit edges. */
+/** Builds five objects per workload with about four edges each, including shared Secrets and an explicit chain. */
 function aShop(workloads: number) {
   const objects = Array.from({ length: workloads }, (_, index) => [
     aWorkload('Deployment', `shop/w${index}`, {
@@ -58,7 +58,7 @@ describe('size', () => {
     recordTiming('ordering ten times the objects, relative CPU time', least('large') / least('small'));
   });
 
-  it('units that would all wait for each other are taken apart in a few passes', () => {
+  it('units that would all wait for each other are split in a few passes', () => {
     // Each workload's ConfigMap waits for the Service of the next one: one cycle of units, none of objects.
     const many = 1000;
     const objects = Array.from({ length: many }, (_, index) => [

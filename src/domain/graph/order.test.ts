@@ -20,7 +20,7 @@ import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
 import { buildGraph, startable } from './order.ts';
 
 describe('units', () => {
-  it('have a token Secret after its account, also when that lists it, and before what mounts it', () => {
+  it('put a token Secret after its ServiceAccount, even if that lists it, and before the workload that uses it', () => {
     const token = anObject('Secret', 'shop/robot-token', {
       type: 'kubernetes.io/service-account-token',
       metadata: { annotations: { 'kubernetes.io/service-account.name': 'robot' } },
@@ -34,7 +34,7 @@ describe('units', () => {
     ]);
   });
 
-  it('hold a workload with what only it needs and what serves it alone, in the order of application', () => {
+  it('hold a workload and the objects that only it needs or that serve only it, in apply order', () => {
     const shop = [
       ingress('front', 'web'),
       autoscaler('web'),
@@ -71,7 +71,7 @@ describe('units', () => {
     });
   });
 
-  it('hold the claims and the governing Service of a StatefulSet', () => {
+  it('hold the PVCs and the governing Service of a StatefulSet', () => {
     const db = aWorkload(
       'StatefulSet',
       'shop/db',
@@ -89,7 +89,7 @@ describe('units', () => {
     });
   });
 
-  it('do not hold what is shared, and wait for it', () => {
+  it('do not hold shared objects, and wait for them', () => {
     const shop = [web(using('pw')), api(using('pw')), secret('pw')];
 
     const { units, edges } = graph(shop);
@@ -118,7 +118,7 @@ describe('units', () => {
       [web(), api(), anObject('Service', 'shop/both', { spec: { selector: { part: 'front' } } })],
       'Service/shop/both',
     ],
-    ['a Service of none', [web(), service('other')], 'Service/shop/other'],
+    ['a Service that selects no workload', [web(), service('other')], 'Service/shop/other'],
     [
       'a Service without selector',
       [web(), anObject('Service', 'shop/ext', { spec: {} })],
@@ -129,7 +129,7 @@ describe('units', () => {
       [web(), api(), service('web'), service('api'), ingress('front', 'web', 'api')],
       'Ingress.networking.k8s.io/shop/front',
     ],
-    ['a Secret nobody needs', [web(), secret('idle')], 'Secret/shop/idle'],
+    ['an unreferenced Secret', [web(), secret('idle')], 'Secret/shop/idle'],
   ])('%s is a unit of its own', (_, objects, id) => {
     const both = objects.map((object) =>
       object.kind === 'Deployment'
@@ -154,7 +154,7 @@ describe('units', () => {
     ]);
   });
 
-  it('a custom resource is waited for by what needs the Secret that it owns', () => {
+  it('a workload waits for the custom resource that owns its Secret', () => {
     const certificate = anObject('Certificate', 'shop/tls', { apiVersion: 'cert.example/v1' });
     const owned = {
       ...secret('tls'),
@@ -176,7 +176,7 @@ describe('units', () => {
     expect(edges.map(({ to }) => to)).toEqual(['Namespace/shop', 'Namespace/shop', 'Namespace/shop']);
   });
 
-  it('are taken apart where the user wants one object ready before another of them', () => {
+  it('are split when the user wants one of their objects ready before another', () => {
     const before = 'Deployment/shop/web';
 
     expect(unitsOf([web(), service('web')], [{ before, after: 'Service/shop/web' }])).toEqual({
@@ -185,7 +185,7 @@ describe('units', () => {
     });
   });
 
-  it('are taken apart where only grouping closes a cycle', () => {
+  it('are split when only the grouping creates a cycle', () => {
     // api's Service before the queue, the queue before api's ConfigMap: fine for objects, not for one unit.
     const objects = [
       api(mounting('cfg')),
@@ -207,7 +207,7 @@ describe('units', () => {
   });
 });
 
-it('an edge that names nothing is the result, and one that names a left-out object is satisfied', () => {
+it('an edge that names an unknown object is reported, and one that names an omitted object is satisfied', () => {
   const edge = { before: 'Job/shop/migrate', after: 'Deployment/shop/web' };
 
   expect(buildGraph([web()], [edge], true, [])).toEqual({ kind: 'unknown-edge', key: edge.before, edge });
@@ -221,14 +221,14 @@ describe('startable', () => {
   const ids = (done: readonly string[], running: readonly string[] = []) =>
     startable(shop, new Set(done), new Set(running)).map(({ id }) => id);
 
-  it('starts what needs nothing, in parallel', () => {
+  it('starts units without dependencies in parallel', () => {
     expect(startable(shop, none, none).map(({ id }) => id)).toEqual([
       'Secret/shop/pw',
       'ConfigMap/shop/idle',
     ]);
   });
 
-  it('waits until what is needed is done, not merely running', () => {
+  it('waits until dependencies are done, not merely running', () => {
     expect(ids([], ['Secret/shop/pw', 'ConfigMap/shop/idle'])).toEqual([]);
     expect(ids(['Secret/shop/pw'], ['ConfigMap/shop/idle'])).toEqual([API, WEB]);
   });
@@ -238,7 +238,7 @@ describe('startable', () => {
   });
 });
 
-it('the longest path is told from the first unit to the last', () => {
+it('the longest path runs from the first unit to the last', () => {
   const explicit = [{ before: 'StatefulSet/shop/db', after: 'Deployment/shop/web' }];
 
   const { longestPath } = graph(

@@ -1,7 +1,7 @@
 /**
- * This file builds the graph that replay follows: what the rules infer and what the user
- * wrote, on units, in an order that is the same for the same objects. Cycles are looked for
- * among the objects, so grouping can never be the cause of one.
+ * Builds the dependency graph that a restore follows. It combines inferred and user-specified edges, groups
+ * objects into units and orders them deterministically. Cycles are detected between objects, so grouping never
+ * causes one.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { membersOf, takeApart, unitNeeds } from './apart.ts';
@@ -22,11 +22,11 @@ import { keysWithReadinessRule, tryReadiness } from './user-rules/readiness.ts';
 import { type World, worldOf } from './world.ts';
 
 /**
- * @param infer false: only namespaces, definitions, owners and `explicit` count
- * @param leftOut live objects that are not among `objects`; edges may name them
- * @param rules the user's; what they say is certain, so that what is only likely gives way to it. Those of
- *   readiness make units of what they are about, and are tried here, where the objects are
- * @returns units and edges sorted, each unit after those it needs; or the first thing that makes an order impossible
+ * @param infer if false, only namespaces, CRDs, owners and `explicit` edges count
+ * @param leftOut live objects that are not among `objects`; explicit edges may name them
+ * @param rules the user's rules. Their edges are certain and so override likely ones. Objects that match a
+ *   readiness rule become separate units, and those rules are also dry-run here, where the objects are available.
+ * @returns sorted units and edges, each unit after its dependencies, or the first problem that prevents an order
  */
 export function buildGraph(
   objects: readonly KubeObject[],
@@ -35,55 +35,56 @@ export function buildGraph(
   leftOut: readonly LeftOut[],
   rules: UserRules = NO_RULES,
 ): GraphResult {
-  const world = worldOf(objects);
-  const written = explicitEdges(explicit, world.objects.keys(), leftOut, definedKinds(objects));
-  if (written.kind !== 'edges') return written;
-  const ruled = applyRules(rules.needs, objects);
-  const findings = [...ruled.findings, ...tryReadiness(rules.readiness, objects)];
+  const inventory = worldOf(objects);
+  const specified = explicitEdges(explicit, inventory.objects.keys(), leftOut, definedKinds(objects));
+  if (specified.kind !== 'edges') return specified;
+  const userRuleResult = applyRules(rules.needs, objects);
+  const findings = [...userRuleResult.findings, ...tryReadiness(rules.readiness, objects)];
   const refused = findings.filter(({ severity }) => severity === 'refused');
   if (refused.length > 0) return { kind: 'refused-rules', messages: refused.map(({ message }) => message) };
-  const inferred = edgesIn(world, infer);
-  const all = [...inferred, ...ruled.edges, ...written.edges];
-  const result = graphOfEdges(world, all, infer, rules.readiness);
+  const inferred = edgesIn(inventory, infer);
+  const all = [...inferred, ...userRuleResult.edges, ...specified.edges];
+  const result = graphOfEdges(inventory, all, infer, rules.readiness);
   if (result.kind !== 'graph') return result;
   return { ...result, warnings: [...findings.map(({ message }) => message), ...result.warnings] };
 }
 
 /**
- * Does the same with edges that are known already, from whatever source.
- * @param all between objects of the world, in any order; the likely ones give way to all
- *   others
- * @param readiness the user's rules of readiness
+ * Like {@link buildGraph}, for edges that are already known.
+ * @param all edges between indexed objects, in any order; likely edges yield to all others
+ * @param readiness the user's readiness rules
  */
 export function graphOfEdges(
-  world: World,
+  inventory: World,
   all: readonly ObjectEdge[],
   infer: boolean,
   readiness: UserRules['readiness'] = [],
 ): GraphResult {
   const sorted = all.toSorted(compareEdges);
-  const keys = inApplyOrder(world);
-  const firm = firmOrder(
+  const keys = inApplyOrder(inventory);
+  const certain = firmOrder(
     keys,
     sorted.filter(({ certainty }) => certainty === 'certain'),
   );
-  if (firm.kind === 'cycle') return firm;
+  if (certain.kind === 'cycle') return certain;
   const likely = sorted.filter(({ certainty }) => certainty === 'likely');
-  const amongObjects = withoutCycles(keys, firm.edges, likely);
-  const withRule = keysWithReadinessRule(readiness, world.objects);
-  const units = takeApart(groupObjects(world, firm.order, firm.edges, infer, withRule), firm.edges);
-  const amongUnits = withoutCycles(keys, firm.edges, amongObjects.kept, units);
-  const followed = [...firm.edges, ...amongObjects.kept];
-  const grouping = withLooseTogether(world, keys, units, followed, withRule);
-  const edges = [...firm.edges, ...amongUnits.kept].toSorted(compareEdges);
-  const warnings = [...firm.warnings, ...amongObjects.warnings, ...amongUnits.warnings].toSorted(compareText);
+  const amongObjects = withoutCycles(keys, certain.edges, likely);
+  const withRule = keysWithReadinessRule(readiness, inventory.objects);
+  const units = takeApart(
+    groupObjects(inventory, certain.order, certain.edges, infer, withRule),
+    certain.edges,
+  );
+  const amongUnits = withoutCycles(keys, certain.edges, amongObjects.kept, units);
+  const followed = [...certain.edges, ...amongObjects.kept];
+  const grouping = withLooseTogether(inventory, keys, units, followed, withRule);
+  const edges = [...certain.edges, ...amongUnits.kept].toSorted(compareEdges);
+  const warnings = [...certain.warnings, ...amongObjects.warnings, ...amongUnits.warnings].toSorted(
+    compareText,
+  );
   return { kind: 'graph', graph: graphOf(keys, grouping, edges), warnings };
 }
 
-/**
- * Returns the units that may start: they are not started, and everything they need is done.
- * They are in the graph's order.
- */
+/** Returns the units that have not started and whose dependencies are all done, in graph order. */
 export function startable(
   graph: Graph,
   done: ReadonlySet<string>,
@@ -93,9 +94,9 @@ export function startable(
   return graph.units.filter(({ id }) => !done.has(id) && !running.has(id) && !waiting.has(id));
 }
 
-/** Returns all keys by kind, then by name. */
-function inApplyOrder(world: World): readonly string[] {
-  return [...world.objects]
+/** Returns all keys, sorted by the apply rank of their kind and then by key. */
+function inApplyOrder(inventory: World): readonly string[] {
+  return [...inventory.objects]
     .map(([key, object]) => ({ key, rank: applyRank(kindOf(object)) }))
     .toSorted((a, b) => a.rank - b.rank || compareText(a.key, b.key))
     .map(({ key }) => key);

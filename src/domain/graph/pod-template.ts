@@ -1,7 +1,7 @@
 /**
- * Where each kind of workload describes its pods. Everything that reads pods
- * (references, selectors, readiness) goes through here, so a kind is added once.
- * Custom kinds need not be added: a pod template is known by its structure.
+ * Locates the pod template in each kind of workload. All code that reads pods (references, selectors, readiness)
+ * uses this module, so a kind is added only once. Custom kinds need no entry, because their pod templates are
+ * recognised by structure.
  */
 import { arrayAt, type Fields, fieldsAt, isFields, numberAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
@@ -35,13 +35,13 @@ export interface PodTemplate {
   readonly labels: Labels;
 }
 
-/** Objects are never changed, and every rule about pods asks. */
+/** Cached, because objects are immutable and every pod rule needs their templates. */
 const templates = new WeakMap<KubeObject, readonly PodTemplate[]>();
 
-/** Every description of pods in an object: at most one of a built-in kind, any number in a custom resource. */
+/** Returns the pod templates in an object: at most one for a built-in kind, any number for a custom resource. */
 export function podTemplatesOf(object: KubeObject): readonly PodTemplate[] {
-  const known = templates.get(object);
-  if (known !== undefined) return known;
+  const cached = templates.get(object);
+  if (cached !== undefined) return cached;
   const found = findTemplates(object);
   templates.set(object, found);
   return found;
@@ -57,21 +57,21 @@ function findTemplates(object: KubeObject): readonly PodTemplate[] {
 }
 
 /**
- * Whether some of its pods run for as long as it is ready: those of a Job have
- * ended by then, and a CronJob has some now and then.
+ * Whether a workload has running pods whenever it is ready. A ready Job's pods have finished, and a CronJob has
+ * pods only occasionally.
  */
 export function keepsPodsRunning(object: KubeObject): boolean {
   const kind = kindOf(object);
   return kind !== 'Job.batch' && kind !== 'CronJob.batch' && numberAt(object, 'spec', 'replicas') !== 0;
 }
 
-/** Templates lie at most this deep (`spec.x.y[0].template.spec`); deeper structure is not searched. */
-const DEPTH = 8;
+/** The maximum depth at which templates are searched for (`spec.x.y[0].template.spec`). */
+const MAX_SEARCH_DEPTH = 8;
 
-/** Fields by which people call a pod template; operators add the containers that it leaves out. */
+/** Conventional field names for a pod template. Such a template may omit containers, which the operator adds. */
 const TEMPLATE_FIELDS: ReadonlySet<string> = new Set(['template', 'podTemplate']);
 
-/** Fields of a pod spec by which it refers to something. */
+/** The fields of a pod spec that refer to other objects. */
 const REFERRING_LISTS: readonly string[] = [
   'volumes',
   'initContainers',
@@ -95,13 +95,14 @@ function isPodSpec(spec: Fields, field: string): boolean {
 }
 
 /**
- * What has a `spec` with `containers` is a pod template, wherever it is: `spec.template`, `spec.podTemplate`,
- * `spec.workers[0].template`; and under a name of such, what has any reference of a pod spec.
+ * Anything that has a `spec` with `containers` is a pod template, wherever it is: `spec.template`,
+ * `spec.podTemplate`, `spec.workers[0].template`. Under a conventional field name, any pod spec reference
+ * suffices.
  */
 function embeddedTemplates(object: KubeObject): readonly PodTemplate[] {
   const found: PodTemplate[] = [];
   const search = (value: unknown, path: string, depth: number, field: string): void => {
-    if (depth > DEPTH) return;
+    if (depth > MAX_SEARCH_DEPTH) return;
     if (Array.isArray(value)) {
       for (const [index, item] of value.entries()) search(item, `${path}[${index}]`, depth + 1, '');
       return;
@@ -118,7 +119,7 @@ function embeddedTemplates(object: KubeObject): readonly PodTemplate[] {
   return found;
 }
 
-/** The ServiceAccount its pods run as. */
+/** Returns the ServiceAccount that the pods run as. */
 export function serviceAccountOf(template: PodTemplate): string {
   const { serviceAccountName, serviceAccount } = template.spec;
   // `serviceAccount` is the deprecated alias, still filled in by servers.
@@ -131,14 +132,14 @@ export interface Container {
   readonly path: string;
 }
 
-/** Every rule about containers asks. */
+/** Cached, because every container rule needs them. */
 const containers = new WeakMap<PodTemplate, readonly Container[]>();
 
-/** All containers of all sorts, each with its path. */
+/** Returns the init, regular and ephemeral containers, each with its path. */
 export function containersOf(template: PodTemplate): readonly Container[] {
-  const known = containers.get(template) ?? findContainers(template);
-  containers.set(template, known);
-  return known;
+  const cached = containers.get(template) ?? findContainers(template);
+  containers.set(template, cached);
+  return cached;
 }
 
 function findContainers(template: PodTemplate): readonly Container[] {

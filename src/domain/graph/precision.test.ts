@@ -7,12 +7,12 @@ import { buildGraph } from './order.ts';
 const fixtures = loadFixtures();
 const rows = fixtures.map((fixture) => ({ name: fixture.name, fixture }));
 
-describe('the inferred edges of applications that people use', () => {
-  it.each(rows)('$name: every certain edge is found and no trap is stepped into', ({ fixture }) => {
+describe('the inferred edges of widely used applications', () => {
+  it.each(rows)('$name: every certain edge is found, and no forbidden one', ({ fixture }) => {
     expect(measure(fixture).findings.filter(({ fatal }) => fatal)).toEqual([]);
   });
 
-  it.each(rows)('$name: they have an order', ({ fixture }) => {
+  it.each(rows)('$name: the objects can be ordered', ({ fixture }) => {
     expect(buildGraph(fixture.objects, [], true, []).kind).toBe('graph');
   });
 
@@ -47,7 +47,7 @@ const small: Fixture = {
 const whatOf = (fixture: Fixture) => measure(fixture).findings.map(({ what }) => what);
 
 describe('the measurement', () => {
-  it('finds nothing to say when the rules and the reviewer agree', () => {
+  it('has no findings when the rules match the expectations', () => {
     expect(measure(small)).toMatchObject({
       certainRecall: { right: 1, of: 1 },
       certainPrecision: { right: 1, of: 1 },
@@ -55,13 +55,13 @@ describe('the measurement', () => {
     });
   });
 
-  it('counts an edge that nobody expects against precision', () => {
+  it('counts an unexpected edge against precision', () => {
     const measured = measure({ ...small, certain: [] });
     expect(measured.certainPrecision).toEqual({ right: 0, of: 1 });
     expect(report([measured]).isMet).toBe(false);
   });
 
-  it('says which certain edge was missed, and that the goal is not met', () => {
+  it('reports a missed certain edge, and fails the goal', () => {
     const measured = measure({ ...small, certain: [...small.certain, { from: DB, to: WEB, why: 'none' }] });
     expect(measured.certainRecall).toEqual({ right: 1, of: 2 });
     expect(measured.findings).toEqual([
@@ -70,16 +70,16 @@ describe('the measurement', () => {
     expect(report([measured]).isMet).toBe(false);
   });
 
-  it('asks for certainty: an edge that should be likely is wrong when it is certain', () => {
+  it('counts an edge as wrong if it is certain but should be likely', () => {
     expect(whatOf({ ...small, certain: [], likely: small.certain })).toEqual(['wrong']);
   });
 
-  it('accepts what is true without asking for it', () => {
+  it('allows an accepted edge without requiring it', () => {
     const { certainRecall, findings } = measure({ ...small, certain: [], accepted: small.certain });
     expect({ certainRecall, findings }).toEqual({ certainRecall: { right: 0, of: 0 }, findings: [] });
   });
 
-  it('sees a trap in an edge, and in a demand for something that is not there', () => {
+  it('detects a forbidden edge, also as a required reference to a missing object', () => {
     const gone = { from: WEB, to: 'ConfigMap/shop/gone', why: 'it is made later' };
     expect(whatOf({ ...small, forbidden: [gone] })).toEqual(['trapped']);
     expect(whatOf({ ...small, certain: [], forbidden: small.certain })).toEqual(['trapped', 'wrong']);

@@ -59,7 +59,7 @@ const rows: readonly ReadinessRow[] = [
   [
     'custom, reconciling',
     custom({ conditions: [condition('Reconciling', 'True'), condition('Ready', 'True')] }),
-    'progressing: its controller is at work',
+    'progressing: its controller is still reconciling it',
   ],
 ];
 
@@ -69,7 +69,7 @@ describe('readinessOf', () => {
   });
 });
 
-describe('a custom resource that showed in the source that it was ready', () => {
+describe('a custom resource that showed readiness signals in the source', () => {
   const of = (apiVersion: string, kind: string, status: object | undefined, generation = 1) =>
     anObject(kind, 'shop/x', {
       apiVersion,
@@ -95,7 +95,7 @@ describe('a custom resource that showed in the source that it was ready', () => 
     of('elasticsearch.k8s.elastic.co/v1', 'Elasticsearch', { phase: 'Ready', health });
   const HEALTHY = { phase: 'Cluster in healthy state', ...conditions(condition('Ready', 'True')) };
   const awaiting = (name: string) =>
-    `progressing: its controller does not say ${name} yet, as it did in the source`;
+    `progressing: waiting for its controller to report ${name}, as it did in the source`;
 
   const restored: readonly (readonly [string, KubeObject, KubeObject, string])[] = [
     ['a new database, without any status', cluster(HEALTHY), cluster(), awaiting('Ready')],
@@ -105,11 +105,11 @@ describe('a custom resource that showed in the source that it was ready', () => 
       cluster({ phase: 'Setting up primary' }),
       'progressing: status.phase is "Setting up primary", not "Cluster in healthy state" yet',
     ],
-    ['a database that is there', cluster(HEALTHY), cluster(HEALTHY), 'ready'],
+    ['a database that is ready', cluster(HEALTHY), cluster(HEALTHY), 'ready'],
     ['a database that never was ready', cluster({ phase: 'Setting up primary' }), cluster(), 'ready'],
     ['a database that showed nothing', cluster(), cluster(), 'ready'],
     [
-      'a gateway that nobody has programmed yet',
+      'a gateway that is not programmed yet',
       gateway(condition('Programmed', 'True')),
       gateway(condition('Programmed', 'Unknown', { message: 'Waiting for controller' })),
       'progressing: Waiting for controller',
@@ -139,16 +139,16 @@ describe('a custom resource that showed in the source that it was ready', () => 
       UNSEEN,
     ],
     [
-      'a queue whose pods are none yet, and all of these ready',
+      'a queue with all of its zero pods ready',
       queue('True', 'True'),
       queue('True', 'False'),
       'progressing: NoEndpointsAvailable',
     ],
     ['a queue that is being set up', queue('True', 'True'), queue('False', 'False'), 'progressing: NotReady'],
     ['a queue that lacked a replica', queue('False', 'True'), queue('False', 'True'), 'ready'],
-    ['a queue that is there', queue('True', 'True'), queue('True', 'True'), 'ready'],
+    ['a queue that is ready', queue('True', 'True'), queue('True', 'True'), 'ready'],
     [
-      'a search engine that cannot serve all yet',
+      'a search engine that cannot serve all its data yet',
       search('green'),
       search('red'),
       'progressing: status.health is "red", not "green" or "yellow" yet',
@@ -167,7 +167,7 @@ describe('a custom resource that showed in the source that it was ready', () => 
       'progressing: status.phase is "Progressing", not "Ready" yet',
     ],
     [
-      'one whose controller says which spec it has seen',
+      'a resource whose controller reports observedGeneration',
       of('x.example/v1', 'Thing', { observedGeneration: 1 }),
       of('x.example/v1', 'Thing', undefined),
       UNSEEN,
@@ -180,14 +180,14 @@ describe('a custom resource that showed in the source that it was ready', () => 
     expect(inWords(readiness)).toBe(expected);
   });
 
-  it('is asked for what this very object showed', () => {
+  it('waits only for the signals that the same object showed', () => {
     const shown = (key: string) => (key === 'Cluster.postgresql.cnpg.io/shop/x' ? ['Ready'] : []);
 
     expect(readinessOf(cluster(), { ...context, shown }).kind).toBe('progressing');
     expect(readinessOf(application(), { ...context, shown }).kind).toBe('ready');
   });
 
-  it("is ready when the user's rule says so, whatever it showed", () => {
+  it("is ready when the user's rule passes, regardless of its signals", () => {
     const rules = compiledReadiness([
       { name: 'mine', match: "object.kind == 'Cluster'", ready: "object.metadata.name == 'x'" },
     ]);
@@ -195,13 +195,13 @@ describe('a custom resource that showed in the source that it was ready', () => 
     expect(readinessOf(cluster(), { ...context, rules, shown: () => ['Ready'] })).toEqual({ kind: 'ready' });
   });
 
-  it('is not waited for because of a sign that this version does not know', () => {
+  it('does not wait for a signal that this version does not know', () => {
     expect(readinessOf(cluster(), { ...context, shown: () => ['Glittering'] })).toEqual({ kind: 'ready' });
   });
 });
 
-describe('shownBy', () => {
-  it('tells what holds now, and nothing of kinds that have other rules', () => {
+describe('readiness signals', () => {
+  it('are those that currently hold, and built-in kinds have none', () => {
     expect(
       shownBy(custom({ conditions: [condition('Ready', 'True'), condition('Synced', 'False')] })),
     ).toEqual(['status.observedGeneration', 'Ready']);

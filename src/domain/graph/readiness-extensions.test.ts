@@ -10,7 +10,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
 
 const ADMISSION = 'admissionregistration.k8s.io/v1';
-/** @param services of the webhooks; one with a question mark need not be asked */
+/** @param services the Services of the webhooks; a trailing question mark sets `failurePolicy: Ignore` */
 const webhooks = (...services: readonly string[]) =>
   anObject('MutatingWebhookConfiguration', 'x', {
     apiVersion: ADMISSION,
@@ -26,13 +26,13 @@ const elsewhere = {
 
 const rows: readonly ReadinessRow[] = [
   [
-    'definition, served',
+    'CRD, served',
     plain('CustomResourceDefinition', {}, { conditions: [condition('Established', 'True')] }),
     'ready',
   ],
-  ['definition, new', plain('CustomResourceDefinition', {}, {}), 'progressing: not served yet'],
+  ['CRD, new', plain('CustomResourceDefinition', {}, {}), 'progressing: not established yet'],
   [
-    'definition, name taken',
+    'CRD, name taken',
     plain(
       'CustomResourceDefinition',
       {},
@@ -54,15 +54,15 @@ const rows: readonly ReadinessRow[] = [
     ),
     'progressing: MissingEndpoints',
   ],
-  ['webhooks, answered', webhooks('up'), 'ready'],
+  ['webhooks, backend ready', webhooks('up'), 'ready'],
   [
-    'webhooks, one not answered',
+    'webhooks, one backend not ready',
     webhooks('up', 'down'),
-    'progressing: nothing answers at Service/shop/down yet',
+    'progressing: Service/shop/down has no ready endpoints yet',
   ],
-  ['webhooks, of a Service that is not there', webhooks('nowhere'), 'ready'],
-  ['webhooks, that need not be asked', webhooks('down?'), 'ready'],
-  ['webhooks, elsewhere', anObject('ValidatingWebhookConfiguration', 'x', elsewhere), 'ready'],
+  ['webhooks, Service missing', webhooks('nowhere'), 'ready'],
+  ['webhooks, failurePolicy Ignore', webhooks('down?'), 'ready'],
+  ['webhooks, called by URL', anObject('ValidatingWebhookConfiguration', 'x', elsewhere), 'ready'],
 ];
 
 describe('readinessOf', () => {

@@ -4,25 +4,25 @@ import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
 
 const rows: readonly ReadinessRow[] = [
-  ['claim, bound', plain('PersistentVolumeClaim', {}, { phase: 'Bound' }), 'ready'],
-  ['claim, lost', plain('PersistentVolumeClaim', {}, { phase: 'Lost' }), 'failed: its volume is lost'],
+  ['PVC, bound', plain('PersistentVolumeClaim', {}, { phase: 'Bound' }), 'ready'],
+  ['PVC, lost', plain('PersistentVolumeClaim', {}, { phase: 'Lost' }), 'failed: its volume is lost'],
   [
-    'claim, pending',
+    'PVC, pending',
     plain('PersistentVolumeClaim', { storageClassName: 'fast' }, { phase: 'Pending' }),
     'progressing: waiting for a volume of class fast',
   ],
   [
-    'claim, pending without class',
+    'PVC, pending without class',
     plain('PersistentVolumeClaim', {}, { phase: 'Pending' }),
     'progressing: waiting for a volume',
   ],
   [
-    'claim, waiting for its first consumer',
+    'PVC, waiting for its first consumer',
     plain('PersistentVolumeClaim', { storageClassName: 'lazy' }, { phase: 'Pending' }),
     'ready',
   ],
   [
-    'claim, waiting for its first consumer by an annotation of old',
+    'PVC, waiting for its first consumer through the legacy annotation',
     anObject('PersistentVolumeClaim', 'shop/data', {
       metadata: { annotations: { 'volume.beta.kubernetes.io/storage-class': 'lazy' } },
       spec: {},
@@ -31,7 +31,7 @@ const rows: readonly ReadinessRow[] = [
     'ready',
   ],
   [
-    'claim, bound to come',
+    'PVC, pending with a pre-bound volume',
     plain('PersistentVolumeClaim', { storageClassName: 'lazy', volumeName: 'pv' }, { phase: 'Pending' }),
     'progressing: waiting for a volume of class lazy',
   ],

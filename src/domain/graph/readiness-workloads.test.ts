@@ -12,7 +12,7 @@ import {
 import { readinessOf } from './readiness.ts';
 
 const rows: readonly ReadinessRow[] = [
-  ['Deployment, all there', live('Deployment', { replicas: 3 }, all3), 'ready'],
+  ['Deployment, all available', live('Deployment', { replicas: 3 }, all3), 'ready'],
   [
     'Deployment, just created',
     live('Deployment', { replicas: 3 }, { observedGeneration: undefined }),
@@ -41,18 +41,18 @@ const rows: readonly ReadinessRow[] = [
   [
     'Deployment, too many',
     live('Deployment', { replicas: 3 }, { ...all3, replicas: 4 }),
-    'progressing: 1 superfluous replicas still to end',
+    'progressing: waiting for 1 extra replicas to terminate',
   ],
-  ['Deployment, none wanted', live('Deployment', { replicas: 0 }, {}), 'ready'],
+  ['Deployment, scaled to zero', live('Deployment', { replicas: 0 }, {}), 'ready'],
   [
-    'Deployment, none wanted but one left',
+    'Deployment, scaled to zero but one left',
     live('Deployment', { replicas: 0 }, { replicas: 1 }),
-    'progressing: 1 superfluous replicas still to end',
+    'progressing: waiting for 1 extra replicas to terminate',
   ],
   [
     'Deployment, paused without pods',
     live('Deployment', { replicas: 3, paused: true }, {}),
-    'failed: 0 of 3 replicas: it is paused, and starts none until it is resumed',
+    'failed: 0 of 3 replicas: the Deployment is paused and starts no pods until it is resumed',
   ],
   [
     'Deployment, paused with pods of an older template',
@@ -92,7 +92,7 @@ const rows: readonly ReadinessRow[] = [
     'progressing: 0 of 3 replicas available: exceeded quota; too slow',
   ],
   [
-    'Deployment, all there though its deadline had passed',
+    'Deployment, all available though its deadline had passed',
     live(
       'Deployment',
       { replicas: 3 },
@@ -109,7 +109,7 @@ const rows: readonly ReadinessRow[] = [
     ),
     'progressing: 0 of 3 replicas available: exceeded quota',
   ],
-  ['StatefulSet, all there', live('StatefulSet', { replicas: 3 }, all3), 'ready'],
+  ['StatefulSet, all available', live('StatefulSet', { replicas: 3 }, all3), 'ready'],
   [
     'StatefulSet, just created',
     live('StatefulSet', { replicas: 3 }, { observedGeneration: undefined }),
@@ -120,7 +120,7 @@ const rows: readonly ReadinessRow[] = [
     live('StatefulSet', { replicas: 3 }, { replicas: 2, updatedReplicas: 2, availableReplicas: 1 }),
     'progressing: 1 of 3 replicas available',
   ],
-  ['StatefulSet, none wanted', live('StatefulSet', { replicas: 0 }, {}), 'ready'],
+  ['StatefulSet, scaled to zero', live('StatefulSet', { replicas: 0 }, {}), 'ready'],
   [
     'StatefulSet, rolling',
     live('StatefulSet', { replicas: 3 }, { ...all3, updatedReplicas: 2 }),
@@ -180,7 +180,7 @@ const rows: readonly ReadinessRow[] = [
     'ready',
   ],
   [
-    'ReplicaSet, all there',
+    'ReplicaSet, all available',
     live('ReplicaSet', { replicas: 2 }, { replicas: 2, availableReplicas: 2 }),
     'ready',
   ],
@@ -190,7 +190,7 @@ const rows: readonly ReadinessRow[] = [
     'progressing: 1 of 2 replicas available',
   ],
   [
-    'ReplicationController, all there',
+    'ReplicationController, all available',
     live('ReplicationController', {}, { replicas: 1, availableReplicas: 1 }),
     'ready',
   ],

@@ -39,14 +39,18 @@ const rows: readonly ReadinessRow[] = [
     }),
     'progressing: it is being deleted',
   ],
-  ['quota, new', plain('ResourceQuota', { hard: { pods: '9' } }, {}), 'progressing: nothing is counted yet'],
+  [
+    'quota, new',
+    plain('ResourceQuota', { hard: { pods: '9' } }, {}),
+    'progressing: waiting for the quota controller to calculate its status',
+  ],
   [
     'quota, counted',
     plain('ResourceQuota', { hard: { pods: '9' } }, { hard: { pods: '9' }, used: { pods: '0' } }),
     'ready',
   ],
   ['Secret', anObject('Secret', 'shop/db', { type: 'Opaque' }), 'ready'],
-  ['token, new', accountToken({}), 'progressing: the token of its account is not there yet'],
+  ['token, new', accountToken({}), 'progressing: waiting for the ServiceAccount token to be populated'],
   ['token', accountToken({ token: 'eA==' }), 'ready'],
   ['anything else', plain('ConfigMap', {}, {}), 'ready'],
 ];
@@ -56,7 +60,7 @@ describe('readinessOf', () => {
     expect(inWords(readinessOf(object, context))).toBe(expected);
   });
 
-  it("asks the user's rule first where one is about the object, but not of what is being deleted", () => {
+  it('prefers a matching user rule, except for an object that is being deleted', () => {
     const rules = compiledReadiness([
       { name: 'warm', match: "object.kind == 'Deployment'", ready: 'object.status.warm' },
     ]);

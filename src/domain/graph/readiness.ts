@@ -1,11 +1,12 @@
 /**
- * This file decides whether a live object has become what it is meant to be, by the semantics
- * of kstatus (sigs.k8s.io/cli-utils/pkg/kstatus) with four differences: a Job is ready when it
- * is complete, because what comes after it builds on its effects; a Pod that crashes again and
- * again is waited for, because most do so only until what they need is there; so is a
- * Deployment past its progress deadline, which says how long it has taken and not that it will
- * not come; a webhook is ready when it is answered. Where the user has a rule of readiness,
- * that rule is asked instead.
+ * Decides whether a live object is ready. It follows kstatus (sigs.k8s.io/cli-utils/pkg/kstatus), with four
+ * differences:
+ * - A Job is ready only when it is complete, because its dependants rely on its effects.
+ * - A crash-looping Pod is waited for, because most crash only until their dependencies are up.
+ * - A Deployment past its progress deadline is waited for, because it may still become ready.
+ * - A webhook configuration is ready when its backend is.
+ *
+ * A user's readiness rule that matches the object takes precedence.
  */
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isAccountToken } from './account-token.ts';
@@ -29,82 +30,83 @@ import { webhooks } from './readiness/webhooks.ts';
 import type { Readiness, ReadinessContext, ReadinessRule } from './types.ts';
 import { readinessByRules } from './user-rules/readiness.ts';
 
-/** These rules say when objects of the kinds of Kubernetes are ready; the reference page is generated from them. */
+/** The readiness rule for some built-in kinds. docs/reference/readiness.md is generated from these. */
 export interface KindReadiness {
-  /** The kinds are written as `Deployment.apps`. */
+  /** Kinds with their group, such as `Deployment.apps`. */
   readonly kinds: readonly string[];
   readonly rule: ReadinessRule;
-  /** The sentence says when one is ready. */
+  /** Describes when such an object is ready, for the reference page. */
   readonly sentence: string;
 }
 
-/** Built-in kinds that are not here are ready as soon as they exist. */
+/** Built-in kinds that are not listed here are ready as soon as they exist. */
 export const kindReadiness: readonly KindReadiness[] = [
   {
     kinds: ['Deployment.apps'],
     rule: deployment,
     sentence:
-      'As many replicas as wanted are available, none outdated and none superfluous. One whose progress deadline has passed is waited for, and says so; one that is paused without pods has failed.',
+      'All desired replicas are available and updated, and no extra replicas remain. If the progress deadline has passed, Antipode reports it and keeps waiting. A paused Deployment without pods has failed.',
   },
   {
     kinds: ['StatefulSet.apps'],
     rule: statefulSet,
     sentence:
-      'As many replicas as wanted are available and none is superfluous; those above its partition are updated, under `OnDelete` none need be.',
+      'All desired replicas are available and no extra replicas remain. Replicas at or above the partition must be updated, unless the update strategy is `OnDelete`.',
   },
   {
     kinds: ['DaemonSet.apps'],
     rule: daemonSet,
-    sentence: 'A pod is available on every node that wants one, and updated unless under `OnDelete`.',
+    sentence:
+      'A pod is available on every eligible node. The pods must be updated, unless the update strategy is `OnDelete`.',
   },
   {
     kinds: ['ReplicaSet.apps', 'ReplicationController'],
     rule: replicaSet,
-    sentence: 'As many replicas as wanted are available, and none is superfluous.',
+    sentence: 'All desired replicas are available and no extra replicas remain.',
   },
   {
     kinds: ['Job.batch'],
     rule: job,
-    sentence: 'It is complete, or suspended. One with the condition `Failed` has failed.',
+    sentence: 'It is complete or suspended. A Job with the `Failed` condition has failed.',
   },
   {
     kinds: ['Pod'],
     rule: pod,
-    sentence: 'It is `Ready`, or has succeeded. One in phase `Failed` has failed.',
+    sentence: 'It is `Ready` or has succeeded. A Pod in phase `Failed` has failed.',
   },
   {
     kinds: ['PersistentVolumeClaim'],
     rule: claim,
     sentence:
-      'It is bound, or its class waits for the first pod. One in phase `Lost` has failed. Data that the point has of it must be there too.',
+      'It is bound, or its StorageClass uses `WaitForFirstConsumer`. If the recovery point has data for it, that data must be restored too. A PVC in phase `Lost` has failed.',
   },
   {
     kinds: ['CustomResourceDefinition.apiextensions.k8s.io'],
     rule: definition,
-    sentence: 'It is `Established`. One whose names are taken has failed.',
+    sentence: 'It is `Established`. A CRD whose names conflict with those of another has failed.',
   },
   {
     kinds: ['Service'],
     rule: service,
-    sentence: 'At once; one of type `LoadBalancer` when it has an address.',
+    sentence: 'It exists. A Service of type `LoadBalancer` must also have an address.',
   },
   {
     kinds: ['Secret'],
     rule: secret,
-    sentence: 'At once; one for the token of a ServiceAccount when the cluster has put it in.',
+    sentence: 'It exists. A ServiceAccount token Secret must also have been populated with a token.',
   },
   { kinds: ['Namespace'], rule: namespace, sentence: 'It is in phase `Active`.' },
   {
     kinds: ['ResourceQuota'],
     rule: quota,
-    sentence: 'Its controller has counted what it limits; until then every pod is refused.',
+    sentence: 'The quota controller has calculated its status. Until then, the API server rejects every pod.',
   },
   { kinds: ['APIService.apiregistration.k8s.io'], rule: apiService, sentence: 'It is `Available`.' },
   {
     kinds: WEBHOOK_KINDS,
     rule: webhooks,
     sentence:
-      'An endpoint of each Service that must be asked is ready; a Service that is not there is not waited for.',
+      'The Service of each webhook has a ready endpoint. Webhooks with `failurePolicy: Ignore` and Services that do not exist are not waited for.',
   },
 ];
 
@@ -112,21 +114,18 @@ const RULES: ReadonlyMap<string, ReadinessRule> = new Map(
   kindReadiness.flatMap(({ kinds, rule }) => kinds.map((kind) => [kind, rule] as const)),
 );
 
-/**
- * Tells whether it has to become ready; custom kinds do in ways of their own, and of Secrets
- * those that hold a token.
- */
+/** Whether an object has to become ready after it is created. This includes custom resources and token Secrets. */
 export function hasReadiness(object: KubeObject): boolean {
   const kind = kindOf(object);
   if (kind === 'Secret') return isAccountToken(object);
   return RULES.has(kind) || isCustom(groupOf(object.apiVersion));
 }
 
-/** @param object as read from its cluster, status included */
+/** @param object the live object, including its status */
 export function readinessOf(object: KubeObject, context: ReadinessContext): Readiness {
   if (object.metadata.deletionTimestamp !== undefined) return progressing('it is being deleted');
-  const own = readinessByRules(context.rules, object);
-  if (own !== undefined) return own;
+  const byUserRule = readinessByRules(context.rules, object);
+  if (byUserRule !== undefined) return byUserRule;
   const rule = RULES.get(kindOf(object));
   if (rule !== undefined) return rule(object, context);
   return isCustom(groupOf(object.apiVersion)) ? customResource(object, context) : ready;

@@ -1,6 +1,6 @@
 /**
- * This file applies the rules to all objects: it finds what refers to what among them, and
- * what they refer to that is not among them.
+ * Applies the inference rules to all objects. The result is the edges between them and the references to objects
+ * that are missing.
  */
 import { type KubeObject, refKey } from '../../api/object.ts';
 import { admissionEdges } from './infer/admission.ts';
@@ -14,156 +14,157 @@ import type { ObjectEdge, Reference } from './types.ts';
 import { indexed, perWorld, type World } from './world.ts';
 
 export interface References {
-  /** `to` is among the objects. The edges are sorted, and never lead from an object to itself. */
+  /** Edges whose target is among the objects. They are sorted and never lead from an object to itself. */
   readonly edges: readonly ObjectEdge[];
-  /** `to` is not among the objects, nor made by one of them. The references are sorted. */
+  /** References whose target is neither among the objects nor produced by one of them, sorted. */
   readonly missing: readonly Reference[];
 }
 
 /**
- * @param infer false: only namespaces, definitions of custom kinds and owners
- * @param lookup names the definitions and owners that are not among the objects; without it they stay unknown
+ * @param infer if false, only namespaces, CRDs and owners count
+ * @param lookup identifies CRDs and owners that are not among the objects; without it they remain unknown
  */
 export function references(
   objects: readonly KubeObject[],
   { infer, lookup }: { readonly infer: boolean; readonly lookup?: KindLookup },
 ): References {
-  const world = indexed(objects, lookup);
-  const unmade = missingIn(world, infer).filter(({ isMade }) => !isMade);
-  return { edges: edgesIn(world, infer), missing: unmade.map(referenceOf) };
+  const inventory = indexed(objects, lookup);
+  const unproduced = missingIn(inventory, infer).filter(({ isMade }) => !isMade);
+  return { edges: edgesIn(inventory, infer), missing: unproduced.map(referenceOf) };
 }
 
-/** Returns the edges of {@link references}, of objects that are indexed already. */
-export function edgesIn(world: World, infer: boolean): readonly ObjectEdge[] {
-  const answered = answeredIn(world, infer, (answer) => !isOnlySearched(answer));
-  const state = stateEdges(world, answered);
-  const inferred = [...answered, ...state];
-  const admission = infer ? admissionEdges(world, inferred) : [];
-  return state.length + admission.length === 0
-    ? answered
-    : [...inferred, ...admission].toSorted(compareEdges);
+/** Returns the edges of {@link references} for objects that are already indexed. */
+export function edgesIn(inventory: World, infer: boolean): readonly ObjectEdge[] {
+  const matched = matchedEdges(inventory, infer, (match) => !isOnlySearched(match));
+  const state = stateEdges(inventory, matched);
+  const inferred = [...matched, ...state];
+  const admission = infer ? admissionEdges(inventory, inferred) : [];
+  return state.length + admission.length === 0 ? matched : [...inferred, ...admission].toSorted(compareEdges);
 }
 
-/**
- * Returns what leads from one object to another: first the edges, and then what belongs with
- * an object that does not wait for it.
- */
-export function leadsIn(world: World, infer: boolean): readonly ObjectEdge[] {
-  return [...edgesIn(world, infer), ...answeredIn(world, infer, isOnlySearched)];
+/** Returns the edges, followed by the search-only links: objects that are captured but not waited for. */
+export function leadsIn(inventory: World, infer: boolean): readonly ObjectEdge[] {
+  return [...edgesIn(inventory, infer), ...matchedEdges(inventory, infer, isOnlySearched)];
 }
 
-function answeredIn(
-  world: World,
+function matchedEdges(
+  inventory: World,
   infer: boolean,
-  counts: (answer: Answer) => boolean,
+  include: (match: Answer) => boolean,
 ): readonly ObjectEdge[] {
-  return eachSorted(world, (from, object) =>
-    answersOf(object, world, infer)
-      .flatMap((answer) => (counts(answer) ? (edgeOf(from, answer, world) ?? []) : []))
+  return eachSorted(inventory, (from, object) =>
+    answersOf(object, inventory, infer)
+      .flatMap((match) => (include(match) ? (edgeOf(from, match, inventory) ?? []) : []))
       .toSorted(compareEdges),
   );
 }
 
 const isOnlySearched = ({ rule, found }: Answer): boolean => (rule.only ?? found.only) === 'search';
 
-/** A rule found this in an object, and it is not among the objects. */
+/** A reference to an object that is not among the objects. */
 export interface Missing {
   readonly from: string;
   readonly answer: Answer;
-  /** One of the objects makes it: it is looked for, because what was made is better than made anew, and not missed. */
+  /**
+   * Whether one of the objects produces the target. It is still looked up, because the original is better than a
+   * recreated one, but its absence is not reported.
+   */
   readonly isMade: boolean;
 }
 
-/** What is missing and what is beyond reach is read from the same answer. */
+/** Cached, because both the references to follow and the out-of-scope ones are derived from this list. */
 const missing = perWorld(() => new Map<boolean, readonly Missing[]>());
 
 /**
- * Returns what is missing by {@link references}, of objects that are indexed already; {@link
- * referenceOf} each is much more.
+ * Returns the missing targets of {@link references} for objects that are already indexed. Converting every one
+ * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
-export function missingIn(world: World, infer: boolean): readonly Missing[] {
-  const known = missing(world).get(infer) ?? findMissing(world, infer);
-  missing(world).set(infer, known);
+export function missingIn(inventory: World, infer: boolean): readonly Missing[] {
+  const known = missing(inventory).get(infer) ?? findMissing(inventory, infer);
+  missing(inventory).set(infer, known);
   return known;
 }
 
-function findMissing(world: World, infer: boolean): readonly Missing[] {
-  return eachSorted(world, (from, object) =>
-    answersOf(object, world, infer).flatMap((answer) =>
-      world.objects.has(answer.key) ? [] : { from, answer, isMade: makerOf(answer.key, world) !== undefined },
+function findMissing(inventory: World, infer: boolean): readonly Missing[] {
+  return eachSorted(inventory, (from, object) =>
+    answersOf(object, inventory, infer).flatMap((match) =>
+      inventory.objects.has(match.key)
+        ? []
+        : { from, answer: match, isMade: makerOf(match.key, inventory) !== undefined },
     ),
   );
 }
 
 /** Sorting objects first, and then the few references of each, is much cheaper than sorting all references. */
-function eachSorted<T>(world: World, read: (key: string, object: KubeObject) => readonly T[]): readonly T[] {
-  const keys = [...world.objects.keys()].toSorted(compareText);
+function eachSorted<T>(
+  inventory: World,
+  read: (key: string, object: KubeObject) => readonly T[],
+): readonly T[] {
+  const keys = [...inventory.objects.keys()].toSorted(compareText);
   return keys.flatMap((key) => {
-    const object = world.objects.get(key);
+    const object = inventory.objects.get(key);
     return object === undefined ? [] : read(key, object);
   });
 }
 
-/** A rule found this in an object. */
+/** A reference that a rule found in an object. */
 export interface Answer {
   readonly rule: Rule;
   readonly found: Found;
-  /** This is the refKey of what was found. */
+  /** The refKey of the target. */
   readonly key: string;
 }
 
 /**
- * These answers come from the rules that read an object alone: an object is never changed, and
- * is asked in every round of a closure.
+ * Caches the matches of the rules that read only the object itself. Objects are immutable, and each is examined in
+ * every round of dependency discovery.
  */
-const ownAnswers = new WeakMap<RuleTable, WeakMap<KubeObject, readonly Answer[]>>();
+const objectRuleMatches = new WeakMap<RuleTable, WeakMap<KubeObject, readonly Answer[]>>();
 
-/**
- * Returns all that the rules find in an object, which need not be one of the world's. The
- * answers are sorted as {@link compareEdges} would.
- */
-export function answersOf(object: KubeObject, world: World, infer: boolean): readonly Answer[] {
+/** Returns everything that the rules find in an object, which need not be indexed, in {@link compareEdges} order. */
+export function answersOf(object: KubeObject, inventory: World, infer: boolean): readonly Answer[] {
   const table = infer ? inferenceTable : structureTable;
-  const known = ownAnswers.get(table) ?? new WeakMap<KubeObject, readonly Answer[]>();
-  ownAnswers.set(table, known);
+  const known = objectRuleMatches.get(table) ?? new WeakMap<KubeObject, readonly Answer[]>();
+  objectRuleMatches.set(table, known);
   const rules = table(object);
   const own =
     known.get(object) ??
-    rules.own.flatMap((rule) => rule.find(object).map(answerBy(rule))).toSorted(compareAnswers);
+    rules.own.flatMap((rule) => rule.find(object).map(toMatch(rule))).toSorted(compareMatches);
   known.set(object, own);
-  const others = rules.world.flatMap((rule) => rule.find(object, world).map(answerBy(rule)));
-  return others.length === 0 ? own : [...own, ...others].toSorted(compareAnswers);
+  const others = rules.inventory.flatMap((rule) => rule.find(object, inventory).map(toMatch(rule)));
+  return others.length === 0 ? own : [...own, ...others].toSorted(compareMatches);
 }
 
-const answerBy =
+const toMatch =
   (rule: Rule) =>
   (found: Found): Answer => ({ rule, found, key: refKey(found.to) });
 
-const compareAnswers = (a: Answer, b: Answer): number =>
+const compareMatches = (a: Answer, b: Answer): number =>
   compareText(a.key, b.key) ||
   compareText(a.rule.name, b.rule.name) ||
   compareText(a.found.field, b.found.field);
 
-/** @returns undefined when what is referred to is neither there nor made there, or is the referrer itself */
-function edgeOf(from: string, { key, rule, found }: Answer, world: World): ObjectEdge | undefined {
-  // What is not in the copy is made there by its operator: then that is what to wait for.
-  const made = world.objects.has(key) ? undefined : makerOf(key, world);
-  if (made === undefined && !world.objects.has(key)) return undefined;
-  const to = made === undefined ? key : refKey(made);
+/** @returns undefined if the target is neither present nor produced by an operator, or is the referrer itself */
+function edgeOf(from: string, { key, rule, found }: Answer, inventory: World): ObjectEdge | undefined {
+  // If an operator will create the missing target, wait for the custom resource that produces it.
+  const producer = inventory.objects.has(key) ? undefined : makerOf(key, inventory);
+  if (producer === undefined && !inventory.objects.has(key)) return undefined;
+  const to = producer === undefined ? key : refKey(producer);
   if (to === from) return undefined;
   const edge = { from, to, rule: rule.name, field: found.field, certainty: rule.certainty };
   return found.matched === undefined ? edge : { ...edge, matched: found.matched };
 }
 
-/** Returns the reference with its evidence, for people and for the search. */
+/** Returns the reference with its evidence, for display and for dependency discovery. */
 export function referenceOf(missed: Missing): Reference {
-  const { from, answer } = missed;
-  const { rule, found } = answer;
+  const { from, answer: match } = missed;
+  const { rule, found } = match;
   const { to, field, matched } = found;
   const optional = isOptional(missed);
   const reference = { from, to, rule: rule.name, field, certainty: rule.certainty, optional };
   return matched === undefined ? reference : { ...reference, matched };
 }
 
-/** Tells whether the referrer works without, or will have it without a copy. */
-export const isOptional = ({ answer, isMade }: Missing): boolean => isMade || answer.found.optional === true;
+/** Whether the referrer works without the target, or the target is created without being copied. */
+export const isOptional = ({ answer: match, isMade }: Missing): boolean =>
+  isMade || match.found.optional === true;

@@ -45,7 +45,7 @@ describe('the host names that an object routes', () => {
     ],
     [
       'Route',
-      'all beside it',
+      'a subdomain wildcard',
       { apiVersion: 'route.openshift.io/v1', spec: { host: 'a.apps.example', wildcardPolicy: 'Subdomain' } },
       ['*.apps.example'],
     ],
@@ -76,7 +76,7 @@ describe('the host names that an object routes', () => {
     ],
     [
       'Service',
-      'what external-dns is told',
+      'an external-dns annotation',
       { metadata: { annotations: { 'external-dns.alpha.kubernetes.io/hostname': 'a.example.' } } },
       ['a.example'],
     ],
@@ -99,7 +99,7 @@ describe('the host names that an object routes', () => {
   });
 });
 
-describe('what a request for a host name goes through', () => {
+describe('the routes for a host name', () => {
   const ingress = (name: string, ...hosts: string[]) =>
     anObject('Ingress', `shop/${name}`, { spec: { rules: hosts.map((host) => ({ host })) } });
   const all = [
@@ -118,7 +118,7 @@ describe('what a request for a host name goes through', () => {
     expect(routesOf(hostname, all)).toEqual(names.map((name) => `Ingress.networking.k8s.io/shop/${name}`));
   });
 
-  it('is nothing where nobody routes it', () => {
+  it('are empty if nothing matches', () => {
     expect(routesOf('other.example', [ingress('exact', 'www.shop.example')])).toEqual([]);
   });
 });

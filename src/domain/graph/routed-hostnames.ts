@@ -1,23 +1,22 @@
 /**
- * Which host names an object leads to what it serves: those of Ingresses, of
- * the routes of Gateway API, OpenShift, Traefik, Istio and others, and those
- * that external-dns is told by annotation. Whoever moves a name asks here what
- * has to be ready for it.
+ * Finds the host names that an object routes: those of Ingresses, of Gateway API, OpenShift, Traefik, Istio and
+ * other routes, and those in external-dns annotations. A DNS switch uses this to find the objects that must be
+ * ready before a record changes.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { parsePath, valuesAt } from './infer/field-path.ts';
 import { kindOf } from './kinds.ts';
 
-/** Any name that arrives there. */
+/** Matches any host name. */
 const ANY = '*';
 
-interface Names {
+interface HostnameSource {
   readonly kinds: readonly string[];
-  /** Each value is a route of its own, and takes any name when it has none. */
+  /** The path of the routes. Each value is a separate route, which accepts any host name if it specifies none. */
   readonly routes: string;
-  /** Of a route: where its names are. */
+  /** The path of the host names within a route. */
   readonly names: string;
-  /** What a value says; default: one host name. */
+  /** Extracts the host names from a value. By default the value is a single host name. */
   readonly read?: (value: string) => readonly string[];
 }
 
@@ -27,7 +26,7 @@ const traefik = (kind: string) => [`${kind}.traefik.io`, `${kind}.traefik.contai
 /** Istio writes `namespace/host` where only some namespaces may serve a host. */
 const withoutNamespace = (host: string) => [host.slice(host.indexOf('/') + 1)];
 
-const NAMES: readonly Names[] = [
+const HOSTNAME_SOURCES: readonly HostnameSource[] = [
   { kinds: ['Ingress.networking.k8s.io', 'Ingress.extensions'], routes: 'spec.rules[*]', names: 'host' },
   { kinds: gatewayRoutes('HTTPRoute', 'GRPCRoute', 'TLSRoute'), routes: 'spec', names: 'hostnames[*]' },
   { kinds: gatewayRoutes('TCPRoute', 'UDPRoute'), routes: 'spec', names: 'hostnames[*]' },
@@ -51,52 +50,52 @@ const NAMES: readonly Names[] = [
 ];
 
 const BY_KIND = new Map(
-  NAMES.flatMap(({ kinds, routes, names, read = (name: string) => [name] }) => {
-    const how = { routes: parsePath(routes), names: parsePath(names), read };
-    return kinds.map((kind) => [kind, how] as const);
+  HOSTNAME_SOURCES.flatMap(({ kinds, routes, names, read = (name: string) => [name] }) => {
+    const source = { routes: parsePath(routes), names: parsePath(names), read };
+    return kinds.map((kind) => [kind, source] as const);
   }),
 );
 
-/** Comma-separated names beside those that an object's own fields have. */
+/** Annotations with additional, comma-separated host names. */
 const ANNOTATIONS: readonly string[] = [
   'external-dns.alpha.kubernetes.io/hostname',
   'nginx.ingress.kubernetes.io/server-alias',
 ];
 
 /**
- * The host names that an object routes, in lower case, each once. `*.example.com`
- * stands for all names below example.com, `*` for any name; nothing for an object
- * that is no route, or one that only programs inside the cluster use.
+ * Returns the distinct host names that an object routes, in lower case. `*.example.com` stands for all subdomains
+ * of example.com, and `*` for any name. The list is empty for an object that is not a route or that only routes
+ * traffic inside the cluster.
  */
 export function hostnamesRoutedBy(object: KubeObject): readonly string[] {
-  const announced = ANNOTATIONS.flatMap((name) => object.metadata.annotations?.[name]?.split(',') ?? []);
+  const annotated = ANNOTATIONS.flatMap((name) => object.metadata.annotations?.[name]?.split(',') ?? []);
   return [
     ...new Set(
-      [...announced.map((name) => name.trim()).filter(Boolean), ...ownNames(object)].map(normalised),
+      [...annotated.map((name) => name.trim()).filter(Boolean), ...ownNames(object)].map(normalised),
     ),
   ];
 }
 
-/** The names that DNS has are written without a dot at their end. */
+/** Host names are compared in lower case and without a trailing dot. */
 const normalised = (name: string): string => name.toLowerCase().replace(/\.$/, '');
 
 function ownNames(object: KubeObject): readonly string[] {
-  const how = BY_KIND.get(kindOf(object));
-  if (how === undefined || isInsideMesh(object)) return [];
-  const names = valuesAt(object, how.routes).flatMap(({ value }) => {
-    const found = valuesAt(value, how.names).flatMap((name) =>
+  const source = BY_KIND.get(kindOf(object));
+  if (source === undefined || isInsideMesh(object)) return [];
+  const names = valuesAt(object, source.routes).flatMap(({ value }) => {
+    const found = valuesAt(value, source.names).flatMap((name) =>
       typeof name.value === 'string' ? name.value : [],
     );
-    return found.length === 0 ? [ANY] : found.flatMap(how.read);
+    return found.length === 0 ? [ANY] : found.flatMap(source.read);
   });
-  const isWhole = valuesAt(object, WILDCARD_POLICY)[0]?.value === 'Subdomain';
-  // OpenShift names one host and means all beside it.
-  return isWhole ? names.map((name) => name.replace(/^[^.]+/, '*')) : names;
+  const isWildcard = valuesAt(object, WILDCARD_POLICY)[0]?.value === 'Subdomain';
+  // With wildcardPolicy Subdomain, an OpenShift Route names one host but also serves its siblings.
+  return isWildcard ? names.map((name) => name.replace(/^[^.]+/, '*')) : names;
 }
 
 const WILDCARD_POLICY = parsePath('spec.wildcardPolicy');
 
-/** A VirtualService without a Gateway says how programs of a mesh reach each other. */
+/** A VirtualService without a Gateway only routes traffic inside the mesh. */
 function isInsideMesh(object: KubeObject): boolean {
   const gateways = valuesAt(object, parsePath('spec.gateways[*]'));
   return (
@@ -105,8 +104,8 @@ function isInsideMesh(object: KubeObject): boolean {
 }
 
 /**
- * The hosts in a rule of Traefik, such as ``Host(`a.example`) && PathPrefix(`/b`)``; any where it
- * asks for none.
+ * Returns the hosts in a Traefik rule such as ``Host(`a.example`) && PathPrefix(`/b`)``. A rule without a host
+ * matcher accepts any host.
  */
 function hostsOfMatch(rule: string): readonly string[] {
   const found = [...rule.matchAll(/(!\s*)?\b(Host\w*)\(\s*((?:[`"][^`"]*[`"][\s,]*)+)\)/g)];
@@ -118,7 +117,9 @@ function hostsOfMatch(rule: string): readonly string[] {
   return hosts.length === 0 ? [ANY] : hosts;
 }
 
-/** `^[a-z]+\.shop\.example$` and `{any:.+}.shop.example` as `*.shop.example`: all names below what is literal. */
+/**
+ * Reduces a pattern such as `^[a-z]+\.shop\.example$` or `{any:.+}.shop.example` to the wildcard `*.shop.example`.
+ */
 function nameOfExpression(expression: string): string {
   const labels = expression.replaceAll('\\', '').replace(/^\^/, '').replace(/\$$/, '').split('.');
   const literal = labels.slice(labels.findLastIndex((label) => !/^[a-z0-9-]+$/i.test(label)) + 1);
@@ -126,9 +127,8 @@ function nameOfExpression(expression: string): string {
 }
 
 /**
- * The keys of the objects that a request for a host name goes through, as
- * proxies choose them: those that have the very name; where there is none, those
- * of the nearest `*.` above it; and else those that take any name.
+ * Returns the keys of the objects that would route a request for a host name. As in a proxy, an exact match wins,
+ * then the nearest wildcard, then the routes that accept any name.
  */
 export function routesOf(hostname: string, objects: Iterable<KubeObject>): readonly string[] {
   const wanted = normalised(hostname);

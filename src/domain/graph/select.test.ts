@@ -28,7 +28,7 @@ const account = (fields: Record<string, unknown>) => anObject('ServiceAccount', 
 interface Row {
   readonly what: string;
   readonly object: KubeObject;
-  readonly besides?: readonly KubeObject[];
+  readonly otherObjects?: readonly KubeObject[];
   readonly reason: LeftOutReason | 'copied';
 }
 
@@ -72,7 +72,7 @@ const rows: readonly Row[] = [
   {
     what: 'a Job that a custom resource owns',
     object: anObject('Job', 'shop/init', { metadata: controlledBy(database) }),
-    besides: [database],
+    otherObjects: [database],
     reason: 'copied',
   },
   { what: 'a completed Job', object: job('migrate', 'Complete'), reason: 'Completed' },
@@ -88,48 +88,48 @@ const rows: readonly Row[] = [
     object: anObject('ConfigMap', 'shop/kube-root-ca.crt'),
     reason: 'ClusterOwned',
   },
-  { what: 'the default account', object: account({}), reason: 'ClusterOwned' },
+  { what: 'the default ServiceAccount', object: account({}), reason: 'ClusterOwned' },
   {
-    what: 'the default account of an old cluster',
+    what: 'the default ServiceAccount of an old cluster',
     object: account({ secrets: [{ name: 'default-token-x2v' }] }),
     reason: 'ClusterOwned',
   },
   {
-    what: 'a default account with pull secrets',
+    what: 'a default ServiceAccount with pull secrets',
     object: account({ imagePullSecrets: [{ name: 'r' }] }),
     reason: 'copied',
   },
   {
-    what: 'a default account with secrets',
+    what: 'a default ServiceAccount with secrets',
     object: account({ secrets: [{ name: 'pw' }] }),
     reason: 'copied',
   },
   {
-    what: 'a default account with annotations',
+    what: 'a default ServiceAccount with annotations',
     object: account({ metadata: { annotations: { role: 'arn' } } }),
     reason: 'copied',
   },
   {
-    what: 'a default account without token',
+    what: 'a default ServiceAccount without token',
     object: account({ automountServiceAccountToken: false }),
     reason: 'copied',
   },
-  { what: 'another account', object: anObject('ServiceAccount', 'shop/web'), reason: 'copied' },
-  { what: 'an account token that a user had made', object: token('web-token'), reason: 'copied' },
+  { what: 'another ServiceAccount', object: anObject('ServiceAccount', 'shop/web'), reason: 'copied' },
+  { what: 'a token that a user created', object: token('web-token'), reason: 'copied' },
   {
-    what: 'an account token that a user had made, named like a generated one',
+    what: 'a token that a user created, named like a generated one',
     object: token('web-token-admin'),
-    besides: [anObject('ServiceAccount', 'shop/web')],
+    otherObjects: [anObject('ServiceAccount', 'shop/web')],
     reason: 'copied',
   },
   {
-    what: 'an account token that an old cluster made',
+    what: 'a token that an old cluster generated',
     object: token('web-token-x7x2z'),
-    besides: [anObject('ServiceAccount', 'shop/web', { secrets: [{ name: 'web-token-x7x2z' }] })],
+    otherObjects: [anObject('ServiceAccount', 'shop/web', { secrets: [{ name: 'web-token-x7x2z' }] })],
     reason: 'ClusterOwned',
   },
   {
-    what: 'an account token that an old cluster seems to have made',
+    what: 'a token with a generated name whose ServiceAccount is unknown',
     object: token('web-token-x7x2z'),
     reason: 'ClusterOwned',
   },
@@ -155,24 +155,24 @@ const rows: readonly Row[] = [
   {
     what: 'Endpoints of a Service with a selector',
     object: anObject('Endpoints', 'shop/web'),
-    besides: [service({ selector: { app: 'web' } })],
+    otherObjects: [service({ selector: { app: 'web' } })],
     reason: 'ClusterOwned',
   },
   {
     what: 'Endpoints of a Service without a selector',
     object: anObject('Endpoints', 'shop/web'),
-    besides: [service({})],
+    otherObjects: [service({})],
     reason: 'copied',
   },
   {
-    what: 'a slice the cluster made',
+    what: 'a slice that the cluster created',
     object: anObject('EndpointSlice', 'shop/web-1', {
       metadata: { labels: { 'endpointslice.kubernetes.io/managed-by': 'endpointslice-controller.k8s.io' } },
     }),
     reason: 'ClusterOwned',
   },
   {
-    what: 'a slice a user made',
+    what: 'a slice that a user created',
     object: anObject('EndpointSlice', 'shop/external', {
       metadata: { labels: { 'kubernetes.io/service-name': 'x' } },
     }),
@@ -196,12 +196,12 @@ const rows: readonly Row[] = [
     reason: 'ClusterOwned',
   },
   {
-    what: 'an API that another server answers',
+    what: 'an API that an extension server serves',
     object: anObject('APIService', 'v1.x.example', { spec: { service: { namespace: 'shop', name: 'x' } } }),
     reason: 'copied',
   },
   {
-    what: 'an autoscaler that KEDA keeps',
+    what: 'an autoscaler that KEDA manages',
     object: anObject('HorizontalPodAutoscaler', 'shop/keda-hpa-web', {
       metadata: controlledBy(anObject('ScaledObject', 'shop/web', { apiVersion: 'keda.sh/v1alpha1' })),
     }),
@@ -219,7 +219,7 @@ const rows: readonly Row[] = [
   {
     what: 'something owned by a captured custom resource',
     object: anObject('Secret', 'shop/db-app', { metadata: controlledBy(database) }),
-    besides: [database],
+    otherObjects: [database],
     reason: 'copied',
   },
   {
@@ -228,13 +228,13 @@ const rows: readonly Row[] = [
       apiVersion: 'cilium.io/v2',
       metadata: { ownerReferences: [ownedBy(anObject('Pod', 'shop/p'))] },
     }),
-    besides: [anObject('Pod', 'shop/p', { metadata: controlledBy(replicas) })],
+    otherObjects: [anObject('Pod', 'shop/p', { metadata: controlledBy(replicas) })],
     reason: 'GeneratedByController',
   },
   {
     what: 'something owned by a completed Job',
     object: anObject('ConfigMap', 'shop/c', { metadata: { ownerReferences: [ownedBy(job('migrate'))] } }),
-    besides: [job('migrate', 'Complete')],
+    otherObjects: [job('migrate', 'Complete')],
     reason: 'Completed',
   },
   {
@@ -242,20 +242,20 @@ const rows: readonly Row[] = [
     object: anObject('ConfigMap', 'shop/c', {
       metadata: { ownerReferences: [ownedBy(job('migrate')), ownedBy(web)] },
     }),
-    besides: [job('migrate', 'Complete'), web],
+    otherObjects: [job('migrate', 'Complete'), web],
     reason: 'copied',
   },
 ];
 
-describe('select leaves out', () => {
-  it.each(rows)('$what: $reason', ({ object, besides = [], reason }) => {
-    const { included, leftOut } = select([object, ...besides], all);
+describe('objects that select omits', () => {
+  it.each(rows)('$what: $reason', ({ object, otherObjects = [], reason }) => {
+    const { included, leftOut } = select([object, ...otherObjects], all);
 
-    const fate = leftOut.find(({ key }) => key === keyOf(object))?.reason;
-    expect(fate ?? (included.includes(object) ? 'copied' : 'lost')).toBe(reason);
+    const outcome = leftOut.find(({ key }) => key === keyOf(object))?.reason;
+    expect(outcome ?? (included.includes(object) ? 'copied' : 'lost')).toBe(reason);
   });
 
-  it('ends on objects that own each other', () => {
+  it('terminates on objects that own each other', () => {
     const a = anObject('ConfigMap', 'shop/a', {
       metadata: { ownerReferences: [ownedBy(anObject('ConfigMap', 'shop/b'))] },
     });
@@ -271,7 +271,7 @@ describe('select leaves out', () => {
       metadata: { ownerReferences: owners.map((owner) => ownedBy(anObject('ConfigMap', `shop/${owner}`))) },
     });
 
-  it('asks each owner once, however many ways lead to it', () => {
+  it('visits each owner once, however many paths lead to it', () => {
     const layers = Array.from({ length: 60 }, (_, layer) =>
       ['a', 'b'].map((side) => configMap(`${side}${layer}`, [`a${layer + 1}`, `b${layer + 1}`])),
     ).flat();
@@ -303,7 +303,7 @@ describe('select leaves out', () => {
     ),
   );
 
-  it('what is being deleted, and whatever only such objects own, also where objects own each other', () => {
+  it('omits objects being deleted and those owned only by them, even with ownership cycles', () => {
     fc.assert(
       fc.property(someOwners, (owned) => {
         const objects = owned.map(({ name, owners, isDeleted }) => {
@@ -311,7 +311,7 @@ describe('select leaves out', () => {
           const deleted = isDeleted ? { deletionTimestamp: '2026-01-01T00:00:00Z' } : {};
           return anObject('ConfigMap', `shop/${name}`, { metadata: { ...metadata, ...deleted } });
         });
-        // The least set that contains the deleted and what all owners of which are in it.
+        // The smallest set that contains the deleted objects and every object whose owners are all in it.
         const gone = new Set(owned.filter(({ isDeleted }) => isDeleted).map(({ name }) => name));
         for (const _ of letters) {
           for (const { name, owners } of owned) {
@@ -329,7 +329,7 @@ describe('select leaves out', () => {
   });
 });
 
-describe('select by what the user asks', () => {
+describe('select with user filters', () => {
   const front = anObject('ConfigMap', 'shop/front', { metadata: { labels: { tier: 'front' } } });
   const back = anObject('ConfigMap', 'shop/back', { metadata: { labels: { tier: 'back' } } });
   const secret = anObject('Secret', 'shop/front', { metadata: { labels: { tier: 'front' } } });
@@ -385,7 +385,7 @@ describe('select by what the user asks', () => {
       leftOut: [web],
     },
     {
-      what: 'not without one of another group',
+      what: 'ignoring an exclusion for another group',
       resources: { exclude: ['Deployment.other/shop/web'] },
       included: [back, web, front, secret],
       leftOut: [],
@@ -400,7 +400,7 @@ describe('select by what the user asks', () => {
     );
   });
 
-  it('says of cluster-scoped objects too whether they are excluded', () => {
+  it('applies exclusions to cluster-scoped objects too', () => {
     const excluded = exclusion({ ...all, exclude: ['StorageClass/fast'], excludeKinds: ['PriorityClass'] });
 
     expect(excluded({ group: 'storage.k8s.io', kind: 'StorageClass', name: 'fast' })).toBe(true);

@@ -1,7 +1,7 @@
 /**
- * What of the selected namespaces goes into a recovery point, what is left out
- * and why, and what is merely not chosen, and so only comes along when
- * something chosen refers to it (see support.ts).
+ * Divides the objects of the selected namespaces into those included in a recovery point, those omitted (with the
+ * reason), and those not selected. Unselected objects are still included if a selected object refers to them (see
+ * supporting-objects.ts).
  */
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -15,17 +15,17 @@ import type { LeftOut } from './types.ts';
 
 export type Resources = DRScenarioSpec['resources'];
 
-/** The three parts are disjoint, together the input, and each sorted by key. */
+/** The three lists partition the input, and each is sorted by key. */
 export interface Selection {
   readonly included: readonly KubeObject[];
   readonly leftOut: readonly LeftOut[];
-  /** Without the labels, or not of the kinds, asked for. */
+  /** Objects that do not match the label selector or the included kinds. */
   readonly notChosen: readonly KubeObject[];
 }
 
 /**
- * @param objects everything listed from the selected namespaces; kinds that cannot be created are not listed
- * @param lookup what the source calls its kinds
+ * @param objects everything listed in the selected namespaces; kinds that cannot be created are not listed
+ * @param lookup the source cluster's kind names
  */
 export function select(
   objects: readonly KubeObject[],
@@ -34,8 +34,8 @@ export function select(
 ): Selection {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const excluded = exclusion(resources, lookup);
-  const isOfKind = chosenKinds(resources, lookup);
-  const isChosen = (object: KubeObject) => isOfKind(refOf(object)) && hasLabels(object, resources);
+  const matchesKind = chosenKinds(resources, lookup);
+  const isChosen = (object: KubeObject) => matchesKind(refOf(object)) && hasLabels(object, resources);
   const reasonOf = leavingOut(byKey);
   const included: KubeObject[] = [];
   const notChosen: KubeObject[] = [];
@@ -52,7 +52,7 @@ export function select(
 const hasLabels = ({ metadata }: KubeObject, { labelSelector }: Resources): boolean =>
   labelSelector === undefined || matches(labelSelector, metadata.labels ?? {});
 
-/** Whether the user asks for a kind; all are asked for where none is named. */
+/** Returns a predicate for the selected kinds. Without `includeKinds`, every kind is selected. */
 export function chosenKinds(
   { includeKinds }: Pick<Resources, 'includeKinds'>,
   lookup: KindLookup = NO_LOOKUP,

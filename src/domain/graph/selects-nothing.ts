@@ -1,7 +1,6 @@
 /**
- * Whether there is nothing to protect: a namespace by itself is a place without
- * anything in it. One that holds what is of its cluster alone, such as the disks of a
- * storage system, is in use, and is restored without that. Pure.
+ * Detects a selection with nothing to protect, meaning only empty namespaces. A namespace that holds only
+ * cluster-specific objects, such as a storage system's disks, counts as in use and is restored without them. Pure.
  */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { kindOf } from './kinds.ts';

@@ -1,12 +1,12 @@
 /**
- * Which kinds may serve objects that do not refer to them, so that a capture
- * knows what to list although nobody chose it; and by which rules of inference.
+ * Lists the kinds that can serve an object without being referenced by it, and the inference rules that link them.
+ * A capture lists these kinds even if they were not selected.
  */
 import { WEBHOOK_KINDS } from './infer/extension.ts';
 import { inferenceRules } from './infer/rules.ts';
 import { WORKLOAD_KINDS } from './pod-template.ts';
 
-/** Cluster-scoped: the capture lists them whole. */
+/** Cluster-scoped serving kinds. A capture lists all their objects. */
 export const CLUSTER_WIDE_SERVING_KINDS: readonly string[] = [
   'ClusterRole.rbac.authorization.k8s.io',
   'ClusterRoleBinding.rbac.authorization.k8s.io',
@@ -14,7 +14,7 @@ export const CLUSTER_WIDE_SERVING_KINDS: readonly string[] = [
   'APIService.apiregistration.k8s.io',
 ];
 
-/** Rules whose references lead from something that serves to what it serves: it comes along with that. */
+/** Rules whose references lead from a serving object to the object that it serves, with which it is captured. */
 const SERVING_RULES: ReadonlySet<string> = new Set([
   'scale-target',
   'keda-scale-target',
@@ -31,21 +31,21 @@ const SERVING_RULES: ReadonlySet<string> = new Set([
 
 export const servesByRule = (rule: string): boolean => SERVING_RULES.has(rule);
 
-/** The kinds that the serving rules are about. */
+/** The kinds that the serving rules apply to. */
 export const RULED_KINDS: ReadonlySet<string> = new Set(
   inferenceRules.flatMap(({ name, kinds }) => (servesByRule(name) && kinds !== 'all' ? kinds : [])),
 );
 
-/** Those that serve what is called from another namespace: without them a Service is a name that nobody answers. */
+/** Kinds that back a Service that is called from another namespace. Without them, the Service has no backends. */
 export const ANSWERING_KINDS: ReadonlySet<string> = new Set([
-  // Pods and ReplicaSets are many, and nearly all of them are made by one of the others.
+  // Pods and ReplicaSets are numerous, and nearly all of them are created by one of the other kinds.
   ...WORKLOAD_KINDS.filter((kind) => kind !== 'Pod' && kind !== 'ReplicaSet.apps'),
   'EndpointSlice.discovery.k8s.io',
   'RoleBinding.rbac.authorization.k8s.io',
   'ReferenceGrant.gateway.networking.k8s.io',
 ]);
 
-/** All that serve in their own namespace: listed also when the selection is of other kinds. */
+/** All namespaced serving kinds. They are listed even if the selection includes only other kinds. */
 export const NAMESPACED_SERVING_KINDS: ReadonlySet<string> = new Set([
   ...ANSWERING_KINDS,
   ...RULED_KINDS,

@@ -1,9 +1,11 @@
 /**
- * This file finds what serves known objects without their referring to it, so that no
- * reference leads there: Services, autoscalers, budgets and policies of known workloads, what
- * routes to known Services, bindings that give rights, roles that are added to theirs,
- * webhooks and aggregated APIs that they answer for, slices and workloads behind Services that
- * they call. The capture lists candidates (serving-kinds.ts) and asks.
+ * Finds objects that serve the known objects but cannot be reached by following references from them:
+ * - Services, autoscalers, PodDisruptionBudgets and policies for known workloads
+ * - routes to known Services, and the EndpointSlices and workloads behind those Services
+ * - bindings that grant permissions to known objects, and roles aggregated into known roles
+ * - webhooks and aggregated APIs that known objects back
+ *
+ * A capture lists the candidates (serving-kinds.ts) and passes them in.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
@@ -21,21 +23,22 @@ import { isSuppliedByCluster } from './supplied.ts';
 import type { Certainty } from './types.ts';
 import { aggregatedVersionOf, granteesOf, indexed, type World } from './world.ts';
 
-/** This is a candidate that belongs to the known objects, and the one of them that it serves. */
+/** A candidate that belongs with the known objects, and the known object that it serves. */
 export interface Served {
   readonly object: KubeObject;
-  /** This is the refKey of a known object. */
+  /** The refKey of the known object. */
   readonly by: string;
   readonly rule: string;
-  /** It is a field of the candidate. */
+  /** The candidate's field that links the two. */
   readonly field: string;
   readonly certainty: Certainty;
 }
 
 /**
- * @param candidates objects of the kinds that serve, and whatever is in the selected namespaces; may include known ones
- * @param lookup as for other questions about the same objects, so that they are indexed once
- * @returns those that serve, in the order of the candidates; never a known one
+ * @param candidates objects of the serving kinds and everything in the selected namespaces; may include known
+ *   objects
+ * @param lookup the same lookup as in other calls for these objects, so that the cached index is reused
+ * @returns the serving objects that are not yet known, in the order of the candidates
  */
 export function servingOf(
   known: readonly KubeObject[],
@@ -53,18 +56,18 @@ export function servingOf(
 }
 
 interface KnownIndex {
-  readonly world: World;
+  readonly inventory: World;
   readonly keys: ReadonlySet<string>;
-  /** Known objects are here by the account that they are, or run as, in the notation of `granteesOf`. */
+  /** Known objects by the ServiceAccount that they are or run as, in the notation of `granteesOf`. */
   readonly accounts: ReadonlyMap<string, string>;
   readonly aggregating: readonly KubeObject[];
-  /** There is a known object for each apiVersion. */
+  /** One known object for each apiVersion. */
   readonly versions: ReadonlyMap<string, string>;
-  /** Known Services are here by `namespace/label=value`, one label of their selectors each. */
+  /** Known Services by `namespace/label=value`, using one label from each selector. */
   readonly services: ReadonlyMap<string, readonly KubeObject[]>;
-  /** There is a known object for each kind and namespace: `Secret/shop`. */
+  /** One known object for each kind and namespace, such as `Secret/shop`. */
   readonly places: ReadonlyMap<string, string>;
-  /** Known StatefulSets are here by the names of their claims without the ordinal: `shop/data-db`. */
+  /** Known StatefulSets by the names of their PVCs without the ordinal, such as `shop/data-db`. */
   readonly claimants: ReadonlyMap<string, KubeObject>;
 }
 
@@ -76,17 +79,17 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
     const key = objectKey(object);
     for (const account of accountsOf(object)) if (!accounts.has(account)) accounts.set(account, key);
     if (!versions.has(object.apiVersion)) versions.set(object.apiVersion, key);
-    const place = `${kindOf(object)}/${object.metadata.namespace}`;
-    if (!places.has(place)) places.set(place, key);
+    const kindInNamespace = `${kindOf(object)}/${object.metadata.namespace}`;
+    if (!places.has(kindInNamespace)) places.set(kindInNamespace, key);
   }
   return {
-    world: indexed(known, lookup),
+    inventory: indexed(known, lookup),
     places,
     claimants: new Map(known.flatMap((set) => claimPrefixes(set).map((prefix) => [prefix, set]))),
     keys: new Set(known.map((object) => objectKey(object))),
     accounts,
     versions,
-    services: grouped(known.filter(hasSelector), selectorPlace),
+    services: grouped(known.filter(hasSelector), selectorKey),
     aggregating: known.filter((object) => aggregationSelectors(object).length > 0),
   };
 }
@@ -95,12 +98,12 @@ type Reason = Omit<Served, 'object'>;
 
 function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefined {
   const kind = kindOf(object);
-  if (WEBHOOK_KINDS.includes(kind)) return answeredByKnown(object, index);
+  if (WEBHOOK_KINDS.includes(kind)) return backedByKnown(object, index);
   switch (kind) {
     case 'ClusterRole.rbac.authorization.k8s.io':
       return partOfRole(object, index);
     case 'APIService.apiregistration.k8s.io':
-      return servingVersion(object, index) ?? answeredByKnown(object, index);
+      return servingVersion(object, index) ?? backedByKnown(object, index);
     case 'EndpointSlice.discovery.k8s.io':
       return servedBy(index, sliceOwner(object), 'service-endpoints', 'metadata.labels');
     case 'Service':
@@ -114,64 +117,64 @@ function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefine
         'spec.podSelector',
       );
     case 'PersistentVolumeClaim':
-      return adoptable(object, index);
+      return adoptablePvc(object, index);
     case 'ReferenceGrant.gateway.networking.k8s.io':
-      return permitting(object, index);
+      return grantForKnownReference(object, index);
     default:
       return RULED_KINDS.has(kind)
         ? byRule(object, index)
-        : (granting(object, index) ?? answering(object, index));
+        : (bindingOfKnownAccount(object, index) ?? backendOfKnownService(object, index));
   }
 }
 
-/** Finds what refers to a known object in a field that means just that. */
-function byRule(object: KubeObject, { world }: KnownIndex): Reason | undefined {
-  const answer = answersOf(object, world, true).find(
-    ({ rule, key }) => servesByRule(rule.name) && world.objects.has(key),
+/** Matches an object that refers to a known object through one of the serving rules. */
+function byRule(object: KubeObject, { inventory }: KnownIndex): Reason | undefined {
+  const match = answersOf(object, inventory, true).find(
+    ({ rule, key }) => servesByRule(rule.name) && inventory.objects.has(key),
   );
-  if (answer === undefined) return undefined;
-  const { rule, key, found } = answer;
+  if (match === undefined) return undefined;
+  const { rule, key, found } = match;
   return { by: key, rule: rule.name, field: found.field, certainty: rule.certainty };
 }
 
 const POD_SELECTOR = ['spec', 'podSelector'] as const;
 
-/** A Service without a selector selects nothing; a NetworkPolicy whose selector is empty, every pod. */
+/** A Service with an empty selector selects nothing, unlike a NetworkPolicy, which then selects every pod. */
 function serviceSelector(service: KubeObject): LabelSelector | undefined {
   return hasSelector(service) ? { matchLabels: labelsAt(service, 'spec', 'selector') } : undefined;
 }
 
 function selecting(
   { metadata }: KubeObject,
-  { world }: KnownIndex,
+  { inventory }: KnownIndex,
   rule: string,
   selector: LabelSelector | undefined,
   field: string,
 ): Reason | undefined {
   if (selector === undefined || metadata.namespace === undefined) return undefined;
-  const [by] = world.workloadsMatching(metadata.namespace, selector);
+  const [by] = inventory.workloadsMatching(metadata.namespace, selector);
   return by === undefined ? undefined : { by, rule, field, certainty: 'certain' };
 }
 
-/** Finds a claim that a known StatefulSet adopts, however many it has. */
-function adoptable(claim: KubeObject, { claimants }: KnownIndex): Reason | undefined {
-  const { place, ordinal } = claimPlace(claim);
-  const set = claimants.get(place);
+/** Matches a PVC that a known StatefulSet adopts, however many replicas it has. */
+function adoptablePvc(pvc: KubeObject, { claimants }: KnownIndex): Reason | undefined {
+  const { place: kindInNamespace, ordinal } = claimPlace(pvc);
+  const set = claimants.get(kindInNamespace);
   if (set === undefined || !hasOrdinal(set, ordinal)) return undefined;
   return { by: objectKey(set), rule: 'claim-of-template', field: 'metadata.name', certainty: 'certain' };
 }
 
 /**
- * Finds what allows known objects of another namespace to refer to a known one: without it
- * their reference does not count.
+ * Matches a ReferenceGrant that allows known objects in another namespace to refer to a known object. Without it,
+ * their reference is invalid.
  */
-function permitting(grant: KubeObject, { places, keys }: KnownIndex): Reason | undefined {
+function grantForKnownReference(grant: KubeObject, { places, keys }: KnownIndex): Reason | undefined {
   const kindIn = (value: unknown) => kindName(textAt(value, 'group') ?? '', textAt(value, 'kind') ?? '');
   const isFrom = (from: unknown) => places.has(`${kindIn(from)}/${textAt(from, 'namespace')}`);
   if (!arrayAt(grant, 'spec', 'from').some(isFrom)) return undefined;
   const targets = arrayAt(grant, 'spec', 'to').map((to) => {
-    const [place, name] = [`${kindIn(to)}/${grant.metadata.namespace}`, textAt(to, 'name')];
-    return name === undefined ? places.get(place) : `${place}/${name}`;
+    const [kindInNamespace, name] = [`${kindIn(to)}/${grant.metadata.namespace}`, textAt(to, 'name')];
+    return name === undefined ? places.get(kindInNamespace) : `${kindInNamespace}/${name}`;
   });
   const by = targets.find((key) => key !== undefined && keys.has(key));
   return by === undefined
@@ -189,7 +192,7 @@ function servedBy(
   return { by, rule, field, certainty: 'certain' };
 }
 
-function granting(binding: KubeObject, { accounts }: KnownIndex): Reason | undefined {
+function bindingOfKnownAccount(binding: KubeObject, { accounts }: KnownIndex): Reason | undefined {
   const by = granteesOf(binding)
     .map((grantee) => accounts.get(grantee))
     .find((key) => key !== undefined);
@@ -199,10 +202,10 @@ function granting(binding: KubeObject, { accounts }: KnownIndex): Reason | undef
 }
 
 /**
- * Counts a configuration only when what is known answers all its webhooks: one that is not
- * answered would make the recovery cluster refuse what it reviews.
+ * Matches a configuration only if known Services back all its webhooks. A webhook without a backend would make the
+ * recovery cluster reject the requests that it reviews.
  */
-function answeredByKnown(object: KubeObject, index: KnownIndex): Reason | undefined {
+function backedByKnown(object: KubeObject, index: KnownIndex): Reason | undefined {
   const backends = backendsOf(object);
   const expected =
     kindOf(object) === 'APIService.apiregistration.k8s.io' ? 1 : arrayAt(object, 'webhooks').length;
@@ -221,8 +224,8 @@ function servingVersion(object: KubeObject, { versions }: KnownIndex): Reason | 
 }
 
 function partOfRole(role: KubeObject, { aggregating }: KnownIndex): Reason | undefined {
-  const whole = aggregating.find((one) =>
-    aggregationSelectors(one).some((selector) => matches(selector, role.metadata.labels ?? {})),
+  const whole = aggregating.find((candidate) =>
+    aggregationSelectors(candidate).some((selector) => matches(selector, role.metadata.labels ?? {})),
   );
   if (whole === undefined) return undefined;
   return {
@@ -233,13 +236,15 @@ function partOfRole(role: KubeObject, { aggregating }: KnownIndex): Reason | und
   };
 }
 
-/** A Service that is called and that nothing answers is of no use: its workloads come with it. */
-function answering(object: KubeObject, { services }: KnownIndex): Reason | undefined {
+/** Matches a workload behind a known Service, because a Service is useless without its backends. */
+function backendOfKnownService(object: KubeObject, { services }: KnownIndex): Reason | undefined {
   const service = podTemplatesOf(object)
     .flatMap(({ labels }) =>
       Object.entries(labels).flatMap(([label, value]) => {
-        const near = services.get(placeOf(object, label, value)) ?? [];
-        return near.filter((one) => matches({ matchLabels: labelsAt(one, 'spec', 'selector') }, labels));
+        const candidateServices = services.get(labelKey(object, label, value)) ?? [];
+        return candidateServices.filter((candidate) =>
+          matches({ matchLabels: labelsAt(candidate, 'spec', 'selector') }, labels),
+        );
       }),
     )
     .at(0);
@@ -252,19 +257,19 @@ function answering(object: KubeObject, { services }: KnownIndex): Reason | undef
   };
 }
 
-/** Tells whether it is a Service that says itself which pods answer for it. */
+/** Whether an object is a Service with a pod selector. */
 export const hasSelector = (object: KubeObject): boolean =>
   kindOf(object) === 'Service' && Object.keys(labelsAt(object, 'spec', 'selector')).length > 0;
 
-function selectorPlace(service: KubeObject): string {
+function selectorKey(service: KubeObject): string {
   const [[label, value] = ['', '']] = Object.entries(labelsAt(service, 'spec', 'selector'));
-  return placeOf(service, label, value);
+  return labelKey(service, label, value);
 }
 
-const placeOf = ({ metadata }: KubeObject, label: string, value: string): string =>
+const labelKey = ({ metadata }: KubeObject, label: string, value: string): string =>
   `${metadata.namespace}/${label}=${value}`;
 
-/** Returns the accounts that an object is, or runs as, in the notation of {@link granteesOf}. */
+/** Returns the ServiceAccounts that an object is or runs as, in the notation of {@link granteesOf}. */
 function accountsOf(object: KubeObject): readonly string[] {
   const { name, namespace } = object.metadata;
   const running = podTemplatesOf(object).map((template) => `${namespace}/${serviceAccountOf(template)}`);

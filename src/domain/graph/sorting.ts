@@ -1,12 +1,12 @@
-/** Total orders. Every result of the graph is sorted by one of them, so that it never depends on the order of the input. */
+/** Total orders. Every graph result is sorted with one of them, so that it never depends on the input order. */
 
-/** By code units: the same on every machine, unlike `localeCompare`. */
+/** Compares by code units, which gives the same order on every machine, unlike `localeCompare`. */
 export function compareText(a: string, b: string): number {
   if (a === b) return 0;
   return a < b ? -1 : 1;
 }
 
-/** What tells edges apart. Not the whole type: texts are also sorted where there is no graph, as in a browser. */
+/** The fields that identify an edge. The full type is not imported, because browser code uses this module too. */
 interface EdgeKey {
   readonly from: string;
   readonly to: string;

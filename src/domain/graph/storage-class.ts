@@ -1,10 +1,10 @@
 /**
- * Which StorageClass a claim, or a template of one, asks for. Read in one place,
- * because an annotation of old, which many charts still write, goes before the field.
+ * Reads the StorageClass that a PVC or PVC template requests. The logic is shared because a legacy annotation,
+ * which many charts still set, takes precedence over the field.
  */
 import { fieldsAt, textAt } from '../../api/fields.ts';
 
-/** A class by name, `''` for none at all, and where that is written, within the claim. */
+/** The name of the class (`''` for no class) and the field of the PVC that specifies it. */
 export interface AskedClass {
   readonly name: string;
   readonly field: string;
@@ -12,11 +12,11 @@ export interface AskedClass {
 
 const ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
-/** @returns undefined for a claim that leaves it to the cluster, which then gives it its default class */
-export function storageClassOf(claim: unknown): AskedClass | undefined {
-  const annotated = fieldsAt(claim, 'metadata', 'annotations')?.[ANNOTATION];
+/** @returns undefined if the PVC specifies no class, in which case the cluster assigns its default */
+export function storageClassOf(pvc: unknown): AskedClass | undefined {
+  const annotated = fieldsAt(pvc, 'metadata', 'annotations')?.[ANNOTATION];
   if (typeof annotated === 'string')
     return { name: annotated, field: `metadata.annotations["${ANNOTATION}"]` };
-  const name = textAt(claim, 'spec', 'storageClassName');
+  const name = textAt(pvc, 'spec', 'storageClassName');
   return name === undefined ? undefined : { name, field: 'spec.storageClassName' };
 }

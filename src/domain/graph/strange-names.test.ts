@@ -17,41 +17,46 @@ const kinds = [
 ];
 const source = {
   kinds,
-  lookup: (group: string, kind: string) => kinds.find((one) => one.group === group && one.kind === kind),
+  lookup: (group: string, kind: string) =>
+    kinds.find((candidate) => candidate.group === group && candidate.kind === kind),
   keys: ['Secret/attic/diary', 'ConfigMap/attic/boxes'],
   isListed: (kind: { group: string; kind: string }) => kindName(kind.group, kind.kind) !== 'ConfigMap',
 };
 
 it.each<[string, Partial<Resources>, readonly RegExp[]]>([
   [
-    'what is there',
+    'names that exist',
     { excludeKinds: ['secrets', 'cert'], exclude: ['secret/attic/diary', 'secrets/diary'] },
     [],
   ],
   [
-    'a kind with a typing error',
+    'a misspelt kind',
     { excludeKinds: ['secrts'] },
-    [/excludeKinds has secrts, .* no such kind: did you mean Secret\?/],
+    [/excludeKinds lists secrts, .* no such kind: did you mean Secret\?/],
   ],
-  ['a kind like no other', { includeKinds: ['Gizmo'] }, [/includeKinds has Gizmo, .* kubectl api-resources/]],
   [
-    'an object of no kind',
+    'a kind with no similar name',
+    { includeKinds: ['Gizmo'] },
+    [/includeKinds lists Gizmo, .* kubectl api-resources/],
+  ],
+  [
+    'an object of an unknown kind',
     { exclude: ['secretz/attic/diary'] },
-    [/exclude has secretz\/attic\/diary, .* did you mean Secret\?/],
+    [/exclude lists secretz\/attic\/diary, .* did you mean Secret\?/],
   ],
   [
-    'an object with a typing error',
+    'a misspelt object name',
     { exclude: ['Secret/attic/dairy'] },
     [/no such object: did you mean Secret\/attic\/diary\?/],
   ],
   ['an object that is gone', { exclude: ['Secret/attic/old-letters'] }, [/has no such object$/]],
   [
-    'nothing of what is not looked at',
+    'objects that are not listed, which yield no warning',
     { exclude: ['Secret/cellar/wine', 'ClusterRole/reader', 'ConfigMap/attic/other'] },
     [],
   ],
-])('tells of %s', (_, resources, said) => {
-  const sentences = strangeNames({ namespaces: ['attic'], ...resources }, source);
+])('checks %s', (_, resources, patterns) => {
+  const warnings = strangeNames({ namespaces: ['attic'], ...resources }, source);
 
-  expect(sentences).toEqual(said.map((pattern) => expect.stringMatching(pattern)));
+  expect(warnings).toEqual(patterns.map((pattern) => expect.stringMatching(pattern)));
 });

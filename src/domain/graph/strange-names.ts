@@ -1,7 +1,6 @@
 /**
- * Finds what a selection names and the source does not have: a typing error in
- * an exclusion copies the very Secret that was to stay. Said with the nearest
- * name that there is.
+ * Warns about kinds and objects in a selection that do not exist in the source, and suggests a similar name. A
+ * typo in an exclusion would otherwise silently copy the Secret that it was meant to exclude.
  */
 import { type ObjectRef, parseRefKey, refKey } from '../../api/object.ts';
 import { namedObject } from './exclusion.ts';
@@ -9,7 +8,7 @@ import { callingsOf, type Kind, namingKinds } from './kind-names.ts';
 import { type KindLookup, kindName } from './kinds.ts';
 import { type Resources } from './select.ts';
 
-/** What the source has, as far as the selection looks at it. */
+/** The part of the source cluster that the selection covers. */
 export interface SelectedSource {
   readonly kinds: readonly (Kind & { readonly namespaced: boolean })[];
   readonly lookup: KindLookup;
@@ -19,19 +18,19 @@ export interface SelectedSource {
   readonly isListed: (kind: Kind) => boolean;
 }
 
-/** A sentence for each name in `resources` that means nothing there. */
+/** Returns one warning for each name in `resources` that matches nothing in the source. */
 export function strangeNames(resources: Resources, source: SelectedSource): readonly string[] {
   const { includeKinds = [], excludeKinds = [], exclude = [] } = resources;
   const refs = exclude.length === 0 ? [] : [...source.keys].flatMap((key) => parseRefKey(key) ?? []);
   return [
-    ...includeKinds.flatMap((text) => strangeKind(text, text, 'includeKinds', source)),
-    ...excludeKinds.flatMap((text) => strangeKind(text, text, 'excludeKinds', source)),
-    ...exclude.flatMap((text) => strangeObject(text, refs, resources.namespaces, source)),
+    ...includeKinds.flatMap((text) => unknownKindWarning(text, text, 'includeKinds', source)),
+    ...excludeKinds.flatMap((text) => unknownKindWarning(text, text, 'excludeKinds', source)),
+    ...exclude.flatMap((text) => unknownObjectWarning(text, refs, resources.namespaces, source)),
   ];
 }
 
 /** @param text the whole entry, which begins with `kind` */
-function strangeKind(
+function unknownKindWarning(
   kind: string,
   text: string,
   field: string,
@@ -39,36 +38,40 @@ function strangeKind(
 ): readonly string[] {
   if (kinds.some(namingKinds([kind], lookup))) return [];
   const [wanted = ''] = kind.toLowerCase().split('.');
-  const near = kinds.find((one) => [...callingsOf(one, lookup)].some((name) => isAlike(name, wanted)));
+  const similar = kinds.find((candidate) =>
+    [...callingsOf(candidate, lookup)].some((name) => isSimilar(name, wanted)),
+  );
   const hint =
-    near === undefined
-      ? 'kubectl api-resources lists them'
-      : `did you mean ${kindName(near.group, near.kind)}?`;
-  return [`spec.resources.${field} has ${text}, and the source serves no such kind: ${hint}`];
+    similar === undefined
+      ? 'run kubectl api-resources to list the available kinds'
+      : `did you mean ${kindName(similar.group, similar.kind)}?`;
+  return [`spec.resources.${field} lists ${text}, but the source cluster has no such kind: ${hint}`];
 }
 
-function strangeObject(
+function unknownObjectWarning(
   text: string,
   refs: readonly ObjectRef[],
   namespaces: readonly string[],
   source: SelectedSource,
 ): readonly string[] {
-  const [kind = '', ...place] = text.split('/');
-  const isOfKind = namingKinds([kind], source.lookup);
-  const meant = source.kinds.filter(isOfKind);
-  if (meant.length === 0) return strangeKind(kind, text, 'exclude', source);
+  const [kind = '', ...segments] = text.split('/');
+  const matchesKind = namingKinds([kind], source.lookup);
+  const matchingKinds = source.kinds.filter(matchesKind);
+  if (matchingKinds.length === 0) return unknownKindWarning(kind, text, 'exclude', source);
   const named = namedObject(text, source.lookup);
-  const isSeen = meant.every((one) => one.namespaced && source.isListed(one));
-  // What lies elsewhere is read only when something refers to it.
-  const isElsewhere = place.length === 2 && !namespaces.includes(place[0] ?? '');
-  if (!isSeen || isElsewhere || refs.some((ref) => named?.isMeant(ref) ?? false)) return [];
-  const near = refs.find((ref) => isOfKind(ref) && isAlike(ref.name, named?.name ?? ''));
-  const hint = near === undefined ? '' : `: did you mean ${refKey(near)}?`;
-  return [`spec.resources.exclude has ${text}, and the source has no such object${hint}`];
+  const isFullyListed = matchingKinds.every(
+    (candidate) => candidate.namespaced && source.isListed(candidate),
+  );
+  // Objects in other namespaces are only read when something refers to them, so they cannot be checked.
+  const isElsewhere = segments.length === 2 && !namespaces.includes(segments[0] ?? '');
+  if (!isFullyListed || isElsewhere || refs.some((ref) => named?.matches(ref) ?? false)) return [];
+  const similar = refs.find((ref) => matchesKind(ref) && isSimilar(ref.name, named?.name ?? ''));
+  const hint = similar === undefined ? '' : `: did you mean ${refKey(similar)}?`;
+  return [`spec.resources.exclude lists ${text}, but the source cluster has no such object${hint}`];
 }
 
 /** Whether two names differ in one place only, by at most two characters. */
-function isAlike(a: string, b: string): boolean {
+function isSimilar(a: string, b: string): boolean {
   const shortest = Math.min(a.length, b.length);
   let start = 0;
   while (start < shortest && a[start] === b[start]) start += 1;

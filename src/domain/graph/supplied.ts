@@ -1,4 +1,4 @@
-/** What every cluster brings with it under a name that is always the same, so that no copy is needed, nor right. */
+/** Recognises the objects that every cluster provides under a fixed name. They must not be copied. */
 import type { ObjectRef } from '../../api/object.ts';
 import { kindOfRef } from './kinds.ts';
 
@@ -9,7 +9,7 @@ const SUPPLIED: Readonly<Record<string, RegExp>> = {
   'PriorityClass.scheduling.k8s.io': /^system-/,
   Namespace: /^(default|kube-system|kube-public|kube-node-lease)$/,
   ConfigMap: /^kube-root-ca\.crt$/,
-  // Owners of static Pods' mirrors and the like.
+  // Nodes own objects such as the mirrors of static Pods.
   Node: /.*/,
 };
 

@@ -12,25 +12,25 @@ const options: SupportOptions = {
 };
 const nothing: ReadonlySet<string> = new Set();
 const keysOf = (objects: readonly KubeObject[]) => objects.map((object) => objectKey(object)).toSorted();
-const sought = (known: readonly KubeObject[], asked = nothing, changed: Partial<SupportOptions> = {}) =>
-  nextReferences(known, asked, { ...options, ...changed }).map(({ to }) => refKey(to));
+const lookedUp = (known: readonly KubeObject[], requested = nothing, changed: Partial<SupportOptions> = {}) =>
+  nextReferences(known, requested, { ...options, ...changed }).map(({ to }) => refKey(to));
 
 const certificateOf = (at: string, secretName: string) =>
   anObject('Certificate', `shop/${at}`, { apiVersion: 'cert-manager.io/v1', spec: { secretName } });
 const isSecret = ({ kind }: { readonly kind: string }) => kind === 'Secret';
 
-/** What the capture does: look, add what is there and what serves it, ask again. */
-function close(start: readonly KubeObject[], all: readonly KubeObject[]): readonly KubeObject[] {
+/** Simulates a capture: fetches the referenced and serving objects, and repeats until there are no more. */
+function discover(start: readonly KubeObject[], all: readonly KubeObject[]): readonly KubeObject[] {
   const known = new Map(start.map((object) => [objectKey(object), object]));
   const byKey = new Map(all.map((object) => [objectKey(object), object]));
-  const asked = new Set<string>();
+  const requested = new Set<string>();
   for (;;) {
     const objects = [...known.values()];
-    const next = nextReferences(objects, asked, options).map(({ to }) => refKey(to));
+    const next = nextReferences(objects, requested, options).map(({ to }) => refKey(to));
     const served = servingOf(objects, all, options.excluded).map(({ object }) => objectKey(object));
     if (next.length + served.length === 0) return objects;
     for (const key of [...next, ...served]) {
-      asked.add(key);
+      requested.add(key);
       const found = byKey.get(key);
       if (found !== undefined) known.set(key, found);
     }
@@ -56,8 +56,8 @@ const source = [
 ];
 
 describe('nextReferences', () => {
-  it('finds the whole support of one object, step by step', () => {
-    const closed = close([web], source);
+  it('finds all transitive dependencies of an object', () => {
+    const closed = discover([web], source);
 
     expect(keysOf(closed)).toEqual([
       'Deployment.apps/shop/web',
@@ -69,34 +69,34 @@ describe('nextReferences', () => {
     ]);
   });
 
-  it('names each object once, and none that was asked for, left out or excluded', () => {
+  it('returns each object once, and none that was already requested, omitted or excluded', () => {
     const twice = [web, { ...web, metadata: { ...web.metadata, name: 'web2' } }];
 
-    expect(sought(twice)).toEqual([
+    expect(lookedUp(twice)).toEqual([
       'ConfigMap/shop/gone',
       'Namespace/shop',
       'PriorityClass.scheduling.k8s.io/important',
       'Secret/shop/pw',
       'ServiceAccount/shop/web',
     ]);
-    const asked = new Set(['ConfigMap/shop/gone', 'Namespace/shop', 'ServiceAccount/shop/web']);
-    expect(sought(twice, asked, { excluded: isSecret })).toEqual([
+    const requested = new Set(['ConfigMap/shop/gone', 'Namespace/shop', 'ServiceAccount/shop/web']);
+    expect(lookedUp(twice, requested, { excluded: isSecret })).toEqual([
       'PriorityClass.scheduling.k8s.io/important',
     ]);
   });
 
   it.each<{ what: string; object: KubeObject }>([
     {
-      what: 'roles of Kubernetes',
+      what: 'built-in roles',
       object: anObject('ClusterRoleBinding', 'b', { roleRef: { kind: 'ClusterRole', name: 'view' } }),
     },
     {
-      what: 'roles of its parts',
+      what: 'roles of system components',
       object: anObject('ClusterRoleBinding', 'b', { roleRef: { kind: 'ClusterRole', name: 'system:node' } }),
     },
-    { what: 'namespaces of every cluster', object: anObject('ConfigMap', 'default/c') },
+    { what: 'built-in namespaces', object: anObject('ConfigMap', 'default/c') },
     {
-      what: 'priorities of the system',
+      what: 'system priority classes',
       object: aWorkload('DaemonSet', 'default/agent', {
         priorityClassName: 'system-node-critical',
         serviceAccountName: '',
@@ -109,10 +109,10 @@ describe('nextReferences', () => {
       }),
     },
   ])('does not follow $what', ({ object }) => {
-    expect(sought([object], new Set(['ServiceAccount/default/default']))).toEqual([]);
+    expect(lookedUp([object], new Set(['ServiceAccount/default/default']))).toEqual([]);
   });
 
-  it('follows a Service that is called by name only into protected namespaces, and tells of the others', () => {
+  it('follows a Service that is called by name only into protected namespaces, and reports the others', () => {
     const caller = aWorkload('Deployment', 'shop/web', {
       containers: [
         {
@@ -124,16 +124,16 @@ describe('nextReferences', () => {
       ],
     });
 
-    expect(sought([caller])).toContain('Service/shop/db');
-    expect(sought([caller])).not.toContain('Service/monitoring/prometheus');
+    expect(lookedUp([caller])).toContain('Service/shop/db');
+    expect(lookedUp([caller])).not.toContain('Service/monitoring/prometheus');
     const beyond = beyondReach([caller], nothing, options).map(({ to }) => refKey(to));
     expect(beyond).toEqual(['Service/monitoring/prometheus']);
-    expect(sought([caller, anObject('ConfigMap', 'monitoring/c')])).toContain(
+    expect(lookedUp([caller, anObject('ConfigMap', 'monitoring/c')])).toContain(
       'Service/monitoring/prometheus',
     );
   });
 
-  it('asks for something that one can do without and another cannot as what is needed', () => {
+  it('treats a target as required if any referrer requires it', () => {
     const optional = aWorkload('Deployment', 'shop/a', {
       containers: [{ envFrom: [{ secretRef: { name: 'pw', optional: true } }] }],
     });
@@ -146,17 +146,17 @@ describe('nextReferences', () => {
     expect(found.map((reference) => reference.optional)).toEqual([false]);
   });
 
-  it('looks for what one of the objects makes, and does not miss it', () => {
+  it('looks up an object that an operator produces, but as optional', () => {
     const certificate = certificateOf('tls', 'tls');
     const secured = aWorkload('Deployment', 'shop/web', {
       volumes: [{ name: 'c', secret: { secretName: 'tls' } }],
     });
     const secret = anObject('Secret', 'shop/tls', { metadata: controlledBy(certificate) });
 
-    expect(keysOf(close([secured, certificate], [secret]))).toContain('Secret/shop/tls');
-    expect(keysOf(close([certificate], [secret]))).toContain('Secret/shop/tls');
-    const looked = nextReferences([secured, certificate], nothing, options);
-    expect(looked.filter(({ to }) => isSecret(to)).map(({ optional }) => optional)).toEqual([true]);
+    expect(keysOf(discover([secured, certificate], [secret]))).toContain('Secret/shop/tls');
+    expect(keysOf(discover([certificate], [secret]))).toContain('Secret/shop/tls');
+    const next = nextReferences([secured, certificate], nothing, options);
+    expect(next.filter(({ to }) => isSecret(to)).map(({ optional }) => optional)).toEqual([true]);
   });
 
   it('follows a grantee in a protected namespace', () => {
@@ -164,20 +164,20 @@ describe('nextReferences', () => {
       subjects: [{ kind: 'ServiceAccount', name: 'web' }],
     });
 
-    expect(sought([binding])).toContain('ServiceAccount/shop/web');
+    expect(lookedUp([binding])).toContain('ServiceAccount/shop/web');
   });
 
-  it('names the definition of a custom kind by the plural that the cluster serves', () => {
+  it('names the CRD of a custom kind by the plural that the cluster serves', () => {
     const promotion = anObject('Promotion', 'shop/spring', { apiVersion: 'shop.example/v1' });
 
-    expect(sought([promotion], nothing, { infer: false })).toEqual([
+    expect(lookedUp([promotion], nothing, { infer: false })).toEqual([
       'CustomResourceDefinition.apiextensions.k8s.io/promotions.shop.example',
       'Namespace/shop',
     ]);
   });
 });
 
-/** A source in which everything refers to, makes and serves everything else at random. */
+/** Generates a source whose objects refer to, produce and serve each other at random. */
 const name = fc.constantFrom('a', 'b');
 const RBAC = 'rbac.authorization.k8s.io/v1';
 const some = {
@@ -254,11 +254,11 @@ describe('closure', () => {
   it('is idempotent and monotone, and keeps what it starts from', () => {
     fc.assert(
       fc.property(someParts, ([all, small, more]) => {
-        const closed = close(small, all);
+        const closed = discover(small, all);
 
-        expect(keysOf(close(closed, all))).toEqual(keysOf(closed));
+        expect(keysOf(discover(closed, all))).toEqual(keysOf(closed));
         expect(keysOf(closed)).toEqual(expect.arrayContaining(keysOf(small)));
-        expect(keysOf(close([...small, ...more], all))).toEqual(expect.arrayContaining(keysOf(closed)));
+        expect(keysOf(discover([...small, ...more], all))).toEqual(expect.arrayContaining(keysOf(closed)));
       }),
       { numRuns: 400 },
     );
@@ -290,12 +290,12 @@ describe('bindings that serve', () => {
       found: true,
     },
     {
-      what: 'all accounts there are',
+      what: 'all accounts in the cluster',
       known: account,
       binding: granting('b', { kind: 'Group', name: 'system:serviceaccounts' }),
       found: false,
     },
-    { what: 'a person', known: account, binding: granting('b', { kind: 'User', name: 'web' }), found: false },
+    { what: 'a user', known: account, binding: granting('b', { kind: 'User', name: 'web' }), found: false },
     {
       what: 'an account of another namespace',
       known: account,
@@ -303,7 +303,7 @@ describe('bindings that serve', () => {
       found: false,
     },
     {
-      what: 'a known account, but it is of Kubernetes itself',
+      what: 'a known account, but is built into Kubernetes',
       known: account,
       binding: granting('system:b', toWeb),
       found: false,

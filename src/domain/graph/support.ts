@@ -1,8 +1,7 @@
 /**
- * Finds what supports the chosen objects without having been chosen: what they
- * refer to, what that refers to in turn, and what serves them without their
- * referring to it (serving.ts). Pure: it says what to look for next; the capture
- * looks, adds what it found and asks again, until nothing is left to look for.
+ * Discovers the unselected objects that the selected ones depend on, by following references transitively
+ * (serving.ts finds those that no reference leads to). Pure: it returns the references to look up next. The
+ * capture fetches them, adds the results and calls again, until no references are left.
  */
 import { type KubeObject, type ObjectRef, refKey } from '../../api/object.ts';
 import { stayingRules } from './infer/rules.ts';
@@ -17,38 +16,39 @@ import { indexed } from './world.ts';
 export interface SupportOptions {
   readonly infer: boolean;
   readonly lookup: KindLookup;
-  /** What the user wants left out even when it is referred to: `exclusion(resources)`. */
+  /** Matches the objects that the user excludes even if they are referenced: `exclusionMatcher(resources)`. */
   readonly excluded: (ref: ObjectRef) => boolean;
-  /** The user's rules: what they say is needed is looked for like what is inferred. */
+  /** The user's rules. Their dependencies are looked up like inferred ones. */
   readonly rules?: UserRules;
 }
 
 /**
- * What to look for next, one reference per object, sorted. Empty when `known`
- * is closed: everything it refers to is known, was asked for, or is not followed.
- * @param asked refKeys looked for before, found or not; begins with the keys that were left out
+ * Returns the references to look up next, one per object, sorted. The list is empty once every object that `known`
+ * refers to is known, was already requested, or is not followed.
+ * @param requested refKeys that were already requested, whether found or not; initially the keys of the omitted
+ *   objects
  */
 export function nextReferences(
   known: readonly KubeObject[],
-  asked: ReadonlySet<string>,
+  requested: ReadonlySet<string>,
   options: SupportOptions,
 ): readonly Reference[] {
   const namespaces = namespacesOf(known);
-  return oneEach(known, asked, options, (target) => isFollowed(target, namespaces));
+  return onePerTarget(known, requested, options, (target) => isFollowed(target, namespaces));
 }
 
 /**
- * What is referred to and not looked for, because it lies in namespaces that
- * are not protected and the reference is only likely, or may be to other
- * people's objects. One reference per object, sorted: for people, who can add the namespace.
+ * Returns the references that are not followed because their target is in an unprotected namespace, and the
+ * reference is only likely or may point to another application's objects. There is one per object, sorted. They
+ * are reported so that the user can add the namespace.
  */
 export function beyondReach(
   known: readonly KubeObject[],
-  asked: ReadonlySet<string>,
+  requested: ReadonlySet<string>,
   options: SupportOptions,
 ): readonly Reference[] {
   const namespaces = namespacesOf(known);
-  return oneEach(known, asked, options, (target) => {
+  return onePerTarget(known, requested, options, (target) => {
     return !isSuppliedByCluster(target.to) && !isFollowed(target, namespaces);
   });
 }
@@ -58,27 +58,27 @@ type Namespaces = ReadonlySet<string | undefined>;
 const namespacesOf = (known: readonly KubeObject[]): Namespaces =>
   new Set(known.map(({ metadata }) => metadata.namespace));
 
-function oneEach(
+function onePerTarget(
   known: readonly KubeObject[],
-  asked: ReadonlySet<string>,
+  requested: ReadonlySet<string>,
   { infer, lookup, excluded, rules = NO_RULES }: SupportOptions,
   wanted: (target: Target) => boolean,
 ): readonly Reference[] {
   const found = new Map<string, Reference>();
   const isWanted = (key: string, target: Target, optional: boolean): boolean => {
     const earlier = found.get(key);
-    // What one referrer cannot do without is not optional because another can.
+    // A target that one referrer requires stays required, even if it is optional for another.
     if (earlier !== undefined && (!earlier.optional || optional)) return false;
-    return !asked.has(key) && !excluded(target.to) && wanted(target);
+    return !requested.has(key) && !excluded(target.to) && wanted(target);
   };
   for (const missing of missingIn(indexed(known, lookup), infer)) {
-    const { key, rule, found: seen } = missing.answer;
-    const target = { to: seen.to, rule: rule.name };
+    const { key, rule, found: inferred } = missing.answer;
+    const target = { to: inferred.to, rule: rule.name };
     if (isWanted(key, target, isOptional(missing))) found.set(key, referenceOf(missing));
   }
-  // A rule that says by what they are what is needed can only find it among the known.
-  const naming = rules.needs.filter(({ needs }) => needs.by === 'object');
-  for (const reference of applyRules(naming, known).missing) {
+  // Rules with `needs.match` can only match known objects, so they never require a lookup.
+  const namingRules = rules.needs.filter(({ needs }) => needs.by === 'object');
+  for (const reference of applyRules(namingRules, known).missing) {
     const key = refKey(reference.to);
     if (isWanted(key, reference, reference.optional)) found.set(key, reference);
   }
@@ -88,9 +88,8 @@ function oneEach(
 type Target = Pick<Reference, 'to' | 'rule'>;
 
 /**
- * Not followed: what every cluster has by itself, and, for rules that may lead
- * to other people's objects, namespaces that are not protected. Following those
- * would drag their namespaces into the copy.
+ * Skips the objects that every cluster provides. For rules that may point to another application's objects, it
+ * also skips unprotected namespaces, which would otherwise be pulled into the recovery point.
  */
 function isFollowed({ to, rule }: Target, namespaces: Namespaces): boolean {
   return !isSuppliedByCluster(to) && (!stayingRules.has(rule) || namespaces.has(to.namespace));

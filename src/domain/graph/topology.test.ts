@@ -43,7 +43,7 @@ describe('components', () => {
 });
 
 describe('cycleIn', () => {
-  it('shows a shortest way round from the first node', () => {
+  it('returns a shortest cycle through the first node', () => {
     const needs = needsOf([
       ['b', 'c'],
       ['c', 'd'],
@@ -64,7 +64,7 @@ describe('cycleIn', () => {
 });
 
 describe('longestChain', () => {
-  it('goes from the first that starts to the last', () => {
+  it('runs from the first node to start to the last', () => {
     const needs = needsOf([
       ['web', 'api'],
       ['api', 'db'],
@@ -92,8 +92,8 @@ function reaches(from: string, to: string, needs: Needs, seen = new Set<string>(
   });
 }
 
-describe('laws of components', () => {
-  it('two nodes are together exactly when each needs the other in the end', () => {
+describe('properties of components', () => {
+  it('two nodes share a component exactly when each is reachable from the other', () => {
     fc.assert(
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);
@@ -115,7 +115,7 @@ describe('laws of components', () => {
     );
   });
 
-  it('every cycle shown follows the needs and closes', () => {
+  it('every reported cycle follows the edges and is closed', () => {
     fc.assert(
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);

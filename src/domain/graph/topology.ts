@@ -1,16 +1,15 @@
 /**
- * Graph algorithms on plain text nodes: order, cycles, longest chains. Linear
- * in nodes and edges, without recursion: a chain may be as long as the input.
+ * Graph algorithms on string nodes: topological order, cycles and longest chains. They run in linear time and
+ * without recursion, because a chain may be as long as the input.
  */
 
-/** What each node needs. Nodes without an entry need nothing. */
+/** The dependencies of each node. A node without an entry has none. */
 export type Needs = ReadonlyMap<string, readonly string[]>;
 
 /**
- * Strongly connected components, every component after those it needs
- * (Tarjan 1972, with an explicit stack). A component of one node that does not
- * need itself is no cycle. Nodes come as early as the given order and their
- * needs allow, so the result is as stable as the order of `nodes` and of each list.
+ * Returns the strongly connected components, each after its dependencies (Tarjan 1972, with an explicit stack). A
+ * single node without a self-edge is not a cycle. Nodes come as early as the input order and their dependencies
+ * allow, so the result is as stable as the order of `nodes` and of each dependency list.
  */
 export function components(nodes: readonly string[], needs: Needs): readonly (readonly string[])[] {
   const index = new Map<string, number>();
@@ -52,7 +51,7 @@ export function components(nodes: readonly string[], needs: Needs): readonly (re
 
 interface Visit {
   readonly node: string;
-  /** Position in the node's needs. */
+  /** The index of the next dependency to visit. */
   next: number;
 }
 
@@ -60,8 +59,8 @@ export const isCycle = (component: readonly string[], needs: Needs): boolean =>
   component.length > 1 || component.some((node) => needs.get(node)?.includes(node) ?? false);
 
 /**
- * A shortest cycle through the first node (by text) of a component that is a
- * cycle: short, because people have to read it. Starts and ends with that node.
+ * Returns a shortest cycle through the alphabetically first node of a cyclic component, starting and ending with
+ * that node. A short cycle is easier to read in a message.
  */
 export function cycleIn(component: readonly string[], needs: Needs): readonly string[] {
   const members = new Set(component);
@@ -70,9 +69,9 @@ export function cycleIn(component: readonly string[], needs: Needs): readonly st
 }
 
 /**
- * A shortest chain of at least one step from one node to another, each needing
- * the next; both ends included. Empty when there is none.
- * @param through nodes that the chain may use
+ * Returns a shortest dependency path of at least one step between two nodes, including both ends. The result is
+ * empty if there is no path.
+ * @param through the nodes that the path may use
  */
 export function pathBetween(
   start: string,
@@ -100,8 +99,8 @@ function pathTo(node: string, reachedFrom: ReadonlyMap<string, string>): readonl
 }
 
 /**
- * The chain of most nodes, first to last, each needed by the next.
- * @param order every node after those it needs; among equals the earlier wins
+ * Returns the chain with the most nodes, in which each node is a dependency of the next.
+ * @param order every node after its dependencies; the earlier node wins a tie
  */
 export function longestChain(order: readonly string[], needs: Needs): readonly string[] {
   const depth = new Map<string, number>();

@@ -1,36 +1,36 @@
 /**
- * These types are the words of the dependency graph. Objects refer to objects; people think in
- * units (a workload with what only it needs); replay follows unit edges.
+ * The types of the dependency graph. Objects refer to other objects. They are grouped into units (a workload and
+ * the objects that only it needs), and a restore follows the edges between units.
  */
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
 import type { CompiledReadiness } from './user-rules/compile.ts';
 
 /**
- * An edge is `certain` when the object says so in a field that means exactly that. It is
- * `likely` when it is concluded from what is usual (a host name in an environment variable):
- * then it gives way where it contradicts anything else: see cycles.ts.
+ * An edge is `certain` if it comes from a field that means exactly that. It is `likely` if it is inferred from a
+ * convention, such as a host name in an environment variable. A likely edge is dropped if it conflicts with other
+ * edges (see cycles.ts).
  */
 export type Certainty = 'certain' | 'likely';
 
-/** `from` needs `to`: `to` is applied, and ready, first. */
+/** `from` depends on `to`, so `to` is applied and ready first. */
 export interface ObjectEdge {
-  /** This is the refKey of the dependant. */
+  /** The refKey of the dependant. */
   readonly from: string;
-  /** This is the refKey of what it depends on. */
+  /** The refKey of the dependency. */
   readonly to: string;
-  /** The rule of this name inferred it, e.g. `env-from-secret`, or `explicit` for spec.dependencies.edges. */
+  /** The rule that inferred the edge, e.g. `env-from-secret`, or `explicit` for spec.dependencies.edges. */
   readonly rule: string;
-  /** This field says so, e.g. `spec.template.spec.containers[0].envFrom[1]`. */
+  /** The field that causes the edge, e.g. `spec.template.spec.containers[0].envFrom[1]`. */
   readonly field: string;
   readonly certainty: Certainty;
   /**
-   * This part of a longer text names `to`, e.g. `db:5432`; it is absent where the field holds
-   * nothing else. It is never a password.
+   * The part of a longer text that names `to`, e.g. `db:5432`. Absent if the field holds only the name. It never
+   * contains a password.
    */
   readonly matched?: string;
 }
 
-/** A reference leads to something that is not among the objects: closure finds it when the source has it. */
+/** A reference to an object that is not yet known. Dependency discovery fetches it if it exists in the source. */
 export interface Reference {
   readonly from: string;
   readonly to: ObjectRef;
@@ -38,45 +38,42 @@ export interface Reference {
   readonly field: string;
   readonly certainty: Certainty;
   readonly matched?: string;
-  /** The referrer says itself that it works without (e.g. `optional: true`). */
+  /** Whether the referrer works without the target (e.g. `optional: true`). */
   readonly optional: boolean;
 }
 
 export interface Unit {
-  /** This is the refKey of its main object: the workload, or the shared object itself. It is unique. */
+  /** The refKey of the unit's main object: the workload, or the shared object itself. It is unique. */
   readonly id: string;
-  /** The refKeys are in the order in which the objects are applied. */
+  /** The refKeys of the objects, in apply order. */
   readonly objects: readonly string[];
 }
 
 export interface UnitEdge {
-  /** This is the unit id of the dependant. */
+  /** The ID of the dependent unit. */
   readonly from: string;
-  /** This is the unit id of what must be ready first. */
+  /** The ID of the unit that must be ready first. */
   readonly to: string;
-  /** These object edges cause it. */
+  /** The object edges that cause this edge. */
   readonly because: readonly ObjectEdge[];
 }
 
 export interface Graph {
   readonly units: readonly Unit[];
   readonly edges: readonly UnitEdge[];
-  /** The unit ids follow the longest chain, from first to last. */
+  /** The unit IDs along the longest dependency chain, from first to last. */
   readonly longestPath: readonly string[];
 }
 
 /**
- * A cycle is a finding, not an exception: the path starts and ends with the same
- * unit id, each needs the next one, and `because[i]` says why `path[i]` does.
+ * A cycle is returned as a result, not thrown. Its path starts and ends with the same ID, each entry depends on
+ * the next, and `because[i]` explains the edge from `path[i]`.
  */
 export type GraphResult =
   | {
       readonly kind: 'graph';
       readonly graph: Graph;
-      /**
-       * The warnings say what gave way to what, each with what shows it, and name rules that
-       * did not do what their author meant.
-       */
+      /** Reports the edges that were dropped and why, and the user rules that had no effect or an unintended one. */
       readonly warnings: readonly string[];
     }
   | { readonly kind: 'cycle'; readonly path: readonly string[]; readonly because: readonly ObjectEdge[] }
@@ -84,17 +81,17 @@ export type GraphResult =
       readonly kind: 'unknown-edge';
       readonly key: string;
       readonly edge: { readonly before: string; readonly after: string };
-      /** `key`, being without a group, could mean these objects; they are absent when it means none. */
+      /** The objects that `key` could refer to because it has no group. Absent if it matches none. */
       readonly candidates?: readonly string[];
     }
-  /** Rules of the user cost too much: there is one sentence for each. */
+  /** Some user rules exceed their budget. There is one message for each. */
   | { readonly kind: 'refused-rules'; readonly messages: readonly string[] };
 
-/** This says why an object is part of a recovery point. */
+/** Why an object is included in a recovery point. */
 export type Inclusion =
-  /** The user's selection names it. */
+  /** The user selected it directly. */
   | { readonly kind: 'selected' }
-  /** Something included refers to it, or it serves something included: `by` says which, and the field that says so. */
+  /** The included object `by` refers to it or is served by it, through `field`. */
   | {
       readonly kind: 'supports';
       readonly by: string;
@@ -103,7 +100,7 @@ export type Inclusion =
       readonly certainty: Certainty;
     };
 
-/** This says why a live object of the selection is not part of a recovery point. */
+/** A live object in the selection that is omitted from the recovery point, and the reason. */
 export interface LeftOut {
   readonly key: string;
   readonly reason: LeftOutReason;
@@ -111,31 +108,31 @@ export interface LeftOut {
 
 export type LeftOutReason =
   | 'GeneratedByController' // recreated by its owner: Pods, ReplicaSets, ControllerRevisions, Jobs of CronJobs
-  | 'ClusterOwned' // of one cluster, which every other makes itself: kube-root-ca.crt, generated tokens, Endpoints of Pods, machines and disks
-  | 'Transient' // Events, Leases and other elections
-  | 'Completed' // what runs once (a Job, a PipelineRun) and has run to its end: running it again would repeat its effects
+  | 'ClusterOwned' // specific to a cluster: kube-root-ca.crt, generated tokens, Endpoints of Pods, nodes and disks
+  | 'Transient' // Events, Leases and other leader election state
+  | 'Completed' // a finished Job, PipelineRun or similar: running it again would repeat its effects
   | 'BeingDeleted'
   | 'ExcludedByUser'
-  | 'NotChosen' // without the labels or of another kind than the user asks for, and nothing that is copied needs it or is served by it
-  | 'NotReadable' // something that is copied refers to it, and the operator's account may not read it in the source
-  | 'CopiedSeparately' // PersistentVolumes and snapshots: volume data has its own way
+  | 'NotChosen' // does not match the selected labels or kinds, and no copied object needs it or is served by it
+  | 'NotReadable' // a copied object refers to it, but the operator's ServiceAccount cannot read it in the source
+  | 'CopiedSeparately' // PersistentVolumes and snapshots: volume data is replicated separately
   | 'Bookkeeping'; // Antipode's own objects
 
 export type Readiness =
   | { readonly kind: 'ready' }
   | { readonly kind: 'progressing'; readonly message: string }
-  /** It will not become ready by waiting: a failed Job, a lost PVC. */
+  /** Waiting will not help, for example with a failed Job or a lost PVC. */
   | { readonly kind: 'failed'; readonly message: string };
 
-/** A rule must know this besides the object itself. */
+/** The information that a readiness rule needs in addition to the object. */
 export interface ReadinessContext {
-  /** Says when volumes of a StorageClass are bound; undefined for a class that is not known. */
+  /** Returns the volume binding mode of a StorageClass, or undefined if the class is unknown. */
   bindingMode(storageClass: string): 'Immediate' | 'WaitForFirstConsumer' | undefined;
-  /** Tells whether a Service has an endpoint that is ready; undefined for a Service that is not there. */
+  /** Whether a Service has a ready endpoint. Returns undefined if the Service does not exist. */
   isAnswered(namespace: string, service: string): boolean | undefined;
-  /** Returns the signs of readiness that an object showed in the source, by its key: see readiness/signs.ts. */
+  /** Returns the readiness signals that an object showed in the source. See readiness/signals.ts. */
   shown(key: string): readonly string[];
-  /** These are the user's own rules, which go before every other. */
+  /** The user's readiness rules, which take precedence over all others. */
   readonly rules: readonly CompiledReadiness[];
 }
 

@@ -1,4 +1,7 @@
-/** What a user orders, or has a rule of readiness for, is waited for: hence it is never inside the unit of what waits. */
+/**
+ * An object that a user orders or has a readiness rule for is waited for, so it never shares a unit with its
+ * dependants.
+ */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import {
@@ -41,8 +44,8 @@ function graphBy({ needs = [], readiness = [] }: Written, objects: readonly Kube
 const arrows = ({ edges }: Graph) => edges.map(({ from, to }) => `${from} waits for ${to}`);
 const unitWith = ({ units }: Graph, key: string) => units.find(({ objects }) => objects.includes(key))?.id;
 
-describe("what a user's rule says is needed", () => {
-  it('is a unit that is waited for, though it serves nothing but what needs it', () => {
+describe('a dependency from a user rule', () => {
+  it('is a separate unit that is waited for, even if it serves only its dependant', () => {
     const needs = [{ match: "object.kind == 'Deployment'", needs: { object: "'Service/shop/web'" } }];
 
     expect(arrows(graphBy({ needs }, [service('web'), web()]))).toEqual([
@@ -51,7 +54,7 @@ describe("what a user's rule says is needed", () => {
   });
 });
 
-describe('what a rule of readiness is about', () => {
+describe('an object that a readiness rule matches', () => {
   const filled = { match: "object.kind == 'Secret'", ready: "object.metadata.annotations.filled == 'yes'" };
   const reachable = { match: "object.kind == 'Service'", ready: 'has(object.status.loadBalancer.ingress)' };
   const warm = { match: "object.kind == 'Deployment'", ready: "object.metadata.annotations.warm == 'yes'" };
@@ -62,13 +65,13 @@ describe('what a rule of readiness is about', () => {
     expect(arrows(built)).toEqual([`${WEB} waits for Secret/shop/pw`]);
   });
 
-  it('is not joined by what waits for it', () => {
+  it('does not share a unit with its dependants', () => {
     const built = graphBy({ readiness: [reachable] }, [service('web'), web(), ingress('front', 'web')]);
 
     expect(arrows(built)).toEqual(['Ingress.networking.k8s.io/shop/front waits for Service/shop/web']);
   });
 
-  it('is still the unit of what it needs itself', () => {
+  it('still shares a unit with its own dependencies', () => {
     const built = graphBy({ readiness: [warm] }, [secret('pw'), service('web'), web(using('pw'))]);
 
     expect(built.units.map(({ objects }) => objects)).toEqual([['Secret/shop/pw', 'Service/shop/web', WEB]]);
@@ -84,7 +87,7 @@ describe('what a rule of readiness is about', () => {
   });
 });
 
-describe('laws of what is waited for', () => {
+describe('properties of user rules and units', () => {
   const name = fc.constantFrom('a', 'b', 'c');
   const someObject: fc.Arbitrary<KubeObject> = fc.oneof(
     name.map(secret),
@@ -97,7 +100,7 @@ describe('laws of what is waited for', () => {
   const keys = ['Secret', 'Service', 'Deployment.apps', 'Ingress.networking.k8s.io'].flatMap((kind) =>
     ['a', 'b', 'c'].map((at) => `${kind}/shop/${at}`),
   );
-  /** Rules that are about one object each, by what they say. */
+  /** The edges of the test rules, each of which matches one object. */
   const ruled = keys.flatMap((from) => keys.slice(0, 6).map((to) => ({ from, to })));
   const needs = compiled(ruled.map(({ from, to }) => ({ match: isKey(from), needs: { object: `'${to}'` } })));
   const readiness = compiledReadiness(keys.map((key) => ({ name: key, match: isKey(key), ready: 'true' })));
@@ -110,7 +113,7 @@ describe('laws of what is waited for', () => {
   const chosen = <Item>(all: readonly Item[], places: readonly number[]): readonly Item[] =>
     all.filter((_, place) => places.includes(place));
 
-  it('nothing is in one unit with what a user makes it wait for, and every dependency still holds', () => {
+  it('no object shares a unit with one that the user makes it wait for, and every dependency is respected', () => {
     fc.assert(
       fc.property(someInput, ({ objects, needing, chosenReadiness }) => {
         const rules = { needs: chosen(needs, needing), readiness: chosen(readiness, chosenReadiness) };
@@ -135,7 +138,7 @@ describe('laws of what is waited for', () => {
     );
   });
 
-  it('a rule more removes no dependency, but for those that hold within one unit then', () => {
+  it('adding a rule removes no dependency, except those that end up within one unit', () => {
     fc.assert(
       fc.property(someInput, ({ objects, needing, chosenReadiness }) => {
         const by = (places: readonly number[], others: readonly number[]) =>
@@ -160,13 +163,13 @@ describe('laws of what is waited for', () => {
   });
 });
 
-/** True of the one object that has this key. */
+/** Returns a CEL expression that matches only the object with this key. */
 function isKey(key: string): string {
   const [kind = '', , at] = key.split('/');
   return `object.kind == '${kind.replace(/\..*/, '')}' && object.metadata.name == '${at}'`;
 }
 
-/** The dependencies between units, as what says so. */
+/** Returns the evidence for all dependencies between units. */
 const reasons = ({ edges }: Graph) => edges.flatMap(({ because }) => because);
 const describeReason = ({ from, to, rule }: ReturnType<typeof reasons>[number]): string =>
   `${rule}: ${from} needs ${to}`;

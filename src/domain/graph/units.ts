@@ -1,8 +1,7 @@
 /**
- * This file groups objects into units: a workload goes with what only it needs and what serves
- * it alone. People follow units, and replay waits for readiness between them, not inside.
- * Whatever is shared, or active by itself, is a unit of its own; so is what a user wants to be
- * waited for.
+ * Groups objects into units: a workload with the objects that only it needs or that serve only it. Users follow
+ * progress by unit, and a restore waits for readiness between units but not within one. An object that is shared,
+ * is active in its own right, or must be waited for at the user's request forms its own unit.
  */
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
@@ -13,43 +12,42 @@ import type { ObjectEdge } from './types.ts';
 import { isByUserRule } from './user-rules/apply.ts';
 import type { World } from './world.ts';
 
-/** Each object has a unit id, which is the key of the unit's main object. */
+/** Maps each object key to its unit ID, which is the key of the unit's main object. */
 export type Grouping = ReadonlyMap<string, string>;
 
 /**
- * Makes units as people would draw them. They may need each other in a cycle where their
- * objects do not: see apart.ts.
- * @param order all keys, each after what it needs
- * @param edges between objects, without cycles
- * @param infer whether what a Service selects counts, which is no edge
- * @param withRule the keys of what the user's rules of readiness are about
+ * Assigns every object to a unit. The units may form a cycle although their objects do not: see split-units.ts.
+ * @param order all keys, each after its dependencies
+ * @param edges acyclic edges between objects
+ * @param infer whether to use Service selectors, which are not edges
+ * @param withRule keys of the objects that the user's readiness rules match
  */
 export function groupObjects(
-  world: World,
+  inventory: World,
   order: readonly string[],
   edges: readonly ObjectEdge[],
   infer: boolean,
   withRule: ReadonlySet<string>,
 ): Grouping {
   const unitOf = new Map<string, string>();
-  for (const [key, object] of world.objects) {
+  for (const [key, object] of inventory.objects) {
     if (withRule.has(key) || standsAlone(object)) unitOf.set(key, key);
   }
-  const near = neighboursOf(edges, withRule);
+  const neighbours = neighboursOf(edges, withRule);
   const unitsOf = (keys: readonly string[] = []) => keys.map((key) => unitOf.get(key));
   const assign = (key: string, unit: string) => {
-    // A user who wants one to be ready before the other wants them apart.
-    const isApart = unitsOf(near.apart.get(key)).includes(unit);
+    // If the user wants one object to be ready before another, they must be in different units.
+    const isApart = unitsOf(neighbours.apart.get(key)).includes(unit);
     unitOf.set(key, isApart ? key : unit);
   };
-  const serving = infer ? order.flatMap((key) => servingOf(key, world, near) ?? []) : [];
+  const serving = infer ? order.flatMap((key) => servingOf(key, inventory, neighbours) ?? []) : [];
   for (const { key, targets } of serving.toSorted((a, b) => a.rank - b.rank)) {
     if (withRule.has(key)) continue;
-    const unit = onlyOne(unitsOf(targets));
+    const unit = commonUnit(unitsOf(targets));
     if (unit !== undefined) assign(key, unit);
   }
   for (const key of order.toReversed()) {
-    if (!unitOf.has(key)) assign(key, onlyOne(unitsOf(near.dependants.get(key))) ?? key);
+    if (!unitOf.has(key)) assign(key, commonUnit(unitsOf(neighbours.dependants.get(key))) ?? key);
   }
   return unitOf;
 }
@@ -57,9 +55,9 @@ export function groupObjects(
 const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
 
 /**
- * Tells whether it is a workload, or something that others may wait for by itself: namespaces,
- * definitions and instances of custom kinds, and what belongs to the cluster rather than to an
- * application. Cluster-wide rights do belong to an application.
+ * Whether an object always forms its own unit: a workload, a Namespace, a CRD, a custom resource, or anything else
+ * that belongs to the cluster rather than to an application. Cluster-scoped RBAC objects count as part of an
+ * application.
  */
 export function standsAlone(object: KubeObject): boolean {
   const group = groupOf(object.apiVersion);
@@ -69,32 +67,32 @@ export function standsAlone(object: KubeObject): boolean {
 
 interface Serving {
   readonly key: string;
-  /** Services are placed first: where an Ingress belongs follows from them. */
+  /** Services are assigned first, because the unit of an Ingress follows from theirs. */
   readonly rank: number;
   readonly targets: readonly string[];
 }
 
-/** Edges of these rules lead from something that serves to what it serves. */
+/** Edges of these rules lead from a serving object to the object that it serves. */
 const SERVING_RULES: ReadonlySet<string> = new Set(['scale-target', 'disruption-budget', 'ingress-backend']);
 
 /** @returns undefined when the object is not of a kind that serves another */
-function servingOf(key: string, world: World, near: Neighbours): Serving | undefined {
-  const object = world.objects.get(key);
+function servingOf(key: string, inventory: World, neighbours: Neighbours): Serving | undefined {
+  const object = inventory.objects.get(key);
   if (object !== undefined && kindOf(object) === 'Service') {
     const matchLabels = labelsAt(object, 'spec', 'selector');
     const { namespace } = object.metadata;
     if (namespace === undefined || Object.keys(matchLabels).length === 0) return undefined;
-    return { key, rank: 0, targets: world.workloadsMatching(namespace, { matchLabels }) };
+    return { key, rank: 0, targets: inventory.workloadsMatching(namespace, { matchLabels }) };
   }
-  const targets = near.served.get(key);
+  const targets = neighbours.served.get(key);
   return targets === undefined ? undefined : { key, rank: 1, targets };
 }
 
 interface Neighbours {
-  /** These objects need an object. */
+  /** The objects that depend on each object. */
   readonly dependants: ReadonlyMap<string, readonly string[]>;
   readonly served: ReadonlyMap<string, readonly string[]>;
-  /** These are both ends of edges of which the user wants the one to be ready before the other. */
+  /** The objects that must be in a different unit, because the user wants one to be ready before the other. */
   readonly apart: ReadonlyMap<string, readonly string[]>;
 }
 
@@ -120,10 +118,10 @@ export function append(lists: Map<string, string[]>, key: string, value: string)
 }
 
 /**
- * Returns the one unit that all of them are in; undefined when there is none, or more, or one
- * is not placed.
+ * Returns the unit that all entries share. Returns undefined if there is none, or if they differ or are
+ * unassigned.
  */
-function onlyOne(units: readonly (string | undefined)[]): string | undefined {
+function commonUnit(units: readonly (string | undefined)[]): string | undefined {
   const [first] = units;
   return units.every((unit) => unit === first) ? first : undefined;
 }

@@ -1,6 +1,6 @@
 /**
- * All objects, indexed the ways that rules look them up. Built once per graph,
- * so that no rule ever walks over all objects for each object.
+ * An inventory of all objects, indexed for the lookups that rules perform. It is built once per graph, so that no
+ * rule has to scan all objects for each object.
  */
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refOf } from '../../api/object.ts';
@@ -12,31 +12,31 @@ export interface World {
   readonly objects: ReadonlyMap<string, KubeObject>;
   /** Keys of the workloads of a namespace whose pods carry these labels. */
   workloadsMatching(namespace: string, selector: LabelSelector): readonly string[];
-  /** Keys of the workloads that answer for a Service, by its key; none when it is not among the objects. */
+  /** Keys of the workloads behind the Service with this key. Empty if the Service is not among the objects. */
   workloadsBehind(service: string): readonly string[];
-  /** Whether any object lies in a namespace. */
+  /** Whether any object is in the namespace. */
   hasNamespace(namespace: string): boolean;
   /** The CustomResourceDefinition among the objects that defines a kind. */
   definitionOf(group: string, kind: string): ObjectRef | undefined;
   /** The APIService among the objects through which another server serves a group and version. */
   apiServiceOf(apiVersion: string): ObjectRef | undefined;
-  /** The bindings among the objects that give rights to a ServiceAccount. */
+  /** The bindings among the objects that grant permissions to a ServiceAccount. */
   bindingsOf(namespace: string, serviceAccount: string): readonly ObjectRef[];
   readonly lookup: KindLookup;
 }
 
-const worlds = new WeakMap<readonly KubeObject[], World>();
+const inventories = new WeakMap<readonly KubeObject[], World>();
 
-/** {@link worldOf}, once for one list: several questions are asked about the same objects. */
+/** Like {@link buildInventory}, but cached per list, because several queries run on the same objects. */
 export function indexed(objects: readonly KubeObject[], lookup: KindLookup = NO_LOOKUP): World {
-  const known = worlds.get(objects);
+  const known = inventories.get(objects);
   if (known?.lookup === lookup) return known;
-  const world = worldOf(objects, lookup);
-  worlds.set(objects, world);
-  return world;
+  const inventory = worldOf(objects, lookup);
+  inventories.set(objects, inventory);
+  return inventory;
 }
 
-/** @param lookup what discovery knows; needed only to name what is *not* among the objects */
+/** @param lookup discovery information, needed only to identify objects that are not in the list */
 export function worldOf(objects: readonly KubeObject[], lookup: KindLookup = NO_LOOKUP): World {
   const byKey = new Map<string, KubeObject>();
   const workloads = new Map<string, LabelIndex>();
@@ -101,7 +101,9 @@ function indexDefinition(object: KubeObject, definitions: Map<string, ObjectRef>
   }
 }
 
-/** The apiVersion that an APIService hands to a server of its own; undefined for those the cluster serves itself. */
+/**
+ * Returns the apiVersion that an APIService delegates to an extension server, or undefined for a local APIService.
+ */
 export function aggregatedVersionOf(object: KubeObject): string | undefined {
   if (kindOf(object) !== 'APIService.apiregistration.k8s.io') return undefined;
   if (fieldsAt(object, 'spec', 'service') === undefined) return undefined;
@@ -109,14 +111,13 @@ export function aggregatedVersionOf(object: KubeObject): string | undefined {
 }
 
 const ACCOUNTS_OF_NAMESPACE = 'system:serviceaccounts:';
-/** What the API server calls an account when it asks who somebody is. */
+/** The user name under which a ServiceAccount authenticates. */
 const ACCOUNT_AS_USER = /^system:serviceaccount:([^:]+):([^:]+)$/;
 
 /**
- * Whom a RoleBinding or ClusterRoleBinding gives rights, as far as they are
- * ServiceAccounts: `namespace/name`, or `namespace/*` for the group of all
- * accounts of a namespace. Groups of every cluster (all accounts, everyone) are
- * not listed: they say nothing about a particular application.
+ * Returns the ServiceAccounts that a RoleBinding or ClusterRoleBinding grants permissions to, as `namespace/name`,
+ * or as `namespace/*` for the group of all ServiceAccounts in a namespace. Cluster-wide groups (all
+ * ServiceAccounts, everyone) are ignored, because they are not specific to an application.
  */
 export function granteesOf(object: KubeObject): readonly string[] {
   if (!BINDING_KINDS.has(kindOf(object))) return [];
@@ -131,8 +132,8 @@ export function granteesOf(object: KubeObject): readonly string[] {
 }
 
 /**
- * The ServiceAccount that a subject of a binding is, written as one or as the user that one is.
- * @param namespace of the binding
+ * Returns the ServiceAccount that a binding subject refers to, either directly or by its user name.
+ * @param namespace the namespace of the binding
  */
 export function accountNamed(
   subject: unknown,
@@ -140,12 +141,15 @@ export function accountNamed(
 ): { readonly namespace: string; readonly name: string } | undefined {
   const name = textAt(subject, 'name') ?? '';
   if (textAt(subject, 'kind') === 'User') {
-    const [, place, account] = ACCOUNT_AS_USER.exec(name) ?? [];
-    return place === undefined || account === undefined ? undefined : { namespace: place, name: account };
+    const [, accountNamespace, account] = ACCOUNT_AS_USER.exec(name) ?? [];
+    return accountNamespace === undefined || account === undefined
+      ? undefined
+      : { namespace: accountNamespace, name: account };
   }
-  const place = textAt(subject, 'namespace') ?? namespace;
-  if (textAt(subject, 'kind') !== 'ServiceAccount' || name === '' || place === undefined) return undefined;
-  return { namespace: place, name };
+  const accountNamespace = textAt(subject, 'namespace') ?? namespace;
+  if (textAt(subject, 'kind') !== 'ServiceAccount' || name === '' || accountNamespace === undefined)
+    return undefined;
+  return { namespace: accountNamespace, name };
 }
 
 const BINDING_KINDS: ReadonlySet<string> = new Set([
@@ -154,16 +158,16 @@ const BINDING_KINDS: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * An index that one family of rules needs of all objects, built the first time
- * it is asked for and once per world: rules are asked object by object.
+ * Memoises an index that a family of rules needs. It is built on first use and once per inventory, because rules
+ * are called for each object.
  */
-export function perWorld<T extends object>(build: (world: World) => T): (world: World) => T {
+export function perWorld<T extends object>(build: (inventory: World) => T): (inventory: World) => T {
   const built = new WeakMap<World, T>();
-  return (world) => {
-    const known = built.get(world);
+  return (inventory) => {
+    const known = built.get(inventory);
     if (known !== undefined) return known;
-    const index = build(world);
-    built.set(world, index);
+    const index = build(inventory);
+    built.set(inventory, index);
     return index;
   };
 }

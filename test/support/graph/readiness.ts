@@ -1,12 +1,12 @@
-/** Objects with a status, and a verdict in words, for tests of readiness. */
+/** Builders for objects with a status, and a verdict formatter, for readiness tests. */
 import type { KubeObject } from '../../../src/api/object.ts';
 import type { Readiness, ReadinessContext } from '../../../src/domain/graph/types.ts';
 import { anObject } from '../objects.ts';
 
-/** What it is about, the object, and the verdict in words. */
+/** A test case: its label, the object and the expected verdict as text. */
 export type ReadinessRow = readonly [string, KubeObject, string];
 
-/** Knows two storage classes and two Services, one of which answers; no rules, and nothing shown before. */
+/** Has two StorageClasses and two Services, one with ready endpoints. It has no user rules or source signals. */
 export const context: ReadinessContext = {
   bindingMode: (storageClass) =>
     ({ fast: 'Immediate' as const, lazy: 'WaitForFirstConsumer' as const })[storageClass],
@@ -18,7 +18,7 @@ export const context: ReadinessContext = {
 /** One condition of a status. */
 export const condition = (type: string, status: string, more: object = {}) => ({ type, status, ...more });
 
-/** An object at generation 2 whose controller has seen that, unless the status says otherwise. */
+/** An object at generation 2 that its controller has observed, unless the status overrides that. */
 export const live = (kind: string, spec: object, status: object, apiVersion?: string) =>
   anObject(kind, 'shop/x', {
     ...(apiVersion === undefined ? {} : { apiVersion }),
@@ -31,15 +31,15 @@ export const live = (kind: string, spec: object, status: object, apiVersion?: st
 export const plain = (kind: string, spec: object, status: object) =>
   anObject(kind, 'shop/x', { spec, status });
 
-/** Part of a status: three replicas, and nothing is left to do. */
+/** A partial status with three replicas, all updated and available. */
 export const all3 = { replicas: 3, updatedReplicas: 3, availableReplicas: 3, readyReplicas: 3 };
 
-/** The verdict on what its controller has not seen. */
+/** The verdict for an object that its controller has not observed yet. */
 export const UNSEEN = 'progressing: its controller has not seen it yet';
 
-/** A custom resource that is `live`. */
+/** A custom resource built like `live`. */
 export const custom = (status: object) => live('Cluster', {}, status, 'db.example/v1');
 
-/** A verdict as the tables have it. */
+/** Formats a verdict for comparison with the test tables. */
 export const inWords = (readiness: Readiness): string =>
   readiness.kind === 'ready' ? 'ready' : `${readiness.kind}: ${readiness.message}`;

@@ -1,4 +1,4 @@
-/** The objects of a shop whose parts need each other, and their graph, for tests of the order. */
+/** Builders for the objects of a shop application and their graph, for ordering tests. */
 import type { KubeObject } from '../../../src/api/object.ts';
 import type { ExplicitEdge } from '../../../src/domain/graph/explicit-edges.ts';
 import { buildGraph } from '../../../src/domain/graph/order.ts';
@@ -11,17 +11,17 @@ export const secret = (name: string) => anObject('Secret', `shop/${name}`);
 /** A ConfigMap of the shop. */
 export const config = (name: string) => anObject('ConfigMap', `shop/${name}`);
 
-/** Part of a pod: its environment is from these Secrets. */
+/** A partial pod spec that takes its environment from these Secrets. */
 export const using = (...names: string[]) => ({
   containers: [{ envFrom: names.map((name) => ({ secretRef: { name } })) }],
 });
 
-/** Part of a pod: it mounts these ConfigMaps. */
+/** A partial pod spec that mounts these ConfigMaps. */
 export const mounting = (...names: string[]) => ({
   volumes: names.map((name) => ({ name, configMap: { name } })),
 });
 
-/** A Service of the pods of this app. */
+/** A Service that selects the pods of this app. */
 export const service = (name: string, app = name) =>
   anObject('Service', `shop/${name}`, { spec: { selector: { app } } });
 
@@ -37,11 +37,11 @@ export const autoscaler = (name: string, target = name) =>
     spec: { scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: target } },
   });
 
-/** A budget for the pods of this app. */
+/** A PodDisruptionBudget for the pods of this app. */
 export const budget = (name: string, app = name) =>
   anObject('PodDisruptionBudget', `shop/${name}`, { spec: { selector: { matchLabels: { app } } } });
 
-/** The graph of objects that have one. */
+/** Builds the graph, and throws if the objects cannot be ordered. */
 export function graph(
   objects: readonly KubeObject[],
   explicit: readonly ExplicitEdge[] = [],
@@ -52,7 +52,7 @@ export function graph(
   return result.graph;
 }
 
-/** What each unit of the graph holds, by its id. */
+/** Returns the object keys of each unit, by unit ID. */
 export const unitsOf = (
   objects: readonly KubeObject[],
   explicit: readonly ExplicitEdge[] = [],
@@ -68,8 +68,8 @@ export const API = 'Deployment.apps/shop/api';
 /** The key of a StatefulSet `shop/db`. */
 export const DB = 'StatefulSet.apps/shop/db';
 
-/** A Deployment with this in its pods. */
+/** A Deployment with this pod spec. */
 export const web = (pod = {}) => aWorkload('Deployment', 'shop/web', pod);
 
-/** Another Deployment with this in its pods. */
+/** A second Deployment with this pod spec. */
 export const api = (pod = {}) => aWorkload('Deployment', 'shop/api', pod);

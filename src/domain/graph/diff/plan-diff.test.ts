@@ -7,7 +7,7 @@ import { type Compared, type Forecast, isSame, nothing, planDiff } from './plan-
 const unknown: Forecast = () => undefined;
 const forecasts = { before: unknown, after: unknown };
 
-/** Graphs over the same few names, so that two of them have some in common. */
+/** Generates graphs from a small set of names, so that any two overlap. */
 const names = fc.uniqueArray(fc.nat(9).map((index) => `Secret/shop/s${index}`));
 const graphs: fc.Arbitrary<Compared> = fc
   .tuple(names, fc.array(fc.tuple(fc.nat(9), fc.nat(9))))
@@ -38,7 +38,7 @@ describe('the diff of two graphs', () => {
     );
   });
 
-  it('leads from the one to the other: before, less what is dropped, and what is added, is after', () => {
+  it('turns the old graph into the new one when its removals and additions are applied', () => {
     fc.assert(
       fc.property(graphs, graphs, (before, after) => {
         const diff = planDiff(before, after, forecasts);
@@ -58,7 +58,7 @@ describe('the diff of two graphs', () => {
     );
   });
 
-  it('is mirrored when the graphs change places', () => {
+  it('is inverted when the graphs are swapped', () => {
     fc.assert(
       fc.property(graphs, graphs, (before, after) => {
         const there = planDiff(before, after, forecasts);
@@ -72,7 +72,7 @@ describe('the diff of two graphs', () => {
     );
   });
 
-  it('says of an added object what needs it, and of a dropped one why and who misses it', () => {
+  it('lists the dependants of an added object, and the reason and dangling references of a dropped one', () => {
     const key = 'Secret/shop/db-credentials';
     const without: Compared = {
       ...shopRecord,
@@ -103,7 +103,7 @@ describe('the diff of two graphs', () => {
     });
   });
 
-  it('says which units start later, and passes each graph to its own forecast', () => {
+  it('lists the units that start later, and passes each graph to its own forecast', () => {
     const edge = { from: 'Deployment.apps/shop/cart', to: 'Deployment.apps/shop/web', because: [] };
     const after = { ...shopRecord, edges: [...shopRecord.edges, edge] };
     const byEdges: Forecast = (_, edges) => ({

@@ -1,8 +1,7 @@
 /**
- * What a change of a scenario would do to its graph: which objects would be
- * protected that are not, which no longer, which dependencies come and go,
- * which units would start earlier or later, and what that does to the predicted
- * recovery time. Pure: both graphs are given.
+ * Compares the graphs before and after a change to a scenario: which objects gain or lose protection, which
+ * dependencies are added or removed, which units start earlier or later, and how the predicted recovery time
+ * changes. Pure: the caller supplies both graphs.
  */
 
 import type { Millis } from '../../time.ts';
@@ -11,48 +10,48 @@ import type { Evidence, GraphRecord } from '../render/record.ts';
 import { wavesOf } from '../render/waves.ts';
 import { compareText } from '../sorting.ts';
 
-/** Of a graph, what is compared. */
+/** The parts of a graph that are compared. */
 export type Compared = Pick<
   GraphRecord,
   'objects' | 'units' | 'edges' | 'longestPath' | 'leftOut' | 'dangling'
 >;
 
-/** Time to recover along the graph; undefined when it cannot be said. */
+/** Predicts the recovery time for a graph. Returns undefined if no prediction is possible. */
 export type Forecast = (units: Compared['units'], edges: Compared['edges']) => Prediction | undefined;
 
 export interface Prediction {
   readonly p50: Millis;
   readonly p95: Millis;
-  /** What it rests on. */
+  /** Whether the prediction is based on measurements, default estimates or both. */
   readonly basis: 'measured' | 'prior' | 'mixed';
 }
 
 export interface AddedObject {
   readonly key: string;
   readonly bytes: number;
-  /** The unit it would be in. */
+  /** The unit that the object would belong to. */
   readonly unit: string | undefined;
-  /** What refers to it from other units; empty when nothing does, and when only its own unit does. */
+  /** References to the object from other units. References within its own unit are not listed. */
   readonly because: readonly Evidence[];
 }
 
 export interface DroppedObject {
   readonly key: string;
   readonly bytes: number;
-  /** The reason it is left out; undefined when it is no longer selected, or not in the source any more. */
+  /** Why the object is excluded. Undefined if it is no longer selected or no longer exists in the source. */
   readonly leftOut: string | undefined;
-  /** What will still refer to it and miss it. */
+  /** References to the object that would be left dangling. */
   readonly missedBy: readonly Evidence[];
 }
 
 export interface PlanDiff {
-  /** Sorted by key, as all lists are. */
+  /** Sorted by key, like every list in the diff. */
   readonly added: readonly AddedObject[];
   readonly dropped: readonly DroppedObject[];
-  /** Between units; `because` as in the graph that has the edge. */
+  /** Edges between units. `because` is taken from the graph that contains the edge. */
   readonly addedEdges: Compared['edges'];
   readonly droppedEdges: Compared['edges'];
-  /** In both graphs, in different waves. */
+  /** Units that are in both graphs but in different waves. */
   readonly reordered: readonly { readonly unit: string; readonly before: number; readonly after: number }[];
   readonly longestPath: { readonly before: readonly string[]; readonly after: readonly string[] };
   readonly objects: Change;
@@ -69,8 +68,8 @@ export interface Change {
 }
 
 /**
- * @param before what is in force; {@link nothing} when nothing is
- * @param forecasts each for its own graph: names to switch and the recovery region may differ too
+ * @param before the current graph, or {@link EMPTY_GRAPH} if there is none
+ * @param forecasts one per graph, because the DNS records to switch and the recovery region may differ too
  */
 export function planDiff(
   before: Compared,
@@ -104,7 +103,7 @@ export const nothing: Compared = {
   dangling: [],
 };
 
-/** True when neither objects nor dependencies nor their order would differ. */
+/** Whether the objects, the dependencies and their order are all unchanged. */
 export function isSame(diff: PlanDiff): boolean {
   return [diff.added, diff.dropped, diff.addedEdges, diff.droppedEdges, diff.reordered].every(
     (list) => list.length === 0,
@@ -140,18 +139,18 @@ function droppedObjects(before: Compared, after: Compared): readonly DroppedObje
 
 const referrers = (evidence: readonly Evidence[]) => grouped(evidence, ({ to }) => to);
 
-function edgesOnlyIn(one: Compared, other: Compared): Compared['edges'] {
+function edgesOnlyIn(graph: Compared, other: Compared): Compared['edges'] {
   const known = new Set(other.edges.map(({ from, to }) => `${from} ${to}`));
-  return one.edges
+  return graph.edges
     .filter(({ from, to }) => !known.has(`${from} ${to}`))
     .toSorted((a, b) => compareText(a.from, b.from) || compareText(a.to, b.to));
 }
 
 function reorderedUnits(before: Compared, after: Compared): PlanDiff['reordered'] {
-  const then = wavesOf(before);
+  const previousWaves = wavesOf(before);
   return [...wavesOf(after)]
     .flatMap(([unit, wave]) => {
-      const earlier = then.get(unit);
+      const earlier = previousWaves.get(unit);
       return earlier === undefined || earlier === wave ? [] : [{ unit, before: earlier, after: wave }];
     })
     .toSorted((a, b) => compareText(a.unit, b.unit));

@@ -1,4 +1,4 @@
-/** Who may do what: bindings need the role they grant and whom they grant it to; accounts need their Secrets. */
+/** RBAC rules: a binding depends on its role and its subjects, and a ServiceAccount on its Secrets. */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { ACCOUNT_ANNOTATION, accountOfToken, isAccountToken } from '../account-token.ts';
@@ -16,7 +16,7 @@ export const accessRules: readonly Rule[] = [
     kinds: BINDINGS,
     reads: 'roleRef.name',
     certainty: 'certain',
-    sentence: 'A binding grants a Role or ClusterRole.',
+    description: 'A binding grants a Role or ClusterRole.',
     find: (binding) => {
       const name = at(binding, 'roleRef', 'name');
       return textAt(binding, 'roleRef', 'kind') === 'Role'
@@ -29,9 +29,9 @@ export const accessRules: readonly Rule[] = [
     kinds: BINDINGS,
     reads: 'subjects[*].name',
     certainty: 'certain',
-    // A binding may grant to accounts that do not exist, and to other people's.
-    stays: true,
-    sentence: 'A binding grants to a ServiceAccount, under its own name or as the user that it is.',
+    // A binding may name ServiceAccounts that do not exist or that belong to other applications.
+    protectedNamespacesOnly: true,
+    description: 'A binding grants permissions to a ServiceAccount, named directly or by its user name.',
     find: subjects,
   },
   {
@@ -39,8 +39,9 @@ export const accessRules: readonly Rule[] = [
     kinds: [`ClusterRole.${RBAC}`],
     reads: 'aggregationRule.clusterRoleSelectors[*]',
     certainty: 'certain',
-    sentence: 'An aggregated ClusterRole has the rights of the ClusterRoles that it selects by label.',
-    sees: 'others',
+    description:
+      'An aggregated ClusterRole has the permissions of the ClusterRoles that it selects by label.',
+    inspects: 'others',
     find: aggregated,
   },
   {
@@ -48,28 +49,26 @@ export const accessRules: readonly Rule[] = [
     kinds: [`ClusterRole.${RBAC}`, `Role.${RBAC}`],
     reads: 'rules[*].resources',
     certainty: 'certain',
-    // Whoever watches a kind that is not there ends, or tries again: nothing else waits for it.
+    // A client that watches a missing kind exits or retries, so nothing has to wait for the CRD.
     only: 'search',
-    sentence:
-      'Who may watch a custom kind watches it, and needs its definition though no resource of it exists.',
-    find: watchedDefinitions,
+    description: 'A role that allows watching a custom kind needs its CRD, even if no such resource exists.',
+    find: watchedCrds,
   },
   {
     name: 'account-secret',
     kinds: ['ServiceAccount'],
     reads: 'secrets[*].name',
     certainty: 'certain',
-    sentence: 'A ServiceAccount may mount a Secret.',
-    sees: 'others',
-    find: (account, world) => accountSecrets(account, 'secrets', world),
+    description: 'A ServiceAccount may mount a Secret.',
+    inspects: 'others',
+    find: (account, inventory) => accountSecrets(account, 'secrets', inventory),
   },
   {
     name: 'token-account',
     kinds: ['Secret'],
     reads: `metadata.annotations["${ACCOUNT_ANNOTATION}"]`,
     certainty: 'certain',
-    sentence:
-      'A Secret with the token of a ServiceAccount is deleted by the cluster when there is no such account.',
+    description: 'The cluster deletes a token Secret whose ServiceAccount does not exist.',
     find: tokenAccount,
   },
   {
@@ -77,18 +76,18 @@ export const accessRules: readonly Rule[] = [
     kinds: ['ServiceAccount'],
     reads: 'imagePullSecrets[*].name',
     certainty: 'certain',
-    sentence: 'Pods of a ServiceAccount pull their images with the credentials in a Secret.',
-    sees: 'others',
-    find: (account, world) => accountSecrets(account, 'imagePullSecrets', world),
+    description: 'Pods of a ServiceAccount pull their images with the credentials in a Secret.',
+    inspects: 'others',
+    find: (account, inventory) => accountSecrets(account, 'imagePullSecrets', inventory),
   },
 ];
 
-/** Roles that are parts of those of people, who watch nothing all the time. */
-const FOR_PEOPLE = /\/aggregate-to-/;
+/** Marks roles that are aggregated into user-facing roles. Users do not keep watches open. */
+const USER_FACING_ROLE_LABEL = /\/aggregate-to-/;
 
-/** Optional: many operators do without the definitions of others. */
-function watchedDefinitions(role: KubeObject): readonly Found[] {
-  if (Object.keys(role.metadata.labels ?? {}).some((label) => FOR_PEOPLE.test(label))) return [];
+/** These references are optional, because many operators work without the CRDs of other operators. */
+function watchedCrds(role: KubeObject): readonly Found[] {
+  if (Object.keys(role.metadata.labels ?? {}).some((label) => USER_FACING_ROLE_LABEL.test(label))) return [];
   return arrayAt(role, 'rules').flatMap((rule, index) => {
     const verbs = arrayAt(rule, 'verbs');
     if (!verbs.includes('watch') && !verbs.includes('*')) return [];
@@ -101,11 +100,11 @@ function watchedDefinitions(role: KubeObject): readonly Found[] {
       .flatMap((name) =>
         clusterWide('apiextensions.k8s.io', 'CustomResourceDefinition', name, `rules[${index}].resources`),
       )
-      .map((found) => ({ ...found, optional: true }));
+      .map((reference) => ({ ...reference, optional: true }));
   });
 }
 
-/** Optional: a binding to an account that does not exist is valid and grants once it does. */
+/** These references are optional: a binding to a missing ServiceAccount is valid and takes effect once it exists. */
 function subjects(binding: KubeObject): readonly Found[] {
   return arrayAt(binding, 'subjects').flatMap((subject, index) => {
     const account = accountNamed(subject, binding.metadata.namespace);
@@ -115,7 +114,7 @@ function subjects(binding: KubeObject): readonly Found[] {
   });
 }
 
-/** Optional: every namespace gets the account `default` by itself. */
+/** The reference to `default` is optional, because every namespace gets that ServiceAccount automatically. */
 function tokenAccount(secret: KubeObject): readonly Found[] {
   const name = accountOfToken(secret);
   const field = `metadata.annotations["${ACCOUNT_ANNOTATION}"]`;
@@ -123,40 +122,45 @@ function tokenAccount(secret: KubeObject): readonly Found[] {
 }
 
 /**
- * An account works without any Secret. It is written after one that is there, which it lists, but
- * waits neither for a token, which needs an account itself, mostly this one, nor for whoever makes
- * what is not there: External Secrets may log in as this very account for it.
+ * A ServiceAccount works without any Secret. It is applied after the listed Secrets that exist, with two
+ * exceptions. It does not wait for a token Secret, which itself needs a ServiceAccount (usually this one). Nor
+ * does it wait for the producer of a missing Secret: External Secrets may log in as this ServiceAccount to fetch
+ * it.
  */
 function accountSecrets(
   account: KubeObject,
   list: 'secrets' | 'imagePullSecrets',
-  world: World,
+  inventory: World,
 ): readonly Found[] {
   return arrayAt(account, list).flatMap((listed, index) =>
-    beside(account, { kind: 'Secret', name: at(listed, 'name') }, `${list}[${index}].name`).map((found) => {
-      const secret = world.objects.get(refKey(found.to));
-      return secret === undefined || isAccountToken(secret) ? { ...found, only: 'search' as const } : found;
-    }),
+    beside(account, { kind: 'Secret', name: at(listed, 'name') }, `${list}[${index}].name`).map(
+      (reference) => {
+        const secret = inventory.objects.get(refKey(reference.to));
+        return secret === undefined || isAccountToken(secret)
+          ? { ...reference, only: 'search' as const }
+          : reference;
+      },
+    ),
   );
 }
 
-const rolesByLabel = perWorld((world) => {
+const rolesByLabel = perWorld((inventory) => {
   const index = new LabelIndex();
-  for (const [key, object] of world.objects) {
+  for (const [key, object] of inventory.objects) {
     if (kindOf(object) === `ClusterRole.${RBAC}`) index.add(key, object.metadata.labels ?? {});
   }
   return index;
 });
 
-function aggregated(role: KubeObject, world: World): readonly Found[] {
+function aggregated(role: KubeObject, inventory: World): readonly Found[] {
   return aggregationSelectors(role).flatMap((selector, index) =>
-    rolesByLabel(world)
+    rolesByLabel(inventory)
       .find(selector)
       .flatMap((key) => foundByKey(key, { field: `aggregationRule.clusterRoleSelectors[${index}]` })),
   );
 }
 
-/** Which ClusterRoles a ClusterRole is put together from; none of one that has rules of its own. */
+/** Returns the selectors of an aggregated ClusterRole. The list is empty for a role that defines its own rules. */
 export function aggregationSelectors(role: KubeObject): readonly LabelSelector[] {
   return arrayAt(role, 'aggregationRule', 'clusterRoleSelectors').flatMap(
     (selector) => selectorAt({ selector }, 'selector') ?? [],

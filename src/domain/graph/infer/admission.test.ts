@@ -36,7 +36,7 @@ const isReviewed = (settings: object, object: KubeObject) =>
   reviewed([...backend, webhook(settings), object]).length > 0;
 
 describe('objects that a webhook reviews', () => {
-  it('wait for its registration, which waits for what answers it', () => {
+  it('wait for the webhook configuration, which waits for its backend', () => {
     const result = buildGraph(
       [...backend, webhook(rule({ resources: ['ingresses'] })), ingress],
       [],
@@ -54,7 +54,7 @@ describe('objects that a webhook reviews', () => {
     expect(result.kind === 'graph' && result.warnings).toEqual([]);
   });
 
-  it('are told with the webhook and its rules', () => {
+  it('have the webhook and its rules as evidence', () => {
     expect(reviewed([...backend, webhook(rule({ resources: ['ingresses'] })), ingress])).toEqual([
       {
         from: 'Ingress.networking.k8s.io/shop/front',
@@ -65,7 +65,7 @@ describe('objects that a webhook reviews', () => {
     ]);
   });
 
-  it('never are what the webhook itself needs to be answered, nor what watches over that', () => {
+  it('exclude the dependencies of the backend and the objects attached to it', () => {
     const edges = reviewed([...backend, webhook(rule({})), web]);
 
     expect(edges.map(({ from }) => from)).toEqual(['Deployment.apps/shop/web']);
@@ -133,13 +133,13 @@ describe('objects that a webhook reviews', () => {
     },
     { what: 'cluster-scoped kinds only', settings: rule({ scope: 'Cluster' }), object: ingress, is: false },
     {
-      what: 'cluster-scoped kinds only, being one',
+      what: 'cluster-scoped kinds only, given a cluster-scoped object',
       settings: rule({ scope: 'Cluster' }),
       object: role,
       is: true,
     },
     {
-      what: 'namespaced kinds only, not being one',
+      what: 'namespaced kinds only, given a cluster-scoped object',
       settings: rule({ scope: 'Namespaced' }),
       object: role,
       is: false,
@@ -148,7 +148,7 @@ describe('objects that a webhook reviews', () => {
     expect(isReviewed(settings, object)).toBe(is);
   });
 
-  it('are found by the plural that their definition gives', () => {
+  it('are matched by the plural in their CRD', () => {
     const definition = anObject('CustomResourceDefinition', 'oxen.farm.example', {
       spec: { group: 'farm.example', names: { kind: 'Ox', plural: 'oxen' } },
     });
@@ -159,7 +159,7 @@ describe('objects that a webhook reviews', () => {
     expect(edges.map(({ from }) => from)).toEqual(['Ox.farm.example/shop/bob']);
   });
 
-  it('of two webhooks that review each other’s backends start all the same, and people are told', () => {
+  it("still start, with warnings, when two webhooks review each other's backends", () => {
     const other = anObject('MutatingWebhookConfiguration', 'other', {
       apiVersion: 'admissionregistration.k8s.io/v1',
       webhooks: [

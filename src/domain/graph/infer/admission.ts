@@ -1,8 +1,7 @@
 /**
- * This file finds the objects that an admission webhook reviews: they wait until it
- * is registered, which in turn waits until it is answered (extension.ts). It is apart
- * from the rules, because it depends on what they have found: whatever a webhook
- * needs to be answered must not wait for it, or neither would ever start.
+ * Finds the objects that an admission webhook reviews. They wait for the webhook configuration, which in turn
+ * waits for its backend (extension.ts). This runs after the other rules because it needs their edges: the
+ * backend's own dependencies must not wait for the webhook, or the two would deadlock.
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
@@ -17,37 +16,36 @@ import { perWorld, type World } from '../world.ts';
 import { WEBHOOK_KINDS, WEBHOOK_RULE } from './extension.ts';
 import type { RuleDescription } from './rule.ts';
 
-/**
- * The rule is only likely, because conditions in CEL are not evaluated and a webhook may let
- * everything pass.
- */
+/** The rule is only likely, because CEL match conditions are not evaluated and a webhook may admit everything. */
 export const admissionRule: RuleDescription = {
   name: 'judged-by-webhook',
   kinds: 'all',
   reads: 'webhooks[*].rules of the webhook configurations',
   certainty: 'likely',
-  sentence:
-    'An object that a webhook judges or changes is written after the webhook is registered and answered.',
+  description:
+    'An object that a webhook validates or mutates is applied after the webhook is registered and its backend is ready.',
 };
 
-/** @param found the edges of all rules, sorted */
-export function admissionEdges(world: World, found: readonly ObjectEdge[]): readonly ObjectEdge[] {
-  const configurations = [...world.objects]
+/** @param edges the edges of all rules, sorted */
+export function admissionEdges(inventory: World, edges: readonly ObjectEdge[]): readonly ObjectEdge[] {
+  const configurations = [...inventory.objects]
     .filter(([, object]) => WEBHOOK_KINDS.includes(kindOf(object)))
     .toSorted(([a], [b]) => compareText(a, b));
   if (configurations.length === 0) return [];
-  const needs = grouped(found, ({ from }) => from);
+  const needs = grouped(edges, ({ from }) => from);
   const attached = grouped(
-    found.filter(({ rule }) => ATTACHED.has(rule)),
+    edges.filter(({ rule }) => ATTACHING_RULES.has(rule)),
     ({ to }) => to,
   );
   return configurations.flatMap(([to, configuration]) => {
     const backend = (needs.get(to) ?? []).filter(({ rule }) => rule === WEBHOOK_RULE).map((edge) => edge.to);
-    const exempt = supporting([to, ...backend], needs);
+    const exempt = transitiveDependencies([to, ...backend], needs);
     for (const key of backend) for (const { from } of attached.get(key) ?? []) exempt.add(from);
     const webhooks = webhooksOf(configuration);
-    return [...world.objects].flatMap(([from, object]) => {
-      const webhook = exempt.has(from) ? undefined : webhooks.find((one) => reviews(one, object, world));
+    return [...inventory.objects].flatMap(([from, object]) => {
+      const webhook = exempt.has(from)
+        ? undefined
+        : webhooks.find((candidate) => reviews(candidate, object, inventory));
       if (webhook === undefined) return [];
       const { name: rule, certainty } = admissionRule;
       return [{ from, to, rule, field: `${webhook.path}.rules of ${to}`, certainty }];
@@ -55,11 +53,15 @@ export function admissionEdges(world: World, found: readonly ObjectEdge[]): read
   });
 }
 
-/** What watches over the backend is in its unit, and would make it wait for itself. */
-const ATTACHED: ReadonlySet<string> = new Set(['scale-target', 'disruption-budget', 'ingress-backend']);
+/** Objects attached to the backend by these rules share its unit. If they waited, the unit would wait for itself. */
+const ATTACHING_RULES: ReadonlySet<string> = new Set([
+  'scale-target',
+  'disruption-budget',
+  'ingress-backend',
+]);
 
-/** Returns everything that some objects need, directly or not, themselves included. */
-function supporting(
+/** Returns the given keys and all their transitive dependencies. */
+function transitiveDependencies(
   start: readonly string[],
   needs: ReadonlyMap<string, readonly ObjectEdge[]>,
 ): Set<string> {
@@ -78,22 +80,22 @@ interface Webhook {
 function webhooksOf(configuration: KubeObject): readonly Webhook[] {
   return arrayAt(configuration, 'webhooks').map((webhook, index) => ({
     path: `webhooks[${index}]`,
-    rules: arrayAt(webhook, 'rules').filter((rule) => names(rule, 'operations', 'CREATE')),
+    rules: arrayAt(webhook, 'rules').filter((rule) => listIncludes(rule, 'operations', 'CREATE')),
     namespaces: selectorAt(webhook, 'namespaceSelector') ?? {},
     objects: selectorAt(webhook, 'objectSelector') ?? {},
   }));
 }
 
-function reviews({ rules, namespaces, objects }: Webhook, object: KubeObject, world: World): boolean {
+function reviews({ rules, namespaces, objects }: Webhook, object: KubeObject, inventory: World): boolean {
   const kind = kindOf(object);
-  // The API server never asks webhooks about webhooks.
-  if (WEBHOOK_KINDS.includes(kind) || !isInside(object, namespaces, world)) return false;
+  // The API server never sends webhook configurations to admission webhooks.
+  if (WEBHOOK_KINDS.includes(kind) || !matchesNamespace(object, namespaces, inventory)) return false;
   const version = object.apiVersion.slice(object.apiVersion.indexOf('/') + 1);
-  const resource = resourceOf(object, world);
+  const resource = resourceOf(object, inventory);
   const own = { group: groupOf(object.apiVersion), version, resource };
   const isReviewed =
     rules.some((rule) => covers(rule, own, object)) && matches(objects, object.metadata.labels ?? {});
-  // What reviews Pods is there before the workloads that make them.
+  // A webhook that reviews Pods must be registered before the workloads that create them.
   return isReviewed || podTemplatesOf(object).some(({ labels }) => reviewsPods(rules, objects, labels));
 }
 
@@ -107,36 +109,39 @@ interface Resource {
   readonly resource: string;
 }
 
-/** @param object whose scope counts; undefined for something in a namespace */
+/** @param object determines the scope; undefined means a namespaced resource */
 function covers(rule: unknown, { group, version, resource }: Resource, object?: KubeObject): boolean {
   const scope = textAt(rule, 'scope') ?? '*';
   const isClusterWide = object !== undefined && object.metadata.namespace === undefined;
   if (scope === 'Namespaced' && isClusterWide) return false;
   if (scope === 'Cluster' && !isClusterWide) return false;
-  const isServed = names(rule, 'apiGroups', group) && names(rule, 'apiVersions', version);
-  return isServed && (names(rule, 'resources', resource) || names(rule, 'resources', '*/*'));
+  const isServed = listIncludes(rule, 'apiGroups', group) && listIncludes(rule, 'apiVersions', version);
+  return isServed && (listIncludes(rule, 'resources', resource) || listIncludes(rule, 'resources', '*/*'));
 }
 
-function names(rule: unknown, list: string, value: string): boolean {
+function listIncludes(rule: unknown, list: string, value: string): boolean {
   const values = arrayAt(rule, list);
   return values.includes('*') || values.includes(value);
 }
 
-/** Selectors of namespaces do not concern cluster-scoped objects, except Namespaces themselves. */
-function isInside(object: KubeObject, selector: LabelSelector, world: World): boolean {
+/** A namespace selector does not apply to cluster-scoped objects, except to Namespaces themselves. */
+function matchesNamespace(object: KubeObject, selector: LabelSelector, inventory: World): boolean {
   const { name, namespace } = object.metadata;
   const isNamespace = kindOf(object) === 'Namespace';
   if (namespace === undefined && !isNamespace) return true;
-  const place = namespace ?? name;
-  const labels = world.objects.get(`Namespace/${place}`)?.metadata.labels;
-  return matches(selector, { ...labels, 'kubernetes.io/metadata.name': place });
+  const namespaceName = namespace ?? name;
+  const labels = inventory.objects.get(`Namespace/${namespaceName}`)?.metadata.labels;
+  return matches(selector, { ...labels, 'kubernetes.io/metadata.name': namespaceName });
 }
 
-const defined = perWorld((world) => definedKinds(world.objects.values()));
+const crdKinds = perWorld((inventory) => definedKinds(inventory.objects.values()));
 
-/** A rule names resources by their plural, which an object does not tell; the API's own follow English. */
-function resourceOf({ apiVersion, kind }: KubeObject, world: World): string {
+/**
+ * Webhook rules use plural resource names, which objects do not carry. Built-in kinds have regular English
+ * plurals.
+ */
+function resourceOf({ apiVersion, kind }: KubeObject, inventory: World): string {
   const group = groupOf(apiVersion);
-  const known = defined(world)(group, kind) ?? world.lookup(group, kind);
+  const known = crdKinds(inventory)(group, kind) ?? inventory.lookup(group, kind);
   return known?.resource ?? pluralOf(kind.toLowerCase());
 }

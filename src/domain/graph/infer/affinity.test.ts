@@ -15,8 +15,8 @@ const elsewhere = aWorkload('StatefulSet', 'data/cache');
 const waitedFor = (...objects: readonly KubeObject[]) =>
   references(objects, { infer: true }).edges.filter(({ rule }) => rule === 'pod-affinity');
 
-describe('a pod that must run beside others', () => {
-  test('likely needs the workloads of its namespace whose pods they are', () => {
+describe('a pod with required affinity', () => {
+  test('likely needs the matching workloads in its namespace', () => {
     expect(waitedFor(web(beside('cache')), cache, elsewhere)).toEqual([
       {
         from: 'Deployment.apps/shop/web',
@@ -31,7 +31,7 @@ describe('a pod that must run beside others', () => {
   test.each([
     ['that it lists', { namespaces: ['data'] }],
     ['that it selects', { namespaceSelector: { matchLabels: { tier: 'data' } } }],
-  ])('needs those of the namespaces %s instead', (_, term) => {
+  ])('needs the workloads in the namespaces %s instead', (_, term) => {
     const namespace = anObject('Namespace', 'data', { metadata: { labels: { tier: 'data' } } });
 
     const found = waitedFor(web(beside('cache', term)), cache, elsewhere, namespace);
@@ -42,12 +42,9 @@ describe('a pod that must run beside others', () => {
   test.each<[string, readonly KubeObject[]]>([
     ['itself', [web(beside('web'))]],
     ['a Job, whose pods are gone once it is complete', [web(beside('load')), aWorkload('Job', 'shop/load')]],
+    ['anything when the term has no selector', [web(beside('cache', { labelSelector: undefined })), cache]],
     [
-      'anything that a term without a selector means',
-      [web(beside('cache', { labelSelector: undefined })), cache],
-    ],
-    [
-      'what it only prefers, or keeps away from',
+      'preferred affinity or anti-affinity',
       [
         web({
           affinity: {
@@ -62,7 +59,7 @@ describe('a pod that must run beside others', () => {
     expect(waitedFor(...objects)).toEqual([]);
   });
 
-  test('starts together with one that asks for it in turn', () => {
+  test('starts together with a workload whose affinity points back to it', () => {
     const result = buildGraph(
       [web(beside('cache')), aWorkload('StatefulSet', 'shop/cache', beside('web'))],
       [],

@@ -1,8 +1,7 @@
 /**
- * Pods that are placed beside others. Until one of those runs, required affinity
- * leaves a pod pending. Only likely: workloads that ask for each other are common,
- * and whichever starts first is let through by the scheduler when it matches
- * itself. Preferred affinity, anti-affinity and topology spread wait for nobody.
+ * Infers dependencies from required pod affinity, which leaves a pod pending until a matching pod runs. The edges
+ * are only likely: mutual affinity is common, and the scheduler admits the first pod if it matches its own term.
+ * Preferred affinity, anti-affinity and topology spread constraints create no dependencies.
  */
 import { arrayAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
@@ -20,46 +19,50 @@ export const affinityRule: Rule = {
   kinds: POD_KINDS,
   reads: `spec.template.spec.affinity.podAffinity.${REQUIRED}[*]`,
   certainty: 'likely',
-  sentence: 'A pod that must run beside others is not placed before they are.',
-  sees: 'others',
-  find: (object, world) =>
+  description: 'A pod with required affinity cannot be scheduled until the pods that it selects are running.',
+  inspects: 'others',
+  find: (object, inventory) =>
     podTemplatesOf(object).flatMap((template) =>
       arrayAt(template.spec, 'affinity', 'podAffinity', REQUIRED).flatMap((term, index) => {
-        const keys = besideWhom(term, object.metadata.namespace, world);
+        const keys = affinityTargets(term, object.metadata.namespace, inventory);
         const field = `${template.path}.affinity.podAffinity.${REQUIRED}[${index}].labelSelector`;
         return keys.length > CROWD ? [] : keys.flatMap((key) => foundByKey(key, { field, optional: true }));
       }),
     ),
 };
 
-/** Their pods have run to an end when they are ready, or do not run yet. */
+/** When these kinds are ready, their pods have either finished or not started yet. */
 const NOT_RUNNING: ReadonlySet<string> = new Set(['Job.batch', 'CronJob.batch']);
 
-/** Keys of the workloads whose running pods a term asks for. A term without a selector asks for none. */
-function besideWhom(term: unknown, own: string | undefined, world: World): readonly string[] {
+/** Returns the keys of the workloads whose running pods match an affinity term. No selector matches nothing. */
+function affinityTargets(
+  term: unknown,
+  ownNamespace: string | undefined,
+  inventory: World,
+): readonly string[] {
   const selector = selectorAt(term, 'labelSelector');
-  if (selector === undefined || own === undefined) return [];
-  return namespacesOf(term, own, world)
-    .flatMap((namespace) => world.workloadsMatching(namespace, selector))
+  if (selector === undefined || ownNamespace === undefined) return [];
+  return namespacesOf(term, ownNamespace, inventory)
+    .flatMap((namespace) => inventory.workloadsMatching(namespace, selector))
     .filter((key) => {
       const ref = parseRefKey(key);
       return ref !== undefined && !NOT_RUNNING.has(kindName(ref.group, ref.kind));
     });
 }
 
-/** Those it lists and those it selects; its own when it does neither. */
-function namespacesOf(term: unknown, own: string, world: World): readonly string[] {
+/** Returns the namespaces that a term lists or selects. The default is the pod's own namespace. */
+function namespacesOf(term: unknown, ownNamespace: string, inventory: World): readonly string[] {
   const listed = arrayAt(term, 'namespaces').filter((name) => typeof name === 'string');
   const selector = selectorAt(term, 'namespaceSelector');
-  if (selector === undefined) return listed.length === 0 ? [own] : listed;
-  const selected = [...namespaceLabels(world)].flatMap(([name, labels]) =>
+  if (selector === undefined) return listed.length === 0 ? [ownNamespace] : listed;
+  const selected = [...namespaceLabels(inventory)].flatMap(([name, labels]) =>
     matches(selector, labels) ? name : [],
   );
   return [...new Set([...listed, ...selected])];
 }
 
-const namespaceLabels = perWorld((world): ReadonlyMap<string, Labels> => {
-  const namespaces = [...world.objects.values()].filter((object) => kindOf(object) === 'Namespace');
+const namespaceLabels = perWorld((inventory): ReadonlyMap<string, Labels> => {
+  const namespaces = [...inventory.objects.values()].filter((object) => kindOf(object) === 'Namespace');
   return new Map(
     namespaces.map(({ metadata: { name, labels } }) => [
       name,

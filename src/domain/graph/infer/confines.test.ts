@@ -15,8 +15,8 @@ const graphOf = (objects: Parameters<typeof buildGraph>[0]) => {
   return result.graph;
 };
 
-describe('what confines pods', () => {
-  test('goes first in the unit of the only workload that it confines', () => {
+describe('an object that constrains pods', () => {
+  test('goes first in the unit of the only workload that it constrains', () => {
     const { units } = graphOf([web, deny, range, quota]);
 
     expect(units.map(({ objects }) => objects)).toEqual([[quota, range, deny, web].map(objectKey)]);

@@ -1,8 +1,7 @@
 /**
- * Servers that extend the API server: admission webhooks, conversion webhooks
- * and aggregated APIs. Each is registered by an object that names a Service;
- * registered before that is answered, it makes the API server refuse what it
- * would have reviewed, converted or served.
+ * Rules for API server extensions: admission webhooks, conversion webhooks and aggregated APIs. Each is registered
+ * by an object that names a Service. If it is registered before its backend is ready, the API server rejects the
+ * requests that the extension would have reviewed, converted or served.
  */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
@@ -10,13 +9,13 @@ import type { World } from '../world.ts';
 import { answeredBy, CUSTOM, clusterWide, type Found, type Rule } from './rule.ts';
 
 const ADMISSION = 'admissionregistration.k8s.io';
-const DEFINITION = 'CustomResourceDefinition.apiextensions.k8s.io';
+const CRD_KIND = 'CustomResourceDefinition.apiextensions.k8s.io';
 
 export const WEBHOOK_KINDS: readonly string[] = [
   `ValidatingWebhookConfiguration.${ADMISSION}`,
   `MutatingWebhookConfiguration.${ADMISSION}`,
 ];
-/** The rule whose edges lead from a webhook configuration to what answers for it. */
+/** The rule whose edges lead from a webhook configuration to its backend. */
 export const WEBHOOK_RULE = 'webhook-backend';
 
 export const extensionRules: readonly Rule[] = [
@@ -25,41 +24,40 @@ export const extensionRules: readonly Rule[] = [
     kinds: WEBHOOK_KINDS,
     reads: 'webhooks[*].clientConfig.service',
     certainty: 'certain',
-    stays: true,
-    sentence: 'A webhook is registered once what answers for its Service is ready.',
-    sees: 'others',
-    find: (object, world) => backendsOf(object).flatMap((found) => answeredBy(found, world)),
+    protectedNamespacesOnly: true,
+    description: 'A webhook is registered once the workloads behind its Service are ready.',
+    inspects: 'others',
+    find: (object, inventory) => backendsOf(object).flatMap((reference) => answeredBy(reference, inventory)),
   },
   {
     name: 'api-service-backend',
     kinds: ['APIService.apiregistration.k8s.io'],
     reads: 'spec.service',
     certainty: 'certain',
-    stays: true,
-    sentence: 'An aggregated API is registered once what answers for its Service is ready.',
-    sees: 'others',
-    find: (object, world) => backendsOf(object).flatMap((found) => answeredBy(found, world)),
+    protectedNamespacesOnly: true,
+    description: 'An aggregated API is registered once the workloads behind its Service are ready.',
+    inspects: 'others',
+    find: (object, inventory) => backendsOf(object).flatMap((reference) => answeredBy(reference, inventory)),
   },
   {
-    // The definition does not wait: its converter is mostly the operator itself, which cannot start without it.
+    // The CRD does not wait: its converter is usually the operator, which cannot start without the CRD.
     name: 'conversion-service',
-    kinds: [DEFINITION],
+    kinds: [CRD_KIND],
     reads: 'spec.conversion.webhook.clientConfig.service',
     certainty: 'certain',
     only: 'search',
-    stays: true,
-    sentence: 'A definition with several versions names the Service that converts between them.',
+    protectedNamespacesOnly: true,
+    description: 'A CRD with several versions names the Service that converts between them.',
     find: (object) => backendsOf(object),
   },
   {
     name: 'conversion-webhook',
     kinds: [CUSTOM],
-    reads: 'spec.conversion.webhook.clientConfig.service of its definition',
+    reads: 'spec.conversion.webhook.clientConfig.service of its CRD',
     certainty: 'certain',
-    stays: true,
-    sentence:
-      'A custom resource can be written once what converts between the versions of its kind is ready.',
-    sees: 'others',
+    protectedNamespacesOnly: true,
+    description: 'A custom resource can be applied once the conversion webhook of its kind is ready.',
+    inspects: 'others',
     find: conversion,
   },
   {
@@ -67,7 +65,7 @@ export const extensionRules: readonly Rule[] = [
     kinds: [`ValidatingAdmissionPolicyBinding.${ADMISSION}`, `MutatingAdmissionPolicyBinding.${ADMISSION}`],
     reads: 'spec.policyName',
     certainty: 'certain',
-    sentence: 'A binding puts an admission policy into force.',
+    description: 'A binding activates an admission policy.',
     find: (binding) =>
       clusterWide(
         ADMISSION,
@@ -79,8 +77,8 @@ export const extensionRules: readonly Rule[] = [
 ];
 
 /**
- * The Services that an extension calls, itself and not what answers for them.
- * Empty for one that is reached by URL, and for any other object.
+ * Returns the Services that an extension calls, without the workloads behind them. The list is empty for an
+ * extension that is reached by URL, and for any other object.
  */
 export function backendsOf(object: KubeObject): readonly Found[] {
   const configs =
@@ -105,21 +103,24 @@ export function backendsOf(object: KubeObject): readonly Found[] {
   });
 }
 
-/** The operator's own objects are not spared: one of its kind that it needs to start would never have been written. */
-function conversion(object: KubeObject, world: World): readonly Found[] {
-  const definition = world.definitionOf(groupOf(object.apiVersion), object.kind);
-  const crd = definition === undefined ? undefined : world.objects.get(refKey(definition));
+/**
+ * The operator's own objects need no exemption: if it needed one of them to start, that object could never have
+ * been created.
+ */
+function conversion(object: KubeObject, inventory: World): readonly Found[] {
+  const definition = inventory.definitionOf(groupOf(object.apiVersion), object.kind);
+  const crd = definition === undefined ? undefined : inventory.objects.get(refKey(definition));
   if (crd === undefined) return [];
   return backendsOf(crd)
-    .flatMap((found) => answeredBy(found, world))
-    .map((found) => ({
-      ...found,
-      field: `${found.field} of ${refKey(refOfDefinition(crd))}`,
+    .flatMap((reference) => answeredBy(reference, inventory))
+    .map((reference) => ({
+      ...reference,
+      field: `${reference.field} of ${refKey(crdRef(crd))}`,
       optional: true,
     }));
 }
 
-const refOfDefinition = ({ metadata: { name } }: KubeObject) => ({
+const crdRef = ({ metadata: { name } }: KubeObject) => ({
   group: 'apiextensions.k8s.io',
   kind: 'CustomResourceDefinition',
   name,

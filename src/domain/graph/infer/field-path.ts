@@ -1,16 +1,19 @@
-/** Reads every value at a path written as in operators.ts: `spec.tls[*].secretName`, `metadata.annotations["a.b/c"]`. */
+/** Reads every value at a path such as `spec.tls[*].secretName` or `metadata.annotations["a.b/c"]`. */
 import { isFields } from '../../../api/fields.ts';
 
-/** A value and its exact path: `[*]` and `*` replaced by where it was found. */
+/** A value and its concrete path, with the wildcards replaced by the actual index or key. */
 export interface ValueAt {
   readonly value: unknown;
   readonly path: string;
 }
 
-/** A path taken apart: fields, `[*]` for every item, `*` for every field, `*Ref` for those that end so. */
+/**
+ * A parsed path. A step is a field name, `[*]` (every item), `*` (every field) or `*Ref` (fields with that
+ * suffix).
+ */
 export type FieldPath = readonly string[];
 
-/** @throws never; text that is no path becomes fields that nothing has */
+/** Never throws: a malformed path yields field names that match nothing. */
 export function parsePath(text: string): FieldPath {
   return [...text.matchAll(/\["([^"]+)"\]|(\[\*\])|([^.[\]]+)/g)].map(
     ([, quoted, items, field]) => quoted ?? items ?? field ?? '',
@@ -18,13 +21,13 @@ export function parsePath(text: string): FieldPath {
 }
 
 export function valuesAt(object: unknown, path: FieldPath): readonly ValueAt[] {
-  let found: readonly ValueAt[] = [{ value: object, path: '' }];
+  let values: readonly ValueAt[] = [{ value: object, path: '' }];
   for (const step of path) {
-    found = found.flatMap((at) => stepInto(at, step));
+    values = values.flatMap((at) => stepInto(at, step));
     // Most objects have none of the fields that rules of their kind look for.
-    if (found.length === 0) return found;
+    if (values.length === 0) return values;
   }
-  return found;
+  return values;
 }
 
 function stepInto({ value, path }: ValueAt, step: string): readonly ValueAt[] {
@@ -38,10 +41,10 @@ function stepInto({ value, path }: ValueAt, step: string): readonly ValueAt[] {
     : [step];
   return fields
     .filter((field) => value[field] !== undefined)
-    .map((field) => ({ value: value[field], path: joined(path, field) }));
+    .map((field) => ({ value: value[field], path: joinPath(path, field) }));
 }
 
-function joined(path: string, field: string): string {
+function joinPath(path: string, field: string): string {
   if (!/^[\w-]+$/.test(field)) return `${path}["${field}"]`;
   return path === '' ? field : `${path}.${field}`;
 }

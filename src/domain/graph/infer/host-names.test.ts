@@ -120,7 +120,7 @@ describe('hostOf', () => {
 });
 
 describe('serviceNamed', () => {
-  const world = worldOf([anObject('Namespace', 'shop-data'), anObject('ConfigMap', 'shop/c')]);
+  const inventory = worldOf([anObject('Namespace', 'shop-data'), anObject('ConfigMap', 'shop/c')]);
 
   it.each([
     ['db', 'Service/shop/db'],
@@ -135,7 +135,7 @@ describe('serviceNamed', () => {
     ['localhost', undefined],
     ['svc', 'Service/shop/svc'],
   ])('%s from shop is %s', (name, key) => {
-    const to = serviceNamed(name, 'shop', world);
+    const to = serviceNamed(name, 'shop', inventory);
     expect(to && refKey(to)).toBe(key);
   });
 });

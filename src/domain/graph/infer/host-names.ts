@@ -1,8 +1,7 @@
 /**
- * Finds host names in text and says which Service of the cluster one would be,
- * by the rules of cluster DNS (`service.namespace.svc.<domain>` and what its
- * search list allows: `service.namespace`, `service`). Pure text; whether such
- * a Service exists is not asked here.
+ * Finds host names in text and maps them to Services by the rules of cluster DNS:
+ * `service.namespace.svc.<domain>`, and the short forms `service.namespace` and `service`. It does not check
+ * whether the Service exists.
  */
 import type { ObjectRef } from '../../../api/object.ts';
 import type { World } from '../world.ts';
@@ -10,84 +9,84 @@ import type { World } from '../world.ts';
 export interface Host {
   readonly name: string;
   readonly port?: number;
-  /** The host and port as written, never what comes before an `@`. */
+  /** The host and port as written. Credentials before an `@` are never included. */
   readonly matched: string;
 }
 
 const LABEL = '[a-z](?:[-a-z0-9]{0,61}[a-z0-9])?';
-/** No name of the cluster has more labels; a bound also keeps the patterns linear. */
+/** No cluster DNS name has more labels than this. The bound also keeps matching linear. */
 const NAME = `${LABEL}(?:\\.${LABEL}){0,7}`;
 const PORT = '(?::(\\d{1,5}))?';
-/** What may follow a host: the end, a path, a quote, a comma, … but nothing a longer name would go on with. */
+/** Matches the end of a host: anything, such as a path, a quote or a comma, that cannot continue the name. */
 const END = '(?:\\.(?![-\\w]))?(?![-\\w.:@])';
 
-/** The host of a URL, after user and password; a second host after a comma, as in `mongodb://a:1,b:2/`. */
+/** Matches the hosts of a URL after any credentials, including lists such as `mongodb://a:1,b:2/`. */
 const IN_URL = new RegExp(
   `[a-z][a-z0-9+.-]{1,24}://(?:[^\\s/@"']*@)?(${NAME}${PORT}(?:,${NAME}${PORT})*)${END}`,
   'gi',
 );
-/** A full cluster name anywhere. */
-const FULL = new RegExp(`(?<![-\\w./@:])(${NAME}\\.svc(?:\\.${NAME})?)${PORT}${END}`, 'gi');
-/** `host:port` standing by itself. */
+/** Matches a full cluster DNS name anywhere in the text. */
+const FULL_NAME = new RegExp(`(?<![-\\w./@:])(${NAME}\\.svc(?:\\.${NAME})?)${PORT}${END}`, 'gi');
+/** Matches a standalone `host:port`. */
 const WITH_PORT = new RegExp(`(?<![-\\w./@:$])(${NAME}):(\\d{2,5})${END}`, 'gi');
-/** A port that another variable has. */
-const ELSEWHERE = ':\\$[({][\\w.-]{1,64}[)}]';
-/** `db:$(DB_PORT)` standing by itself, and the address of a data source in Go, `tcp(db)`. */
-const WITH_PORT_ELSEWHERE = new RegExp(`(?<![-\\w./@:$])(${NAME})${ELSEWHERE}(?![-\\w.:@])`, 'gi');
+/** Matches a port that is taken from a variable. */
+const PORT_VARIABLE = ':\\$[({][\\w.-]{1,64}[)}]';
+/** These match a standalone `db:$(DB_PORT)` and the address in a Go data source name, `tcp(db)`. */
+const WITH_PORT_VARIABLE = new RegExp(`(?<![-\\w./@:$])(${NAME})${PORT_VARIABLE}(?![-\\w.:@])`, 'gi');
 const IN_GO = new RegExp(`\\btcp\\((${NAME})\\)`, 'gi');
-/** A setting of a connection string, `Host=db;Database=orders` or `host=db user=u`, that names its hosts. */
+/** Matches the hosts in a connection string such as `Host=db;Database=orders` or `host=db user=u`. */
 const IN_CONNECTION = new RegExp(
   `(?<![-\\w.])(host|hostaddr|server|data source|addr|address) ?= ?'?(?:tcp:)?(${NAME}${PORT}(?:,${NAME}${PORT})*)'?(?![-\\w.:@])`,
   'gi',
 );
-/** A client in a script that waits for a server: `nc -z db 5432`, `pg_isready -h db`. */
+/** Matches script commands that wait for a server, such as `nc -z db 5432` and `pg_isready -h db`. */
 const IN_SCRIPT = [
   new RegExp(`\\b(?:nc|ncat|telnet)\\s+(?:-\\w+\\s+(?:\\d+\\s+)?)*(${NAME})\\s+\\d{2,5}${END}`, 'gi'),
   new RegExp(`\\s-h\\s+(${NAME})${END}`, 'gi'),
 ];
-const ONE = new RegExp(`^(${NAME})${PORT}$`, 'i');
+const SINGLE_HOST = new RegExp(`^(${NAME})${PORT}$`, 'i');
 
-/** Texts longer than this are data (certificates, scripts, dashboards), not settings; their rest is not read. */
+/** Only this many characters are scanned. Longer texts are data (certificates, scripts, dashboards), not settings. */
 export const LONGEST = 64 * 1024;
 
 /**
- * The hosts that a text names for certain to be hosts: of URLs, with a port, as a
- * full cluster name, or in a connection string. A bare word is none.
+ * Returns the unambiguous hosts in a text: those in a URL, with a port, with a full cluster DNS name, or in a
+ * connection string. A bare word does not count.
  */
 export function hostsIn(text: string): readonly Host[] {
-  // Most texts are neither; looking for a letter is much cheaper than a pattern.
+  // Most texts contain no host, and a substring search is much cheaper than the patterns.
   if (![':', '.svc', '='].some((mark) => text.includes(mark))) return [];
-  const read = text.slice(0, LONGEST);
+  const scanned = text.slice(0, LONGEST);
   const found = [
-    ...hostsInConnection(read),
-    ...[...read.matchAll(IN_URL)].flatMap(([, hosts = '']) =>
-      hosts.split(',').flatMap((one) => hostOf(one) ?? []),
+    ...hostsInConnection(scanned),
+    ...[...scanned.matchAll(IN_URL)].flatMap(([, hosts = '']) =>
+      hosts.split(',').flatMap((entry) => hostOf(entry) ?? []),
     ),
-    ...[...read.matchAll(FULL)].flatMap(([matched]) => hostOf(matched) ?? []),
-    ...[...read.matchAll(WITH_PORT)].flatMap(([matched]) => hostOf(matched) ?? []),
-    ...[WITH_PORT_ELSEWHERE, IN_GO].flatMap((pattern) =>
-      [...read.matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
+    ...[...scanned.matchAll(FULL_NAME)].flatMap(([matched]) => hostOf(matched) ?? []),
+    ...[...scanned.matchAll(WITH_PORT)].flatMap(([matched]) => hostOf(matched) ?? []),
+    ...[WITH_PORT_VARIABLE, IN_GO].flatMap((pattern) =>
+      [...scanned.matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
     ),
   ];
   return [...new Map(found.map((host) => [host.matched, host])).values()];
 }
 
-/** As far as the separators of a connection string are looked for. */
-const NEAR = 80;
+/** The number of characters around a match that are searched for connection string separators. */
+const SEPARATOR_WINDOW = 80;
 
-/** A setting by itself could be any text's: another one has to go before or to follow. */
+/** A lone `host=` could appear in any text, so another setting must precede or follow it. */
 function hostsInConnection(text: string): readonly Host[] {
   return [...text.matchAll(IN_CONNECTION)].flatMap(({ 0: whole, 1: key = '', 2: hosts = '', index }) => {
     const end = index + whole.length;
-    const before = text.slice(Math.max(0, index - NEAR), index);
-    const after = text.slice(end, end + NEAR);
-    const isOfDotNet = /; ?$/.test(before) || /^(?:,\d{2,5})? ?;/.test(after);
-    const isOfLibpq = /^host/i.test(key) && (/=[^\s=]+ +$/.test(before) || /^ +\w+ ?=/.test(after));
-    return isOfDotNet || isOfLibpq ? hosts.split(',').flatMap((one) => hostOf(one) ?? []) : [];
+    const before = text.slice(Math.max(0, index - SEPARATOR_WINDOW), index);
+    const after = text.slice(end, end + SEPARATOR_WINDOW);
+    const isDotNet = /; ?$/.test(before) || /^(?:,\d{2,5})? ?;/.test(after);
+    const isLibpq = /^host/i.test(key) && (/=[^\s=]+ +$/.test(before) || /^ +\w+ ?=/.test(after));
+    return isDotNet || isLibpq ? hosts.split(',').flatMap((entry) => hostOf(entry) ?? []) : [];
   });
 }
 
-/** What {@link hostsIn} finds, and the servers that a command line calls. */
+/** Returns the result of {@link hostsIn} plus the servers that a command line connects to. */
 export function hostsInCommand(text: string): readonly Host[] {
   const called = IN_SCRIPT.flatMap((pattern) =>
     [...text.slice(0, LONGEST).matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
@@ -95,9 +94,9 @@ export function hostsInCommand(text: string): readonly Host[] {
   return [...hostsIn(text), ...called];
 }
 
-/** Reads `host` or `host:port`; undefined for any other text. */
+/** Parses `host` or `host:port`. Returns undefined for any other text. */
 export function hostOf(text: string): Host | undefined {
-  const [, name, digits] = ONE.exec(text) ?? [];
+  const [, name, digits] = SINGLE_HOST.exec(text) ?? [];
   if (name === undefined) return undefined;
   const host = { name: name.toLowerCase(), matched: text };
   if (digits === undefined) return host;
@@ -105,24 +104,25 @@ export function hostOf(text: string): Host | undefined {
   return port >= 1 && port <= 65535 ? { ...host, port } : undefined;
 }
 
-/** A pod of a StatefulSet, `db-0`, in front of its governing Service. */
-const POD = /-\d+$/;
+/** Matches the ordinal of a StatefulSet pod name such as `db-0`, which precedes its governing Service in DNS. */
+const POD_ORDINAL = /-\d+$/;
 
 /**
- * The Service that a name would be when looked up from a namespace.
- * @returns undefined for names outside of the cluster, as far as the name shows
+ * Returns the Service that a name resolves to from the given namespace.
+ * @returns undefined if the name appears to be outside the cluster
  */
-export function serviceNamed(name: string, from: string, world: World): ObjectRef | undefined {
+export function serviceNamed(name: string, from: string, inventory: World): ObjectRef | undefined {
   const labels = name.split('.');
   const svc = labels.indexOf('svc');
   if (svc >= 1) return svc < 2 ? undefined : service(labels[svc - 2], labels[svc - 1]);
   const [first = '', second, third] = labels;
   if (second === undefined) return first === 'localhost' ? undefined : service(first, from);
   if (labels.length === 2) {
-    if (world.hasNamespace(second)) return service(first, second);
-    return POD.test(first) ? service(second, from) : undefined;
+    if (inventory.hasNamespace(second)) return service(first, second);
+    return POD_ORDINAL.test(first) ? service(second, from) : undefined;
   }
-  const isPod = labels.length === 3 && third !== undefined && POD.test(first) && world.hasNamespace(third);
+  const isPod =
+    labels.length === 3 && third !== undefined && POD_ORDINAL.test(first) && inventory.hasNamespace(third);
   return isPod ? service(second, third) : undefined;
 }
 

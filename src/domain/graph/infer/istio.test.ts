@@ -28,7 +28,7 @@ it.each<[string, KubeObject, readonly string[]]>([
     istio('Gateway', { servers: [{ tls: { credentialName: 'tls' } }, { port: {} }] }),
     ['Secret/shop/tls'],
   ],
-])('%s of Istio names what it leads to', (_, object, keys) => {
+])('finds the Istio references of %s', (_, object, keys) => {
   const { missing } = references([object], { infer: true });
 
   expect(missing.filter(({ rule }) => rule.startsWith('istio')).map(({ to }) => refKey(to))).toEqual(keys);

@@ -1,4 +1,4 @@
-/** Istio: it names Services as hosts, short or in full, and Gateways with their namespace in front. */
+/** Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`. */
 import type { KubeObject } from '../../../api/object.ts';
 import type { World } from '../world.ts';
 import { parsePath, valuesAt } from './field-path.ts';
@@ -15,7 +15,7 @@ const DESTINATIONS = [
   'spec.tcp[*].route[*].destination.host',
   'spec.tls[*].route[*].destination.host',
 ].map(parsePath);
-const RULED_HOST = [parsePath('spec.host')];
+const DESTINATION_RULE_HOST = [parsePath('spec.host')];
 const GATEWAYS = parsePath('spec.gateways[*]');
 const CERTIFICATES = parsePath('spec.servers[*].tls.credentialName');
 
@@ -25,25 +25,25 @@ export const istioRules: readonly Rule[] = [
     kinds: [VIRTUAL_SERVICE],
     reads: 'spec.http[*].route[*].destination.host',
     certainty: 'certain',
-    sentence: 'A VirtualService sends traffic to a Service.',
-    sees: 'others',
-    find: (object, world) => hosts(object, world, DESTINATIONS),
+    description: 'A VirtualService sends traffic to a Service.',
+    inspects: 'others',
+    find: (object, inventory) => hosts(object, inventory, DESTINATIONS),
   },
   {
     name: 'istio-ruled-host',
     kinds: [`DestinationRule.${GROUP}`],
     reads: 'spec.host',
     certainty: 'certain',
-    sentence: 'A DestinationRule says how a Service is reached.',
-    sees: 'others',
-    find: (object, world) => hosts(object, world, RULED_HOST),
+    description: 'A DestinationRule configures the traffic to a Service.',
+    inspects: 'others',
+    find: (object, inventory) => hosts(object, inventory, DESTINATION_RULE_HOST),
   },
   {
     name: 'istio-gateway',
     kinds: [VIRTUAL_SERVICE],
     reads: 'spec.gateways[*]',
     certainty: 'certain',
-    sentence: 'A VirtualService takes the traffic that arrives at a Gateway.',
+    description: 'A VirtualService takes the traffic that arrives at a Gateway.',
     find: gateways,
   },
   {
@@ -51,20 +51,24 @@ export const istioRules: readonly Rule[] = [
     kinds: [`Gateway.${GROUP}`],
     reads: 'spec.servers[*].tls.credentialName',
     certainty: 'certain',
-    sentence:
-      'A Gateway proves who it is with the certificate in a Secret beside its proxy, which is often beside it.',
+    description:
+      'A Gateway serves the TLS certificate in a Secret in the namespace of its proxy, which is often its own namespace.',
     find: certificates,
   },
 ];
 
-function hosts(object: KubeObject, world: World, paths: readonly (readonly string[])[]): readonly Found[] {
+function hosts(
+  object: KubeObject,
+  inventory: World,
+  paths: readonly (readonly string[])[],
+): readonly Found[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
   return paths.flatMap((path) =>
     valuesAt(object, path).flatMap(({ value, path: field }) => {
-      const to = typeof value === 'string' ? serviceNamed(value, namespace, world) : undefined;
-      // A host of a ServiceEntry looks the same.
-      return to === undefined ? [] : answeredBy({ to, field, optional: true }, world);
+      const to = typeof value === 'string' ? serviceNamed(value, namespace, inventory) : undefined;
+      // The reference is optional because the host may belong to a ServiceEntry instead.
+      return to === undefined ? [] : answeredBy({ to, field, optional: true }, inventory);
     }),
   );
 }
@@ -78,7 +82,7 @@ function gateways(object: KubeObject): readonly Found[] {
   });
 }
 
-/** Optional: the proxy may be in another namespace. */
+/** These references are optional, because the proxy may run in another namespace. */
 function certificates({ metadata: { namespace }, ...object }: KubeObject): readonly Found[] {
   return valuesAt(object, CERTIFICATES).flatMap(({ value: name, path: field }) =>
     typeof name === 'string' && namespace !== undefined

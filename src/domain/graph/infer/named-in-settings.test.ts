@@ -20,15 +20,15 @@ const others: readonly KubeObject[] = [
   webhook,
 ];
 
-function named(from: KubeObject, besides: readonly KubeObject[] = others) {
-  const { edges, missing } = references([from, ...besides], { infer: true });
+function namedObjects(from: KubeObject, otherObjects: readonly KubeObject[] = others) {
+  const { edges, missing } = references([from, ...otherObjects], { infer: true });
   return {
     found: edges.filter(({ rule }) => rule.startsWith('named-in-')),
     asked: missing.filter(({ rule }) => rule.startsWith('named-in-')),
   };
 }
 
-describe('an option that is called after a kind', () => {
+describe('an option that is named after a kind', () => {
   it.each([
     ['TLS_CA_SECRET_NAME', 'ca', 'Secret/shop/ca'],
     ['MONITORING_QUERIES_CONFIGMAP', 'settings', 'ConfigMap/shop/settings'],
@@ -36,7 +36,7 @@ describe('an option that is called after a kind', () => {
     ['QUEUE_DEPLOYMENT', 'queue', 'Deployment.apps/shop/queue'],
     ['TARGET', 'Deployment/queue', 'Deployment.apps/shop/queue'],
   ])('%s=%s names %s', (name, value, to) => {
-    expect(named(variable(name, value)).found).toMatchObject([
+    expect(namedObjects(variable(name, value)).found).toMatchObject([
       {
         from: 'Deployment.apps/shop/web',
         to,
@@ -56,22 +56,22 @@ describe('an option that is called after a kind', () => {
     [['--webhook-name=policy'], 'ValidatingWebhookConfiguration.admissionregistration.k8s.io/policy', 0],
   ])('on the command line: %j names %s', (args, to, index) => {
     const env = [{ name: 'NS', valueFrom: { fieldRef: { fieldPath: 'metadata.namespace' } } }];
-    expect(named(web({ env, args })).found).toMatchObject([
+    expect(namedObjects(web({ env, args })).found).toMatchObject([
       { to, rule: 'named-in-command', field: `${CONTAINER}.args[${index}]` },
     ]);
   });
 
-  it('leads to a Service and to what answers for it', () => {
+  it('leads to a Service and the workloads behind it', () => {
     const service = anObject('Service', 'shop/typha', { spec: { selector: { app: 'queue' } } });
-    expect(named(variable('TYPHAK8SSERVICENAME', 'typha'), [...others, service]).found).toMatchObject([
+    expect(namedObjects(variable('TYPHAK8SSERVICENAME', 'typha'), [...others, service]).found).toMatchObject([
       { to: 'Deployment.apps/shop/queue' },
       { to: 'Service/shop/typha' },
     ]);
   });
 
-  it('is not an object of its own: the name under which it reports itself', () => {
+  it("ignores the workload's own Service", () => {
     const service = anObject('Service', 'shop/web', { spec: { selector: { app: 'web' } } });
-    expect(named(variable('OTEL_SERVICE_NAME', 'web'), [service]).found).toEqual([]);
+    expect(namedObjects(variable('OTEL_SERVICE_NAME', 'web'), [service]).found).toEqual([]);
   });
 
   it.each([
@@ -81,11 +81,11 @@ describe('an option that is called after a kind', () => {
     ['QUEUE_SERVICE', 'queue'],
     ['SETTINGS', 'settings'],
     ['QUEUE_DEPLOYMENT', ''],
-  ])('%s=%s names nothing, and nobody is asked for it', (name, value) => {
-    expect(named(variable(name, value))).toEqual({ found: [], asked: [] });
+  ])('%s=%s matches nothing and causes no lookup', (name, value) => {
+    expect(namedObjects(variable(name, value))).toEqual({ found: [], asked: [] });
   });
 
-  it('of an argument that follows no option is no name', () => {
-    expect(named(web({ args: ['settings', 'sh', '-c', 'echo settings'] })).found).toEqual([]);
+  it('ignores an argument that follows no option', () => {
+    expect(namedObjects(web({ args: ['settings', 'sh', '-c', 'echo settings'] })).found).toEqual([]);
   });
 });

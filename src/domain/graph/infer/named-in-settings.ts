@@ -1,8 +1,7 @@
 /**
- * Objects that a workload is told of by name in its environment or on its
- * command line, where the option says what kind of object it names:
- * `TLS_CA_SECRET_NAME=ca`, `--configmap=ns/settings`, `--target=deployment/web`.
- * Services called as hosts are the business of service-names.ts.
+ * Finds objects that a workload names in its environment or command line, where the option indicates the kind:
+ * `TLS_CA_SECRET_NAME=ca`, `--configmap=ns/settings`, `--target=deployment/web`. Services that are used as hosts
+ * are handled in service-names.ts.
  */
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
 import { type PodTemplate, podTemplatesOf } from '../pod-template.ts';
@@ -16,14 +15,9 @@ export const settingRules: readonly Rule[] = [
     'named-in-environment',
     'env[*].value',
     environmentOf,
-    'An environment variable that is called after a kind',
+    'An environment variable that is named after a kind',
   ),
-  settingRule(
-    'named-in-command',
-    'args[*]',
-    commandsOf,
-    'An option of a command line that is called after a kind',
-  ),
+  settingRule('named-in-command', 'args[*]', commandsOf, 'A command line option that is named after a kind'),
 ];
 
 function settingRule(
@@ -37,11 +31,11 @@ function settingRule(
     kinds: POD_KINDS,
     reads: `spec.template.spec.containers[*].${reads}`,
     certainty: 'likely',
-    sentence: `${subject}, or whose value begins with one, names an object that the workload uses.`,
-    sees: 'others',
-    find: (object, world) =>
+    description: `${subject}, or whose value begins with one, names an object that the workload uses.`,
+    inspects: 'others',
+    find: (object, inventory) =>
       podTemplatesOf(object).flatMap((template) =>
-        settingsOf(object, template).flatMap((setting) => namedBy(setting, object, world)),
+        settingsOf(object, template).flatMap((setting) => namedBy(setting, object, inventory)),
       ),
   };
 }
@@ -51,8 +45,8 @@ type Kind = Pick<ObjectRef, 'group' | 'kind'>;
 const core = (kind: string): readonly Kind[] => [{ group: '', kind }];
 const apps = (kind: string): readonly Kind[] => [{ group: 'apps', kind }];
 
-/** Last words of the names of options, without what separates words and a final `name`, and the kinds they speak of. */
-const NAMED: readonly (readonly [string, readonly Kind[]])[] = [
+/** Maps the last word of an option name (ignoring separators and a trailing `name`) to the kinds that it implies. */
+const KINDS_BY_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
   ['configmap', core('ConfigMap')],
   ['secret', core('Secret')],
   // `--default-ssl-certificate=ns/tls`
@@ -62,8 +56,8 @@ const NAMED: readonly (readonly [string, readonly Kind[]])[] = [
   ['daemonset', apps('DaemonSet')],
 ];
 
-/** Words that mean too much by themselves, and a kind together with a final `name`. */
-const NAMED_BY_NAME: readonly (readonly [string, readonly Kind[]])[] = [
+/** These words are too generic on their own, and imply a kind only when followed by `name`. */
+const KINDS_BY_NAME_SUFFIX: readonly (readonly [string, readonly Kind[]])[] = [
   ['service', core('Service')],
   ['ds', apps('DaemonSet')],
   [
@@ -75,7 +69,7 @@ const NAMED_BY_NAME: readonly (readonly [string, readonly Kind[]])[] = [
   ],
 ];
 
-/** In front of a name, as kubectl writes it: `deployment/web`. */
+/** Kind prefixes in kubectl's notation, such as `deployment/web`. */
 const PREFIXES: ReadonlyMap<string, readonly Kind[]> = new Map([
   ['deployment', apps('Deployment')],
   ['statefulset', apps('StatefulSet')],
@@ -83,33 +77,33 @@ const PREFIXES: ReadonlyMap<string, readonly Kind[]> = new Map([
   ['configmap', core('ConfigMap')],
 ]);
 
-/** A name, with its namespace or kind in front or not. */
+/** Matches a name with an optional namespace or kind prefix. */
 const NAME = /^(?:([A-Za-z0-9][-A-Za-z0-9]*)\/)?([a-z0-9](?:[-a-z0-9.]{0,251}[a-z0-9])?)$/;
 
-function namedBy({ name, value, field }: Setting, object: KubeObject, world: World): readonly Found[] {
+function namedBy({ name, value, field }: Setting, object: KubeObject, inventory: World): readonly Found[] {
   const { namespace } = object.metadata;
-  const [, before, target] = NAME.exec(value) ?? [];
+  const [, prefix, target] = NAME.exec(value) ?? [];
   if (target === undefined || namespace === undefined) return [];
-  const byPrefix = PREFIXES.get(before?.toLowerCase() ?? '');
+  const byPrefix = PREFIXES.get(prefix?.toLowerCase() ?? '');
   const kinds = byPrefix ?? kindsOfOption(name);
-  const place = byPrefix === undefined ? (before ?? namespace) : namespace;
+  const targetNamespace = byPrefix === undefined ? (prefix ?? namespace) : namespace;
   return kinds.flatMap(({ group, kind }) => {
     const isClusterWide = group === 'admissionregistration.k8s.io';
-    const to = { group, kind, name: target, ...(isClusterWide ? {} : { namespace: place }) };
-    // Only what is there: the value may be something else, even a password, which nobody may be asked for.
-    if (!world.objects.has(refKey(to)) || isOwn(to, object, world)) return [];
-    const found = { to, field, optional: true };
-    return kind === 'Service' ? answeredBy(found, world) : [found];
+    const to = { group, kind, name: target, ...(isClusterWide ? {} : { namespace: targetNamespace }) };
+    // Only known objects count. The value may be something else, even a password, and must not be sent in a query.
+    if (!inventory.objects.has(refKey(to)) || isOwnService(to, object, inventory)) return [];
+    const reference = { to, field, optional: true };
+    return kind === 'Service' ? answeredBy(reference, inventory) : [reference];
   });
 }
 
 function kindsOfOption(name: string): readonly Kind[] {
   const words = name.toLowerCase().replaceAll(/[^a-z0-9]/g, '');
   const base = words.replace(/name$/, '');
-  const table = base === words ? NAMED : [...NAMED, ...NAMED_BY_NAME];
+  const table = base === words ? KINDS_BY_SUFFIX : [...KINDS_BY_SUFFIX, ...KINDS_BY_NAME_SUFFIX];
   return table.find(([word]) => base.endsWith(word))?.[1] ?? [];
 }
 
-/** Workloads are often told what they are called themselves: `OTEL_SERVICE_NAME`. */
-const isOwn = (to: ObjectRef, object: KubeObject, world: World): boolean =>
-  to.kind === 'Service' && world.workloadsBehind(refKey(to)).includes(objectKey(object));
+/** Workloads are often configured with the name of their own Service, for example in `OTEL_SERVICE_NAME`. */
+const isOwnService = (to: ObjectRef, object: KubeObject, inventory: World): boolean =>
+  to.kind === 'Service' && inventory.workloadsBehind(refKey(to)).includes(objectKey(object));

@@ -1,2 +1,5 @@
-/** The rule that every object of a namespace has. Apart from the others, as what only shows a graph asks for no more than this. */
+/**
+ * The rule that links every object to its Namespace. It has its own file so that renderers need not import the
+ * rules.
+ */
 export const NAMESPACE_RULE = 'namespace';

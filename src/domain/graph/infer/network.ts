@@ -1,9 +1,8 @@
 /**
- * How traffic finds pods. A Service needs nothing: it may exist long before its
- * pods, and no rule makes it wait for them. What sends traffic needs its
- * Services; that those are answered is a matter of units: a Service belongs to
- * the unit of the workload it selects, and an Ingress starts when that unit is ready.
- * What isolates pods is in confines.ts.
+ * Rules for Services and Ingresses. A Service may exist long before its pods, so no rule makes it wait for them.
+ * An object that routes traffic depends on its Services. Units ensure that those have backends: a Service belongs
+ * to the unit of the workload that it selects, and an Ingress starts when that unit is ready. NetworkPolicies are
+ * handled in pod-constraints.ts.
  */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -17,12 +16,12 @@ const LEGACY_CLASS = 'kubernetes.io/ingress.class';
 
 export const networkRules: readonly Rule[] = [
   {
-    // The names of the pods resolve only through the governing Service, and peers look for each other at start.
+    // Pod names resolve only through the governing Service, and peers look each other up at startup.
     name: 'governing-service',
     kinds: ['StatefulSet.apps'],
     reads: 'spec.serviceName',
     certainty: 'certain',
-    sentence: 'The pods of a StatefulSet find each other through its governing Service.',
+    description: 'The pods of a StatefulSet find each other through its governing Service.',
     find: (set) => beside(set, { kind: 'Service', name: at(set, 'spec', 'serviceName') }, 'spec.serviceName'),
   },
   {
@@ -30,19 +29,18 @@ export const networkRules: readonly Rule[] = [
     kinds: ['Service'],
     reads: 'spec.externalName',
     certainty: 'certain',
-    sentence: 'An ExternalName Service is another name for a Service of the same cluster.',
-    sees: 'others',
+    description: 'An ExternalName Service is another name for a Service of the same cluster.',
+    inspects: 'others',
     find: externalName,
   },
   {
-    // Before the Service, so that whoever waits for it finds it answered.
+    // The endpoints come first, so that the Service has a backend by the time its dependants start.
     name: 'service-endpoints',
     kinds: ['Service'],
     reads: 'metadata.name',
     certainty: 'certain',
-    sentence:
-      'A Service without a selector is answered by the Endpoints and EndpointSlices that were made by hand for it.',
-    sees: 'others',
+    description: 'A Service without a selector is backed by manually created Endpoints and EndpointSlices.',
+    inspects: 'others',
     find: endpoints,
   },
   {
@@ -50,7 +48,7 @@ export const networkRules: readonly Rule[] = [
     kinds: [INGRESS],
     reads: 'spec.ingressClassName',
     certainty: 'certain',
-    sentence: 'An Ingress is served by the controller of its IngressClass.',
+    description: 'An Ingress is served by the controller of its IngressClass.',
     find: (ingress) =>
       ingressClass(at(ingress, 'spec', 'ingressClassName'), 'spec.ingressClassName', false).concat(
         ingressClass(
@@ -65,8 +63,8 @@ export const networkRules: readonly Rule[] = [
     kinds: ['IngressClass.networking.k8s.io'],
     reads: 'spec.parameters',
     certainty: 'certain',
-    stays: true,
-    sentence: 'An IngressClass names the object that configures its controller.',
+    protectedNamespacesOnly: true,
+    description: 'An IngressClass names the object that configures its controller.',
     find: classParameters,
   },
   {
@@ -74,7 +72,7 @@ export const networkRules: readonly Rule[] = [
     kinds: [INGRESS],
     reads: 'spec.tls[*].secretName',
     certainty: 'certain',
-    sentence: 'An Ingress proves who it is with the certificate in a Secret.',
+    description: 'An Ingress serves the TLS certificate in a Secret.',
     find: (ingress) =>
       arrayAt(ingress, 'spec', 'tls').flatMap((tls, index) =>
         beside(ingress, { kind: 'Secret', name: at(tls, 'secretName') }, `spec.tls[${index}].secretName`),
@@ -85,7 +83,7 @@ export const networkRules: readonly Rule[] = [
     kinds: [INGRESS],
     reads: 'spec.rules[*].http.paths[*].backend',
     certainty: 'certain',
-    sentence: 'An Ingress sends traffic to a Service.',
+    description: 'An Ingress sends traffic to a Service.',
     find: (ingress) => [
       ...backend(ingress, at(ingress, 'spec', 'defaultBackend'), 'spec.defaultBackend'),
       ...arrayAt(ingress, 'spec', 'rules').flatMap((rule, index) =>
@@ -109,10 +107,10 @@ function backend(ingress: KubeObject, value: unknown, path: string): readonly Fo
   ];
 }
 
-/** The annotation of old names what a controller listens to, for which an object need not exist. */
+/** The legacy annotation only selects a controller, so no IngressClass has to exist for it. */
 function ingressClass(name: unknown, field: string, optional: boolean): readonly Found[] {
-  return clusterWide('networking.k8s.io', 'IngressClass', name, field).map((found) => ({
-    ...found,
+  return clusterWide('networking.k8s.io', 'IngressClass', name, field).map((reference) => ({
+    ...reference,
     optional,
   }));
 }
@@ -128,23 +126,23 @@ function classParameters(ingressClassObject: KubeObject): readonly Found[] {
   return [{ to: isNamespaced ? { ...ref, namespace } : ref, field: 'spec.parameters.name' }];
 }
 
-function externalName(service: KubeObject, world: World): readonly Found[] {
+function externalName(service: KubeObject, inventory: World): readonly Found[] {
   const { namespace } = service.metadata;
   const name = textAt(service, 'spec', 'externalName');
   if (namespace === undefined || name === undefined || textAt(service, 'spec', 'type') !== 'ExternalName') {
     return [];
   }
-  // Without search domains: only full names lead to Services.
-  const to = name.includes('.svc') ? serviceNamed(name, namespace, world) : undefined;
+  // Search domains do not apply to an ExternalName, so only a full name resolves to a Service.
+  const to = name.includes('.svc') ? serviceNamed(name, namespace, inventory) : undefined;
   return to === undefined ? [] : [{ to, field: 'spec.externalName' }];
 }
 
-const SLICE_OF = 'kubernetes.io/service-name';
+const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /** The slices of each Service, by the Service's key. */
-const slicesByService = perWorld((world) => {
+const slicesByService = perWorld((inventory) => {
   const slices = new Map<string, string[]>();
-  for (const [key, object] of world.objects) {
+  for (const [key, object] of inventory.objects) {
     const service = sliceOwner(object);
     if (service === undefined) continue;
     const known = slices.get(service);
@@ -154,21 +152,21 @@ const slicesByService = perWorld((world) => {
   return slices;
 });
 
-/** The key of the Service that an EndpointSlice belongs to; undefined for anything else. */
+/** Returns the key of the Service that an EndpointSlice belongs to, or undefined for any other object. */
 export function sliceOwner(object: KubeObject): string | undefined {
   if (kindOf(object) !== 'EndpointSlice.discovery.k8s.io') return undefined;
-  const name = object.metadata.labels?.[SLICE_OF];
+  const name = object.metadata.labels?.[SERVICE_NAME_LABEL];
   return name === undefined ? undefined : `Service/${object.metadata.namespace}/${name}`;
 }
 
-function endpoints(service: KubeObject, world: World): readonly Found[] {
+function endpoints(service: KubeObject, inventory: World): readonly Found[] {
   const { namespace, name } = service.metadata;
-  const isByHand = at(service, 'spec', 'selector') === undefined;
-  if (!isByHand || textAt(service, 'spec', 'type') === 'ExternalName') return [];
+  const hasNoSelector = at(service, 'spec', 'selector') === undefined;
+  if (!hasNoSelector || textAt(service, 'spec', 'type') === 'ExternalName') return [];
   const field = 'metadata.name';
   return [
     ...beside(service, { kind: 'Endpoints', name }, field, true),
-    ...(slicesByService(world).get(`Service/${namespace}/${name}`) ?? []).flatMap((key) =>
+    ...(slicesByService(inventory).get(`Service/${namespace}/${name}`) ?? []).flatMap((key) =>
       foundByKey(key, { field }),
     ),
   ];

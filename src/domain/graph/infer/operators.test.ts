@@ -6,7 +6,7 @@ import { operatorReferences } from '../operators.ts';
 import { references } from '../references.ts';
 import { parsePath, valuesAt } from './field-path.ts';
 
-/** Findings of one rule, whether or not what is referred to is there. */
+/** Returns the references that one rule finds, whether or not their targets exist. */
 function findings(rule: string, objects: readonly KubeObject[]) {
   const { edges, missing } = references(objects, { infer: true });
   return [
@@ -24,7 +24,7 @@ const of = (apiVersion: string, kind: string, spec: object, metadata = {}) =>
 interface Row {
   readonly rule: string;
   readonly object: KubeObject;
-  readonly besides?: readonly KubeObject[];
+  readonly otherObjects?: readonly KubeObject[];
   readonly found: readonly string[];
 }
 
@@ -202,7 +202,7 @@ const rows: readonly Row[] = [
       apiVersion: 's3.aws.upbound.io/v1',
       spec: { providerConfigRef: { name: 'main' } },
     }),
-    besides: [
+    otherObjects: [
       anObject('CustomResourceDefinition', 'providerconfigs.aws.upbound.io', {
         spec: { group: 'aws.upbound.io', names: { kind: 'ProviderConfig' }, scope: 'Cluster' },
       }),
@@ -267,12 +267,12 @@ const rows: readonly Row[] = [
 ];
 
 describe('references of operators', () => {
-  it.each(rows)('$rule: $found', ({ rule, object, besides = [], found }) => {
-    expect(findings(rule, [object, ...besides]).toSorted()).toEqual([...found].toSorted());
+  it.each(rows)('$rule: $found', ({ rule, object, otherObjects = [], found }) => {
+    expect(findings(rule, [object, ...otherObjects]).toSorted()).toEqual([...found].toSorted());
   });
 });
 
-describe('what an operator works without', () => {
+describe('optional references of operators', () => {
   const optional = (object: KubeObject) =>
     references([object], { infer: true })
       .missing.filter(({ rule }) => rule !== 'namespace')
@@ -309,7 +309,7 @@ describe('what an operator works without', () => {
   });
 });
 
-/** An object that has nothing but the reference of a row, made from the path of the row itself. */
+/** Builds an object that contains only the reference at a row's path. */
 function objectWith(row: OperatorReference): KubeObject {
   const reference = row.to === 'named' ? { apiVersion: 'apps/v1', kind: 'Deployment', name: 'it' } : 'it';
   const value = parsePath(row.path).reduceRight<unknown>((inner, step) => {
@@ -328,7 +328,7 @@ function objectWith(row: OperatorReference): KubeObject {
 }
 
 describe('the table of operators', () => {
-  // What a Certificate names, it makes: that is never missing.
+  // A Certificate produces the Secret that it names, so that Secret is never missing.
   const naming = operatorReferences.filter(
     ({ rule, to }) => to !== 'sibling' && rule !== 'cert-manager-kept-secret',
   );
@@ -348,7 +348,7 @@ describe('the table of operators', () => {
   });
 });
 
-describe('what an operator makes', () => {
+describe('an object that an operator produces', () => {
   const certificate = of('cert-manager.io/v1', 'Certificate', { secretName: 'tls' });
   const web = aWorkload('Deployment', 'shop/web', {
     volumes: [{ name: 'c', secret: { secretName: 'tls' } }],
@@ -358,7 +358,7 @@ describe('what an operator makes', () => {
       .edges.filter(({ to }) => !to.startsWith('Namespace'))
       .map(({ from, to }) => `${from} -> ${to}`);
 
-  it('is waited for through its maker when it is not there, and is not missing', () => {
+  it('is replaced by a dependency on its producer when absent, and is not reported missing', () => {
     expect(edgesOf([certificate, web])).toEqual([
       'Deployment.apps/shop/web -> Certificate.cert-manager.io/shop/x',
     ]);
@@ -366,7 +366,7 @@ describe('what an operator makes', () => {
     expect(missing.map(({ to }) => to.kind)).not.toContain('Secret');
   });
 
-  it('is there before its maker when it is copied, so that it is kept', () => {
+  it('is applied before its producer when it is copied, so that it is reused', () => {
     const secret = anObject('Secret', 'shop/tls');
 
     expect(edgesOf([certificate, web, secret])).toEqual([
@@ -375,7 +375,7 @@ describe('what an operator makes', () => {
     ]);
   });
 
-  it('is there before its maker when that owns it, too', () => {
+  it('is applied before its producer even if the producer owns it', () => {
     const secret = anObject('Secret', 'shop/tls', { metadata: controlledBy(certificate) });
 
     expect(new Set(edgesOf([certificate, secret]))).toEqual(
@@ -407,7 +407,7 @@ describe('sync waves of Argo CD', () => {
     ]);
   });
 
-  it('wait for what takes time, where a wave has such', () => {
+  it('wait only for the objects that take time to become ready, if a wave has any', () => {
     const job = anObject('Job', 'shop/migrate', {
       metadata: { annotations: { 'argocd.argoproj.io/sync-wave': '0' } },
       spec: { template: { spec: { containers: [{}] } } },
@@ -416,7 +416,7 @@ describe('sync waves of Argo CD', () => {
     expect(found([inWave('a', '0'), job, inWave('b', '1')])).toEqual([`${field} -> Job.batch/shop/migrate`]);
   });
 
-  it.each(['', 'first', '1.5'])('%j is no wave', (wave) => {
+  it.each(['', 'first', '1.5'])('%j is not a wave', (wave) => {
     expect(found([inWave('a', '0'), inWave('b', wave)])).toEqual([]);
   });
 });

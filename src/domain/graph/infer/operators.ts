@@ -1,4 +1,7 @@
-/** Turns the tables of operators.ts into rules, and finds what an operator makes for what nobody else has. */
+/**
+ * Turns the tables in ../operators.ts into rules, and finds the custom resource that will produce a missing
+ * object.
+ */
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
 import { grouped } from '../grouped.ts';
@@ -18,12 +21,14 @@ function ruleOf(row: OperatorReference): Rule {
     kinds: row.from,
     reads: row.path,
     certainty: row.certainty ?? 'certain',
-    sentence: row.sentence,
-    ...(row.stays === undefined ? {} : { stays: row.stays }),
-    sees: 'others',
-    find: (object, world) =>
+    description: row.description,
+    ...(row.protectedNamespacesOnly === undefined
+      ? {}
+      : { protectedNamespacesOnly: row.protectedNamespacesOnly }),
+    inspects: 'others',
+    find: (object, inventory) =>
       valuesAt(object, path).flatMap((found) => {
-        const to = targetOf(row, found, object, world);
+        const to = targetOf(row, found, object, inventory);
         if (to === undefined) return [];
         const isText = typeof found.value === 'string';
         const field = isText ? found.path : `${found.path}.${row.nameIn ?? 'name'}`;
@@ -32,27 +37,31 @@ function ruleOf(row: OperatorReference): Rule {
   };
 }
 
-/** @returns undefined when the value names nothing, or something of a kind that is not meant */
+/** @returns undefined if the value has no name, or refers to a kind that the row does not cover */
 function targetOf(
   row: OperatorReference,
   { value }: ValueAt,
   object: KubeObject,
-  world: World,
+  inventory: World,
 ): ObjectRef | undefined {
-  const [name, elsewhere] = nameOf(value, row);
+  const [name, explicitNamespace] = nameOf(value, row);
   if (name === '') return undefined;
-  const typed = typeOf(row, value, object, world);
+  const typed = typeOf(row, value, object, inventory);
   if (typed === undefined) return undefined;
   const { group, kind } = typed;
-  const own = object.metadata.namespace;
-  if (isClusterWide(typed, world) || (row.to === 'named' && own === undefined && elsewhere === undefined)) {
+  const ownNamespace = object.metadata.namespace;
+  if (
+    isClusterWide(typed, inventory) ||
+    (row.to === 'named' && ownNamespace === undefined && explicitNamespace === undefined)
+  ) {
     return { group, kind, name };
   }
-  const namespace = typeof row.namespace === 'object' ? row.namespace.always : (elsewhere ?? own);
+  const namespace =
+    typeof row.namespace === 'object' ? row.namespace.always : (explicitNamespace ?? ownNamespace);
   return namespace === undefined ? undefined : { group, kind, namespace, name };
 }
 
-/** The name in a reference, and the namespace when it gives one. */
+/** Returns the name in a reference, and its namespace if it specifies one. */
 function nameOf(
   value: unknown,
   { nameIn = 'name', namespace }: OperatorReference,
@@ -63,28 +72,34 @@ function nameOf(
   return [name, namespace === 'same' ? undefined : textAt(value, 'namespace')];
 }
 
-interface Typed {
+interface GroupKind {
   readonly group: string;
   readonly kind: string;
 }
 
-function typeOf(row: OperatorReference, value: unknown, object: KubeObject, world: World): Typed | undefined {
-  const { to, unnamed, secondIf } = row;
-  const { kind, group } = writtenType(row, value, object);
-  if (to === 'sibling') return siblingOf(object, kind ?? unnamed ?? '', world);
+function typeOf(
+  row: OperatorReference,
+  value: unknown,
+  object: KubeObject,
+  inventory: World,
+): GroupKind | undefined {
+  const { to, defaultKind, secondIf } = row;
+  const { kind, group } = specifiedType(row, value, object);
+  if (to === 'sibling') return siblingOf(object, kind ?? defaultKind ?? '', inventory);
   if (to === 'named') {
-    const usual = unnamed === undefined ? undefined : typeNamed(unnamed);
-    const meant = kind ?? usual?.kind;
-    return meant === undefined ? undefined : { group: group ?? usual?.group ?? '', kind: meant };
+    const fallback = defaultKind === undefined ? undefined : parseGroupKind(defaultKind);
+    const resolved = kind ?? fallback?.kind;
+    return resolved === undefined ? undefined : { group: group ?? fallback?.group ?? '', kind: resolved };
   }
   const [first, second] = to;
-  const usual = secondIf !== undefined && at(value, secondIf) === true ? second : first;
-  const meant = kind === undefined ? usual : to.find((one) => typeNamed(one).kind === kind);
-  return meant === undefined ? undefined : typeNamed(meant);
+  const fallback = secondIf !== undefined && at(value, secondIf) === true ? second : first;
+  const resolved =
+    kind === undefined ? fallback : to.find((candidate) => parseGroupKind(candidate).kind === kind);
+  return resolved === undefined ? undefined : parseGroupKind(resolved);
 }
 
-/** What a reference says itself of the kind that it names. */
-function writtenType(
+/** Returns the kind and group that the reference itself specifies. */
+function specifiedType(
   { typeIn }: OperatorReference,
   value: unknown,
   object: KubeObject,
@@ -101,40 +116,42 @@ function writtenType(
   };
 }
 
-/** A kind of the same operator: of the referrer's API group, or of the nearest group above it (`aws.x` above `s3.aws.x`). */
-function siblingOf(object: KubeObject, kind: string, world: World): Typed | undefined {
+/** Finds a kind of the same operator, in the referrer's API group or its nearest parent (`aws.x` for `s3.aws.x`). */
+function siblingOf(object: KubeObject, kind: string, inventory: World): GroupKind | undefined {
   const labels = groupOf(object.apiVersion).split('.');
   const groups = labels.map((_, index) => labels.slice(index).join('.'));
   const group = groups.find(
-    (one) => world.definitionOf(one, kind) !== undefined || world.lookup(one, kind) !== undefined,
+    (candidate) =>
+      inventory.definitionOf(candidate, kind) !== undefined ||
+      inventory.lookup(candidate, kind) !== undefined,
   );
   return group === undefined ? undefined : { group, kind };
 }
 
-function isClusterWide({ group, kind }: Typed, world: World): boolean {
+function isClusterWide({ group, kind }: GroupKind, inventory: World): boolean {
   if (CLUSTER_WIDE_KINDS.has(kindName(group, kind))) return true;
-  const definition = world.definitionOf(group, kind);
-  if (definition === undefined) return world.lookup(group, kind)?.namespaced === false;
-  return textAt(world.objects.get(refKey(definition)), 'spec', 'scope') === 'Cluster';
+  const definition = inventory.definitionOf(group, kind);
+  if (definition === undefined) return inventory.lookup(group, kind)?.namespaced === false;
+  return textAt(inventory.objects.get(refKey(definition)), 'spec', 'scope') === 'Cluster';
 }
 
-function typeNamed(text: string): Typed {
+function parseGroupKind(text: string): GroupKind {
   const dot = text.indexOf('.');
   return dot < 0 ? { group: '', kind: text } : { group: text.slice(dot + 1), kind: text.slice(0, dot) };
 }
 
 const PRODUCTS = grouped(operatorProducts, ({ from }) => from);
 
-/** Who makes what, by the key of what is made. */
-const makers = perWorld((world) => {
+/** Maps the key of each object that an operator creates to the custom resource that causes it to be created. */
+const producers = perWorld((inventory) => {
   const found = new Map<string, ObjectRef>();
-  for (const object of world.objects.values()) {
+  for (const object of inventory.objects.values()) {
     const { namespace } = object.metadata;
     for (const { paths, makes } of PRODUCTS.get(kindOf(object)) ?? []) {
       const name = paths.map((path) => valuesAt(object, parsePath(path))[0]?.value).find(isName);
       if (name === undefined || namespace === undefined) continue;
-      for (const made of makes) {
-        const ref = { group: '', kind: made.kind, namespace, name: made.name.replace('{}', name) };
+      for (const product of makes) {
+        const ref = { group: '', kind: product.kind, namespace, name: product.name.replace('{}', name) };
         found.set(refKey(ref), refOf(object));
       }
     }
@@ -144,5 +161,6 @@ const makers = perWorld((world) => {
 
 const isName = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
-/** The object that will make something that is not there; undefined when none is known to. */
-export const makerOf = (key: string, world: World): ObjectRef | undefined => makers(world).get(key);
+/** Returns the custom resource that will produce a missing object, or undefined if none is known. */
+export const makerOf = (key: string, inventory: World): ObjectRef | undefined =>
+  producers(inventory).get(key);

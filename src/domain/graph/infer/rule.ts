@@ -1,7 +1,6 @@
 /**
- * What a rule of inference is: it reads one kind of field and says what the
- * object needs because of it. Rules are listed in rules.ts; each is tested on
- * its own, field path included, because the path is the evidence users see.
+ * Defines inference rules. A rule reads one kind of field and returns the dependencies that it implies. The rules
+ * are listed in rules.ts. Each is tested individually, including the field path, which users see as evidence.
  */
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import type { Certainty } from '../types.ts';
@@ -9,60 +8,60 @@ import type { World } from '../world.ts';
 
 export interface Found {
   readonly to: ObjectRef;
-  /** Exact path of the value that refers, e.g. `spec.scaleTargetRef`. */
+  /** The exact path of the referring value, e.g. `spec.scaleTargetRef`. */
   readonly field: string;
   /** The part of the value that names `to`, when the value is a longer text. */
   readonly matched?: string;
-  /** The referrer works without it. Default false. */
+  /** Whether the referrer works without the target. Defaults to false. */
   readonly optional?: boolean;
-  /** As of a rule ({@link RuleParts.only}), of this one alone. */
+  /** Like {@link RuleParts.only}, but for this reference alone. */
   readonly only?: 'search';
 }
 
-/** What people are told of a rule; the reference page is generated from it. */
+/** The human-readable description of a rule. */
 export interface RuleDescription {
-  /** Unique, stable: written into recovery points and shown as evidence. */
+  /** Unique and stable, because it is stored in recovery points and shown as evidence. */
   readonly name: string;
   /** The kinds it applies to, as `Deployment.apps`, {@link CUSTOM} included; 'all' for every kind. */
   readonly kinds: readonly string[] | 'all';
   /** The field it reads, `[*]` standing for any position. */
   readonly reads: string;
   readonly certainty: Certainty;
-  /** What it concludes, in one sentence. */
-  readonly sentence: string;
+  /** What it concludes, in one description. */
+  readonly description: string;
 }
 
 interface RuleParts extends RuleDescription {
   /**
-   * 'search': what is found belongs with the object, but the object does not wait for it.
-   * Default: it is looked for, and waited for.
+   * With 'search', the target is captured with the object, but the object does not wait for it. By default the
+   * target is both captured and waited for.
    */
   readonly only?: 'search';
   /**
-   * What it leads to may be other people's: it is looked for only in namespaces
-   * that are protected anyway. Holds for every likely rule.
+   * The target may belong to another application, so it is only looked up in namespaces that are already
+   * protected. This is implied for every likely rule.
    */
-  readonly stays?: boolean;
+  readonly protectedNamespacesOnly?: boolean;
 }
 
-/** Reads the object alone, so that its answer is kept for as long as the object is. */
+/** A rule that reads only the object itself, so its result can be cached for the lifetime of the object. */
 export interface OwnRule extends RuleParts {
-  readonly sees?: never;
+  readonly inspects?: never;
   readonly find: (object: KubeObject) => readonly Found[];
 }
 
-/** Looks at other objects too: it is asked again whenever there are more of them. */
+/** A rule that also reads other objects, so it is evaluated again whenever objects are added. */
 export interface WorldRule extends RuleParts {
-  readonly sees: 'others';
-  readonly find: (object: KubeObject, world: World) => readonly Found[];
+  readonly inspects: 'others';
+  readonly find: (object: KubeObject, inventory: World) => readonly Found[];
 }
 
 export type Rule = OwnRule | WorldRule;
 
-/** In `kinds`: every kind that a CustomResourceDefinition or an aggregated API brings. */
+/** In `kinds`, stands for every kind that a CRD or an aggregated API provides. */
 export const CUSTOM = 'custom kinds';
 
-/** A reference to something in the referrer's own namespace; none when the name is absent or empty. */
+/** Builds a reference into the referrer's own namespace. Returns none if the name is absent or empty. */
 export function beside(
   object: KubeObject,
   target: { readonly group?: string; readonly kind: string; readonly name: unknown },
@@ -75,25 +74,25 @@ export function beside(
   return [{ to: { group, kind, namespace, name }, field, optional: optional === true }];
 }
 
-/** A reference to something cluster-scoped; none when the name is absent or empty. */
+/** Builds a reference to a cluster-scoped object. Returns none if the name is absent or empty. */
 export function clusterWide(group: string, kind: string, name: unknown, field: string): readonly Found[] {
   return typeof name === 'string' && name !== '' ? [{ to: { group, kind, name }, field }] : [];
 }
 
-/** More workloads than this of which any one will do are a crowd: some of them are up whichever is waited for. */
+/** If more workloads than this are interchangeable, none is waited for, because some of them will be up anyway. */
 export const CROWD = 8;
 
 /**
- * A Service and the workloads that answer for it. A Service by itself answers
- * nothing, and one of several workloads is in none of their units.
+ * Returns references to a Service and to the workloads behind it. A Service alone serves no requests, and one that
+ * selects several workloads is in none of their units.
  */
-export function answeredBy(service: Found, world: World): readonly Found[] {
-  const workloads = world.workloadsBehind(refKey(service.to));
+export function answeredBy(service: Found, inventory: World): readonly Found[] {
+  const workloads = inventory.workloadsBehind(refKey(service.to));
   if (workloads.length > CROWD) return [service];
   return [service, ...workloads.flatMap((key) => foundByKey(key, { ...service, optional: true }))];
 }
 
-/** What is known to be among the objects, by its key. */
+/** Builds a reference to an object from its key. */
 export function foundByKey(key: string, evidence: Omit<Found, 'to'>): readonly Found[] {
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];

@@ -30,13 +30,13 @@ const tables = [
   { family: 'extensions', rows: inExtensions, always: false },
   { family: 'storage', rows: inStorage, always: false },
   { family: 'network', rows: inNetwork, always: false },
-  { family: 'what confines pods', rows: inConfines, always: false },
+  { family: 'pod constraints', rows: inConfines, always: false },
   { family: 'access', rows: inAccess, always: false },
   { family: 'scaling', rows: inScaling, always: false },
   { family: 'structure', rows: inStructure, always: true },
 ];
 
-/** All findings of a rule, whether or not the object referred to is there. */
+/** Returns the references that one rule finds, whether or not their targets exist. */
 function findings(rule: string, objects: readonly KubeObject[], infer: boolean) {
   const { edges, missing } = references(objects, { infer, lookup });
   return [
@@ -46,27 +46,27 @@ function findings(rule: string, objects: readonly KubeObject[], infer: boolean) 
 }
 
 describe.each(tables)('rules about $family', ({ rows, always }) => {
-  it.each(rows)('$rule: $field leads to $to', ({ rule, from, besides = [], to, field, optional }) => {
-    const objects = [from, ...besides];
+  it.each(rows)('$rule: $field leads to $to', ({ rule, from, otherObjects = [], to, field, optional }) => {
+    const objects = [from, ...otherObjects];
 
     const found = findings(rule, objects, true).filter((finding) => finding.to === to);
 
     expect(found.map((finding) => finding.field)).toEqual([field]);
     const { missing } = references(objects, { infer: true, lookup });
     const unknown = missing.filter((candidate) => candidate.rule === rule && refKey(candidate.to) === to);
-    const isThere = besides.some((object) => objectKey(object) === to);
+    const isThere = otherObjects.some((object) => objectKey(object) === to);
     expect(unknown.map((reference) => reference.optional)).toEqual(isThere ? [] : [optional ?? false]);
   });
 
   it.each(rows)(
     '$rule ($field) is used without inference: ' + String(always),
-    ({ rule, from, besides = [] }) => {
-      expect(findings(rule, [from, ...besides], false).length > 0).toBe(always);
+    ({ rule, from, otherObjects = [] }) => {
+      expect(findings(rule, [from, ...otherObjects], false).length > 0).toBe(always);
     },
   );
 });
 
-describe('references that are none', () => {
+describe('values that are not references', () => {
   it.each<{ what: string; rule: string; objects: readonly KubeObject[] }>([
     {
       what: 'an empty name',
@@ -84,7 +84,7 @@ describe('references that are none', () => {
       objects: [web({}), policy('shop/db', { matchLabels: { app: 'db' } }), policy('other/deny', {})],
     },
     {
-      what: 'a spec that is no template of pods',
+      what: 'a spec that is not a pod template',
       rule: 'service-account',
       objects: [
         anObject('Odd', 'shop/x', {
@@ -111,7 +111,7 @@ describe('references that are none', () => {
       ],
     },
     {
-      what: 'limits for what runs no pods',
+      what: 'limits for an object that runs no pods',
       rule: 'limit-range',
       objects: [
         anObject('Odd', 'shop/x', { apiVersion: 'odd.example/v1' }),
@@ -119,14 +119,14 @@ describe('references that are none', () => {
       ],
     },
     { what: 'fields of another type', rule: 'env-from-secret', objects: [web({ containers: 'none' })] },
-    { what: 'a kind of Kubernetes itself', rule: 'definition', objects: [anObject('Ingress', 'shop/front')] },
+    { what: 'a built-in kind', rule: 'definition', objects: [anObject('Ingress', 'shop/front')] },
     {
-      what: 'a custom kind nobody knows',
+      what: 'an unknown custom kind',
       rule: 'definition',
       objects: [anObject('Odd', 'shop/x', { apiVersion: 'odd.example/v1' })],
     },
     {
-      what: 'rights of an account of the same name in another namespace',
+      what: 'a binding to a ServiceAccount of the same name in another namespace',
       rule: 'granted-by',
       objects: [
         web({ serviceAccountName: 'web' }),
@@ -134,7 +134,7 @@ describe('references that are none', () => {
       ],
     },
     {
-      what: 'rights of all accounts of the cluster',
+      what: 'a binding to all ServiceAccounts in the cluster',
       rule: 'granted-by',
       objects: [
         web({}),
@@ -153,7 +153,7 @@ describe('references that are none', () => {
       rule: 'disruption-budget',
       objects: [web({}), anObject('PodDisruptionBudget', 'other/b', { spec: { selector: {} } })],
     },
-  ])('$what makes no $rule', ({ rule, objects }) => {
+  ])('$what yields no $rule edge', ({ rule, objects }) => {
     expect(findings(rule, objects, true)).toEqual([]);
   });
 
@@ -188,11 +188,11 @@ describe('references that are none', () => {
         }),
       ],
     },
-  ])('$what makes no $rule', ({ rule, objects }) => {
+  ])('$what yields no $rule edge', ({ rule, objects }) => {
     expect(findings(rule, objects, true)).toEqual([]);
   });
 
-  it('the definition of a kind with a converter is not made to wait for it, or the operator would never start', () => {
+  it('a CRD does not wait for its conversion webhook, or the operator would never start', () => {
     const { edges } = references([crd, guard, backend], { infer: true });
 
     expect(edges.filter(({ from }) => from.startsWith('CustomResourceDefinition'))).toEqual([]);
@@ -210,17 +210,17 @@ describe('references that are none', () => {
 });
 
 describe('the catalogue', () => {
-  it('names every rule once, and says in a sentence what it concludes', () => {
+  it('lists every rule once, with a description', () => {
     const names = ruleCatalogue.map(({ name }) => name);
 
     expect(new Set(names).size).toBe(names.length);
-    for (const { sentence, reads } of ruleCatalogue) {
-      expect(sentence).toMatch(/^[A-Z].*\.$/);
+    for (const { description, reads } of ruleCatalogue) {
+      expect(description).toMatch(/^[A-Z].*\.$/);
       expect(reads).not.toBe('');
     }
   });
 
-  it('has no rule of Kubernetes without a row in these tables', () => {
+  it('has a test case in these tables for every rule about built-in kinds', () => {
     const operators = new Set(operatorReferences.map(({ rule }) => rule));
     const elsewhere =
       /^(service-name-in-|named-in-|judged-by-webhook$|state-first$|istio-|argo-sync-wave$|pod-affinity$)/;

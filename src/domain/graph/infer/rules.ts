@@ -1,4 +1,4 @@
-/** The table of rules. A new family of references is a file beside this one and a line here. */
+/** The registry of inference rules. To add a family of references, create a file in this folder and list it here. */
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import { accessRules } from './access.ts';
@@ -35,31 +35,33 @@ export const inferenceRules: readonly Rule[] = [
   waveRule,
 ];
 
-/** Every rule there is, for people: those that always hold first. The reference page is generated from it. */
+/** Describes every rule, starting with those that apply even when inference is off. */
 export const ruleCatalogue: readonly RuleDescription[] = [
   ...structureRules,
   stateRule,
   ...inferenceRules,
   admissionRule,
-].map(({ name, kinds, reads, certainty, sentence }) => ({ name, kinds, reads, certainty, sentence }));
+].map(({ name, kinds, reads, certainty, description }) => ({ name, kinds, reads, certainty, description }));
 
-/** What these lead to is looked for only in namespaces that are protected: see Rule.stays. */
+/** The rules whose targets are only looked up in protected namespaces. See `Rule.protectedNamespacesOnly`. */
 export const stayingRules: ReadonlySet<string> = new Set(
   inferenceRules
-    .filter(({ stays, certainty }) => stays === true || certainty === 'likely')
+    .filter(
+      ({ protectedNamespacesOnly, certainty }) => protectedNamespacesOnly === true || certainty === 'likely',
+    )
     .map(({ name }) => name),
 );
 
-/** The rules that look at objects of a kind. */
+/** The rules that apply to one kind. */
 export interface KindRules {
   readonly own: readonly OwnRule[];
-  readonly world: readonly WorldRule[];
+  readonly inventory: readonly WorldRule[];
 }
 
-/** Which rules look at an object, by its kind; asked once per object, so it must not search. */
+/** Returns the rules for an object's kind. It is called for every object, so it must not search. */
 export type RuleTable = (object: KubeObject) => KindRules;
 
-/** Those without which an object cannot be created at all. */
+/** Only the rules for dependencies without which an object cannot be created. */
 export const structureTable: RuleTable = tableOf(structureRules);
 
 export const inferenceTable: RuleTable = tableOf([...structureRules, ...inferenceRules]);
@@ -71,12 +73,12 @@ function tableOf(rules: readonly Rule[]): RuleTable {
     const known = byKind.get(kind);
     if (known !== undefined) return known;
     const names = isCustom(groupOf(object.apiVersion)) ? [kind, CUSTOM] : [kind];
-    const applying = rules.filter(
+    const applicable = rules.filter(
       ({ kinds }) => kinds === 'all' || names.some((name) => kinds.includes(name)),
     );
-    const own = applying.flatMap((rule) => (rule.sees === undefined ? rule : []));
-    const world = applying.flatMap((rule) => (rule.sees === 'others' ? rule : []));
-    byKind.set(kind, { own, world });
-    return { own, world };
+    const own = applicable.flatMap((rule) => (rule.inspects === undefined ? rule : []));
+    const inventory = applicable.flatMap((rule) => (rule.inspects === 'others' ? rule : []));
+    byKind.set(kind, { own, inventory });
+    return { own, inventory };
   };
 }

@@ -1,4 +1,4 @@
-/** What watches over a workload, and therefore comes after it. */
+/** Rules for autoscalers and PodDisruptionBudgets, which come after the workloads that they target. */
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
 import { selectorAt } from '../labels.ts';
@@ -10,7 +10,7 @@ export const scalingRules: readonly Rule[] = [
     kinds: ['HorizontalPodAutoscaler.autoscaling'],
     reads: 'spec.scaleTargetRef',
     certainty: 'certain',
-    sentence: 'An autoscaler comes after the workload whose replicas it sets.',
+    description: 'An autoscaler comes after the workload whose replicas it sets.',
     find: (autoscaler) => {
       const target = at(autoscaler, 'spec', 'scaleTargetRef');
       const kind = textAt(target, 'kind');
@@ -24,13 +24,13 @@ export const scalingRules: readonly Rule[] = [
     kinds: ['PodDisruptionBudget.policy'],
     reads: 'spec.selector',
     certainty: 'certain',
-    sentence: 'A budget comes after the workloads whose pods it protects.',
-    sees: 'others',
-    find: (budget, world) => {
+    description: 'A PodDisruptionBudget comes after the workloads whose pods it protects.',
+    inspects: 'others',
+    find: (budget, inventory) => {
       const { namespace } = budget.metadata;
       const selector = selectorAt(budget, 'spec', 'selector');
       if (namespace === undefined || selector === undefined) return [];
-      return world
+      return inventory
         .workloadsMatching(namespace, selector)
         .flatMap((key) => foundByKey(key, { field: 'spec.selector', optional: true }));
     },

@@ -10,7 +10,7 @@ const web = (container: object, volumes: readonly object[] = []) =>
 const config = (data: object) => anObject('ConfigMap', 'shop/cfg', { data });
 const mounted = web({}, [{ name: 'c', configMap: { name: 'cfg' } }]);
 
-/** What names a Service, wherever it is. */
+/** Returns the references to Services by name, whether or not the Services exist. */
 function named(objects: readonly KubeObject[]) {
   const { edges, missing } = references(objects, { infer: true });
   return [
@@ -93,7 +93,7 @@ const rows: readonly Row[] = [
     matched: 'db',
   },
   {
-    what: 'what a replica copies',
+    what: 'the primary of a replica',
     objects: [web({ args: ['--replicaof', 'db'] })],
     to: 'Service/shop/db',
     field: `${CONTAINER}.args[1]`,
@@ -138,7 +138,7 @@ const rows: readonly Row[] = [
     matched: 'db',
   },
   {
-    what: 'a key that does not say so of a variable that does',
+    what: 'a ConfigMap key whose variable name indicates a host',
     objects: [
       web({ env: [{ name: 'MYSQL_HOST', valueFrom: { configMapKeyRef: { name: 'cfg', key: 'primary' } } }] }),
       config({ primary: 'db' }),
@@ -148,7 +148,7 @@ const rows: readonly Row[] = [
     matched: 'db',
   },
   {
-    what: 'a data source of Go whose port is elsewhere',
+    what: 'a Go data source name with its port in a variable',
     objects: [web({ env: [{ name: 'DSN', value: 'app:pw@tcp(db:$(DB_PORT))/orders' }] })],
     to: 'Service/shop/db',
     field: `${CONTAINER}.env[0].value`,

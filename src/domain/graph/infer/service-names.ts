@@ -1,7 +1,7 @@
 /**
- * Services that a workload calls by name, found in its environment, command
- * lines and ConfigMaps. Only likely: a text may name what it never calls.
- * Secrets are never read for it: what they hold must not become evidence.
+ * Finds the Services that a workload calls by name in its environment, command lines and ConfigMaps. The edges are
+ * only likely, because a text may name a Service that is never called. Secrets are never scanned, so that their
+ * contents cannot leak into the evidence.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
@@ -18,47 +18,48 @@ export const serviceNameRules: readonly Rule[] = [
     kinds: POD_KINDS,
     reads: 'spec.template.spec.containers[*].env[*].value',
     certainty: 'likely',
-    sentence: 'An environment variable names a Service, so the workload calls it and what answers for it.',
-    sees: 'others',
-    find: (object, world) => namesIn(object, world, environment),
+    description:
+      'An environment variable names a Service, so the workload calls it and the workloads behind it.',
+    inspects: 'others',
+    find: (object, inventory) => namesIn(object, inventory, environment),
   },
   {
     name: 'service-name-in-command',
     kinds: POD_KINDS,
     reads: 'spec.template.spec.containers[*].args[*]',
     certainty: 'likely',
-    sentence: 'A command line names a Service, so the workload calls it and what answers for it.',
-    sees: 'others',
-    find: (object, world) => namesIn(object, world, commands),
+    description: 'A command line names a Service, so the workload calls it and the workloads behind it.',
+    inspects: 'others',
+    find: (object, inventory) => namesIn(object, inventory, commands),
   },
   {
     name: 'service-name-in-config-map',
     kinds: POD_KINDS,
     reads: 'data of the ConfigMaps in its environment and volumes',
     certainty: 'likely',
-    sentence:
-      'A ConfigMap that a workload reads names a Service, so the workload calls it and what answers for it.',
-    sees: 'others',
-    find: (object, world) => namesIn(object, world, configuration),
+    description:
+      'A ConfigMap that a workload reads names a Service, so the workload calls it and the workloads behind it.',
+    inspects: 'others',
+    find: (object, inventory) => namesIn(object, inventory, configuration),
   },
 ];
 
-/** A host, and where it was read. */
-interface Named {
+/** A host and the field in which it was found. */
+interface HostMention {
   readonly host: Host;
   readonly field: string;
 }
 
-type Reader = (object: KubeObject, template: PodTemplate, world: World) => readonly Named[];
+type Reader = (object: KubeObject, template: PodTemplate, inventory: World) => readonly HostMention[];
 
-function namesIn(object: KubeObject, world: World, read: Reader): readonly Found[] {
+function namesIn(object: KubeObject, inventory: World, read: Reader): readonly Found[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
   return podTemplatesOf(object).flatMap((template) =>
-    read(object, template, world).flatMap(({ host, field }) => {
-      const to = serviceNamed(host.name, namespace, world);
-      if (to === undefined || isApiServer(to) || !listensOn(to, host, world)) return [];
-      return answeredBy({ to, field, matched: host.matched, optional: true }, world);
+    read(object, template, inventory).flatMap(({ host, field }) => {
+      const to = serviceNamed(host.name, namespace, inventory);
+      if (to === undefined || isApiServer(to) || !listensOn(to, host, inventory)) return [];
+      return answeredBy({ to, field, matched: host.matched, optional: true }, inventory);
     }),
   );
 }
@@ -66,9 +67,9 @@ function namesIn(object: KubeObject, world: World, read: Reader): readonly Found
 const isApiServer = ({ namespace, name }: ObjectRef): boolean =>
   namespace === 'default' && name === 'kubernetes';
 
-/** A Service that has other ports than the one named is not what is meant; of a headless one any port may be. */
-function listensOn(to: ObjectRef, { port }: Host, world: World): boolean {
-  const service = world.objects.get(refKey(to));
+/** A Service matches only if it exposes the named port. A headless Service matches any port. */
+function listensOn(to: ObjectRef, { port }: Host, inventory: World): boolean {
+  const service = inventory.objects.get(refKey(to));
   const ports = arrayAt(service, 'spec', 'ports');
   if (port === undefined || ports.length === 0 || at(service, 'spec', 'clusterIP') === 'None') return true;
   return ports.some((known) => [at(known, 'port'), at(known, 'targetPort')].includes(port));
@@ -78,13 +79,13 @@ function listensOn(to: ObjectRef, { port }: Host, world: World): boolean {
 const HOST_SETTING =
   /(?:^|[-_.])(?:(?:PG|DB)?HOSTS?|HOSTNAMES?|ADDR|ADDRESS|URLS?|SERVERS?|ENDPOINTS?|REPLICAOF|SLAVEOF|BROKERS?|UPSTREAMS?|SEEDS|NODES)$/i;
 
-/** `dbHost` as `db_Host`: the words of a name stand apart. */
+/** Splits camel case into words first, so that `dbHost` is tested as `db_Host`. */
 const isHostSetting = (name: string): boolean =>
   HOST_SETTING.test(name.replaceAll(/([a-z0-9])([A-Z])/g, '$1_$2'));
 
-/** The hosts in a setting; a bare word is one only where the name of the setting says so. */
+/** Returns the hosts in a setting. A bare word counts only if the setting's name indicates a host. */
 function hostsOfSetting(name: string, value: string): readonly Host[] {
-  const bare = isHostSetting(name) ? value.split(',').flatMap((one) => hostOf(one.trim()) ?? []) : [];
+  const bare = isHostSetting(name) ? value.split(',').flatMap((entry) => hostOf(entry.trim()) ?? []) : [];
   const known = new Set(bare.map(({ matched }) => matched));
   return [...bare, ...hostsIn(value).filter(({ matched }) => !known.has(matched))];
 }
@@ -100,14 +101,14 @@ const commands: Reader = (object, template) =>
     return hosts.map((host) => ({ host, field }));
   });
 
-/** The hosts in each entry of each ConfigMap, read once however many workloads use it. */
+/** Caches the hosts in each ConfigMap entry, so that it is scanned once however many workloads use it. */
 const configMapHosts = perWorld(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
 
-function hostsOfConfigMap(key: string, world: World): ReadonlyMap<string, readonly Host[]> {
-  const read = configMapHosts(world);
+function hostsOfConfigMap(key: string, inventory: World): ReadonlyMap<string, readonly Host[]> {
+  const read = configMapHosts(inventory);
   const known = read.get(key);
   if (known !== undefined) return known;
-  const entries = Object.entries(fieldsAt(world.objects.get(key), 'data') ?? {});
+  const entries = Object.entries(fieldsAt(inventory.objects.get(key), 'data') ?? {});
   const hosts = new Map(
     entries.map(([name, value]) => [name, typeof value === 'string' ? hostsOfEntry(name, value) : []]),
   );
@@ -115,14 +116,14 @@ function hostsOfConfigMap(key: string, world: World): ReadonlyMap<string, readon
   return hosts;
 }
 
-/** A script among the data calls servers as a command line does; a file has settings of its own. */
+/** Scans a script like a command line, and any other entry as a setting and as a configuration file. */
 function hostsOfEntry(name: string, value: string): readonly Host[] {
   if (name.endsWith('.sh') || value.startsWith('#!')) return hostsInCommand(value);
   const found = [...hostsOfSetting(name, value), ...hostsOfFile(value)];
   return [...new Map(found.map((host) => [host.matched, host])).values()];
 }
 
-/** `host: db`, `db.host = db`, `{ "address": "db" }`: a setting in YAML, JSON, TOML or a file of properties. */
+/** Matches a setting in YAML, JSON, TOML or a properties file: `host: db`, `db.host = db`, `{ "address": "db" }`. */
 const IN_FILE =
   /(?<![\w.-])([\w.-]{1,64})["']?[ \t]{0,8}[:=][ \t]{0,8}["']?([a-z][-a-z0-9.]{0,252})["']?(?=[ \t]{0,8}(?:[,;}\]#\r\n]|$))/gi;
 
@@ -131,19 +132,21 @@ const hostsOfFile = (text: string): readonly Host[] =>
     isHostSetting(name) ? (hostOf(value) ?? []) : [],
   );
 
-function configuration(object: KubeObject, template: PodTemplate, world: World): readonly Named[] {
+function configuration(object: KubeObject, template: PodTemplate, inventory: World): readonly HostMention[] {
   const { namespace } = object.metadata;
-  const entry = (name: unknown, only?: string): readonly Named[] => {
+  const entry = (name: unknown, only?: string): readonly HostMention[] => {
     if (typeof name !== 'string') return [];
     const key = `ConfigMap/${namespace}/${name}`;
-    const entries = [...hostsOfConfigMap(key, world)].filter(([item]) => only === undefined || item === only);
+    const entries = [...hostsOfConfigMap(key, inventory)].filter(
+      ([item]) => only === undefined || item === only,
+    );
     return entries.flatMap(([item, hosts]) =>
       hosts.map((host) => ({ host, field: `data["${item}"] of ${key}` })),
     );
   };
-  // The variable may say that it is a host where the key does not.
-  const renamed = (config: string, key: string, variable: unknown): readonly Named[] => {
-    const value = textAt(world.objects.get(config), 'data', key) ?? '';
+  // The variable name may indicate a host even if the ConfigMap key does not.
+  const renamed = (config: string, key: string, variable: unknown): readonly HostMention[] => {
+    const value = textAt(inventory.objects.get(config), 'data', key) ?? '';
     const hosts = hostsOfSetting(textAt(variable, 'name') ?? '', value);
     return hosts.map((host) => ({ host, field: `data["${key}"] of ${config}` }));
   };

@@ -1,10 +1,13 @@
-/** What the containers of a pod are told in plain text: their environment variables and command lines, as name and value. */
+/**
+ * Reads the plain-text settings of a pod's containers (environment variables and command lines) as name-value
+ * pairs.
+ */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { containersOf, type PodTemplate } from '../pod-template.ts';
 
 export interface Setting {
-  /** `DB_HOST`, `db-host`; empty for a word of a command line that is no option's value. */
+  /** For example `DB_HOST` or `db-host`. Empty for a command line argument that is not the value of an option. */
   readonly name: string;
   readonly value: string;
   /** Path of the value. */
@@ -13,17 +16,17 @@ export interface Setting {
 
 type Reader = (object: KubeObject, template: PodTemplate) => readonly Setting[];
 
-/** What was read from a template once is not read again: several rules ask, in every round of the closure. */
-function onceForEach(read: Reader): Reader {
-  const known = new WeakMap<PodTemplate, readonly Setting[]>();
+/** Caches the result per template, because several rules read it in every round of dependency discovery. */
+function cachedPerTemplate(read: Reader): Reader {
+  const cache = new WeakMap<PodTemplate, readonly Setting[]>();
   return (object, template) => {
-    const settings = known.get(template) ?? read(object, template);
-    known.set(template, settings);
+    const settings = cache.get(template) ?? read(object, template);
+    cache.set(template, settings);
     return settings;
   };
 }
 
-export const environmentOf: Reader = onceForEach((object, template) =>
+export const environmentOf: Reader = cachedPerTemplate((object, template) =>
   containersOf(template).flatMap(({ container, path }) => {
     const expand = expanderOf(container, object);
     return arrayAt(container, 'env').map((variable, index) => ({
@@ -34,7 +37,7 @@ export const environmentOf: Reader = onceForEach((object, template) =>
   }),
 );
 
-export const commandsOf: Reader = onceForEach((object, template) =>
+export const commandsOf: Reader = cachedPerTemplate((object, template) =>
   containersOf(template).flatMap(({ container, path }) => {
     const expand = expanderOf(container, object);
     return ['command', 'args'].flatMap((list) => {
@@ -47,7 +50,7 @@ export const commandsOf: Reader = onceForEach((object, template) =>
   }),
 );
 
-/** `--db-host=db` and `--db-host db` tell the same as an environment variable does. */
+/** Parses `--db-host=db` and `--db-host db` into a name and a value, like an environment variable. */
 function optionOf(word: string, previous: string): Pick<Setting, 'name' | 'value'> {
   const [, flag, value] = /^--?([-\w.]+)=(.*)$/s.exec(word) ?? [];
   if (flag !== undefined && value !== undefined) return { name: flag, value };
@@ -56,12 +59,12 @@ function optionOf(word: string, previous: string): Pick<Setting, 'name' | 'value
   return { name: isValue ? previous.replace(/^-+/, '') : '', value: word };
 }
 
-/** Puts in `$(NAME)` what the container's environment says, as far as that is plain text or the namespace. */
+/** Expands `$(NAME)` from the container's environment, if the variable is a literal value or the pod's namespace. */
 function expanderOf(container: unknown, { metadata }: KubeObject): (text: string) => string {
   return (text) => {
     if (!text.includes('$(')) return text;
     return text.replaceAll(/\$\(([\w.-]+)\)/g, (whole, name: string) => {
-      const variable = arrayAt(container, 'env').find((one) => at(one, 'name') === name);
+      const variable = arrayAt(container, 'env').find((candidate) => at(candidate, 'name') === name);
       const isNamespace = at(variable, 'valueFrom', 'fieldRef', 'fieldPath') === 'metadata.namespace';
       return (isNamespace ? metadata.namespace : textAt(variable, 'value')) ?? whole;
     });

@@ -15,7 +15,7 @@ const owned = (workload: KubeObject, owner = database): KubeObject => ({
 const appliedIn = (objects: readonly KubeObject[], infer = true) =>
   graph(objects, [], infer).units.flatMap((unit) => unit.objects);
 
-describe('what an operator finds when its custom resource arrives', () => {
+describe('state that is applied before its custom resource', () => {
   const set = owned(
     aWorkload('StatefulSet', 'shop/db', {
       containers: [{ env: [{ valueFrom: { secretKeyRef: { name: 'own' } } }] }],
@@ -26,35 +26,35 @@ describe('what an operator finds when its custom resource arrives', () => {
     spec: { ...(set['spec'] as object), volumeClaimTemplates: [{ metadata: { name: 'data' } }] },
   };
   const backup = anObject('Backup', 'shop/nightly', { apiVersion: 'tools.example/v1', ...byDatabase });
-  const rows: readonly { what: string; state: KubeObject; besides?: readonly KubeObject[] }[] = [
+  const rows: readonly { what: string; state: KubeObject; otherObjects?: readonly KubeObject[] }[] = [
     { what: 'a Secret that it owns', state: password },
     { what: 'a ConfigMap that it owns', state: anObject('ConfigMap', 'shop/settings', byDatabase) },
-    { what: 'a claim that it owns', state: anObject('PersistentVolumeClaim', 'shop/data', byDatabase) },
+    { what: 'a PVC that it owns', state: anObject('PersistentVolumeClaim', 'shop/data', byDatabase) },
     {
-      what: 'a claim that its StatefulSet adopts',
+      what: 'a PVC that its StatefulSet adopts',
       state: anObject('PersistentVolumeClaim', 'shop/data-db-0'),
-      besides: [claiming],
+      otherObjects: [claiming],
     },
     {
       what: 'a Secret without an owner that its StatefulSet uses',
       state: secret('own'),
-      besides: [owned(aWorkload('StatefulSet', 'shop/db', using('own')))],
+      otherObjects: [owned(aWorkload('StatefulSet', 'shop/db', using('own')))],
     },
     {
-      what: 'a Secret of a resource that its operator makes',
+      what: 'a Secret of a resource that its operator creates',
       state: anObject('Secret', 'shop/key', { metadata: controlledBy(backup) }),
-      besides: [backup],
+      otherObjects: [backup],
     },
   ];
 
-  it.each(rows)('is $what', ({ state, besides = [] }) => {
-    const applied = appliedIn([database, state, ...besides]);
+  it.each(rows)('includes $what', ({ state, otherObjects = [] }) => {
+    const applied = appliedIn([database, state, ...otherObjects]);
 
     expect(applied[0]).toMatch(new RegExp(`^${state.kind}/shop/${state.metadata.name}$`));
     expect(applied[1]).toBe(DATABASE);
   });
 
-  it('is there before it also where others use it, which wait for neither of both in vain', () => {
+  it('does not make its other users wait for the custom resource', () => {
     const api = aWorkload('Deployment', 'shop/api', using('password'));
 
     const { units, edges } = graph([database, password, api]);
@@ -68,33 +68,33 @@ describe('what an operator finds when its custom resource arrives', () => {
     );
   });
 
-  it('holds without inference, since owners do', () => {
+  it('comes first even without inference, like owners', () => {
     expect(appliedIn([database, password], false)).toEqual(['Secret/shop/password', DATABASE]);
   });
 });
 
-describe('what comes after its owner as ever', () => {
-  it('is every other child of an operator', () => {
+describe('objects that still come after their owner', () => {
+  it('include every other child of a custom resource', () => {
     const service = anObject('Service', 'shop/db', byDatabase);
 
     expect(appliedIn([service, database])).toEqual([DATABASE, 'Service/shop/db']);
   });
 
-  it('is the Secret of a workload', () => {
+  it('include a Secret owned by a workload', () => {
     const driver = aWorkload('Deployment', 'shop/driver');
     const made = anObject('Secret', 'shop/made', { metadata: controlledBy(driver) });
 
     expect(appliedIn([made, driver])).toEqual(['Deployment.apps/shop/driver', 'Secret/shop/made']);
   });
 
-  it('is the Secret of a SealedSecret, whose controller refuses one that is not its own yet', () => {
+  it('include the Secret of a SealedSecret, whose controller rejects one that it does not own yet', () => {
     const sealed = anObject('SealedSecret', 'shop/pw', { apiVersion: 'bitnami.com/v1alpha1' });
     const opened = anObject('Secret', 'shop/pw', { metadata: controlledBy(sealed) });
 
     expect(appliedIn([opened, sealed])).toEqual(['SealedSecret.bitnami.com/shop/pw', 'Secret/shop/pw']);
   });
 
-  it('is a token whose account the operator makes', () => {
+  it('include a token whose ServiceAccount the operator creates', () => {
     const account = anObject('ServiceAccount', 'shop/db', byDatabase);
     const token = anObject('Secret', 'shop/token', {
       type: 'kubernetes.io/service-account-token',
@@ -109,7 +109,7 @@ describe('what comes after its owner as ever', () => {
   });
 });
 
-it('objects that control each other in a cycle are no state of anyone', () => {
+it('objects that control each other in a cycle are not treated as operator state', () => {
   const one = anObject('ConfigMap', 'shop/one', {
     metadata: controlledBy(anObject('ConfigMap', 'shop/two')),
   });

@@ -14,9 +14,9 @@ const setOf = (replicas: number, start = 0, templates: readonly string[] = ['dat
       volumeClaimTemplates: templates.map((name) => ({ metadata: { name } })),
     },
   );
-const claim = (name: string) => anObject('PersistentVolumeClaim', `shop/${name}`);
+const pvc = (name: string) => anObject('PersistentVolumeClaim', `shop/${name}`);
 
-const sought = (...objects: Parameters<typeof references>[0]) =>
+const lookedUp = (...objects: Parameters<typeof references>[0]) =>
   references(objects, { infer: true })
     .missing.filter(({ rule }) => rule === 'claim-of-template')
     .map(({ to }) => refKey(to));
@@ -25,27 +25,27 @@ const found = (...objects: Parameters<typeof references>[0]) =>
     .edges.filter(({ rule }) => rule === 'claim-of-template')
     .map(({ to }) => to);
 
-describe('the claims of a StatefulSet', () => {
-  it('are looked for by name, from its first ordinal to its last', () => {
-    expect(sought(setOf(3, 5))).toEqual([
+describe('the PVCs of a StatefulSet', () => {
+  it('are looked up by name, from its first ordinal to its last', () => {
+    expect(lookedUp(setOf(3, 5))).toEqual([
       'PersistentVolumeClaim/shop/data-db-5',
       'PersistentVolumeClaim/shop/data-db-6',
       'PersistentVolumeClaim/shop/data-db-7',
     ]);
-    expect(sought(setOf(100))).toHaveLength(100);
-    expect(sought(setOf(0))).toEqual([]);
+    expect(lookedUp(setOf(100))).toHaveLength(100);
+    expect(lookedUp(setOf(0))).toEqual([]);
   });
 
-  it('are few of a set that could have two thousand million, and of one with a thousand templates', () => {
+  it('need a bounded number of lookups for two billion replicas or a thousand templates', () => {
     const templates = Array.from({ length: 1000 }, (_, index) => `t${index}`);
 
-    expect(sought(setOf(2 ** 31 - 1)).length).toBeLessThan(300);
-    expect(sought(setOf(2 ** 31 - 1, 0, templates)).length).toBeLessThanOrEqual(1000);
+    expect(lookedUp(setOf(2 ** 31 - 1)).length).toBeLessThan(300);
+    expect(lookedUp(setOf(2 ** 31 - 1, 0, templates)).length).toBeLessThanOrEqual(1000);
   });
 
-  it('are found however large the set, when they are there and it may have them', () => {
-    const adopted = [claim('data-db-1005'), claim('data-db-900000')];
-    const others = ['data-db-4', 'data-db-1000005', 'data-db-01005', 'logs-db-1005', 'data-db-x'].map(claim);
+  it('are matched at any ordinal if they are known and within its range', () => {
+    const adopted = [pvc('data-db-1005'), pvc('data-db-900000')];
+    const others = ['data-db-4', 'data-db-1000005', 'data-db-01005', 'logs-db-1005', 'data-db-x'].map(pvc);
 
     expect(found(setOf(1_000_000, 5), ...adopted, ...others)).toEqual([
       'PersistentVolumeClaim/shop/data-db-1005',

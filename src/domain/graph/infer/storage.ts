@@ -1,4 +1,4 @@
-/** What claims need, and which claims a StatefulSet will look for under names of its own making. */
+/** Rules for the dependencies of PVCs, and for the PVCs that a StatefulSet derives from its templates. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../kinds.ts';
@@ -8,12 +8,12 @@ import { perWorld, type World } from '../world.ts';
 import { POD_KINDS } from './pods.ts';
 import { beside, clusterWide, type Found, type Rule } from './rule.ts';
 
-/** @param path of the claim, or of the template of one, with a dot behind it */
-function storageClass(claim: unknown, path = ''): readonly Found[] {
-  const asked = storageClassOf(claim);
-  return asked === undefined
+/** @param path the path of the PVC template including a trailing dot, or empty for a PVC */
+function storageClass(pvc: unknown, path = ''): readonly Found[] {
+  const requested = storageClassOf(pvc);
+  return requested === undefined
     ? []
-    : clusterWide('storage.k8s.io', 'StorageClass', asked.name, `${path}${asked.field}`);
+    : clusterWide('storage.k8s.io', 'StorageClass', requested.name, `${path}${requested.field}`);
 }
 
 export const storageRules: readonly Rule[] = [
@@ -22,20 +22,20 @@ export const storageRules: readonly Rule[] = [
     kinds: ['PersistentVolumeClaim'],
     reads: 'spec.storageClassName',
     certainty: 'certain',
-    sentence: 'The volume of a claim is made by its StorageClass.',
-    find: (claim) => storageClass(claim),
+    description: 'The volume of a PVC is provisioned by its StorageClass.',
+    find: (pvc) => storageClass(pvc),
   },
   {
     name: 'claim-attributes-class',
     kinds: ['PersistentVolumeClaim'],
     reads: 'spec.volumeAttributesClassName',
     certainty: 'certain',
-    sentence: 'The performance of a volume is set by its VolumeAttributesClass.',
-    find: (claim) =>
+    description: 'The performance of a volume is set by its VolumeAttributesClass.',
+    find: (pvc) =>
       clusterWide(
         'storage.k8s.io',
         'VolumeAttributesClass',
-        at(claim, 'spec', 'volumeAttributesClassName'),
+        at(pvc, 'spec', 'volumeAttributesClassName'),
         'spec.volumeAttributesClassName',
       ),
   },
@@ -44,11 +44,11 @@ export const storageRules: readonly Rule[] = [
     kinds: ['PersistentVolumeClaim'],
     reads: 'spec.volumeName',
     certainty: 'certain',
-    sentence: 'A claim is bound to a PersistentVolume; the recovery cluster makes its own.',
-    find: (claim) =>
-      clusterWide('', 'PersistentVolume', at(claim, 'spec', 'volumeName'), 'spec.volumeName').map(
-        (found) => ({
-          ...found,
+    description: 'A PVC is bound to a PersistentVolume. The recovery cluster provisions its own.',
+    find: (pvc) =>
+      clusterWide('', 'PersistentVolume', at(pvc, 'spec', 'volumeName'), 'spec.volumeName').map(
+        (reference) => ({
+          ...reference,
           optional: true,
         }),
       ),
@@ -58,8 +58,7 @@ export const storageRules: readonly Rule[] = [
     kinds: ['PersistentVolumeClaim'],
     reads: 'spec.dataSource',
     certainty: 'certain',
-    sentence:
-      'The volume of a claim is filled from a snapshot, another claim, or what a populator understands.',
+    description: 'The volume of a PVC is populated from a snapshot, another PVC or a volume populator.',
     find: dataSources,
   },
   {
@@ -67,7 +66,7 @@ export const storageRules: readonly Rule[] = [
     kinds: ['StatefulSet.apps'],
     reads: 'spec.volumeClaimTemplates[*].spec.storageClassName',
     certainty: 'certain',
-    sentence: 'The volumes that a StatefulSet claims are made by a StorageClass.',
+    description: 'The volumes of a StatefulSet are provisioned by a StorageClass.',
     find: (set) =>
       arrayAt(set, 'spec', 'volumeClaimTemplates').flatMap((template, index) =>
         storageClass(template, `spec.volumeClaimTemplates[${index}].`),
@@ -78,7 +77,7 @@ export const storageRules: readonly Rule[] = [
     kinds: POD_KINDS,
     reads: 'spec.template.spec.volumes[*].ephemeral.volumeClaimTemplate.spec.storageClassName',
     certainty: 'certain',
-    sentence: 'A volume that lives as long as its pod is made by a StorageClass.',
+    description: 'An ephemeral volume is provisioned by a StorageClass.',
     find: (object) =>
       podTemplatesOf(object).flatMap(({ spec, path }) =>
         arrayAt(spec, 'volumes').flatMap((volume, index) =>
@@ -94,54 +93,54 @@ export const storageRules: readonly Rule[] = [
     kinds: ['StatefulSet.apps'],
     reads: 'spec.volumeClaimTemplates[*].metadata.name',
     certainty: 'certain',
-    sentence: 'A StatefulSet adopts the claims named after its templates when they exist before it.',
-    sees: 'others',
-    find: claimsOfTemplates,
+    description: 'A StatefulSet adopts existing PVCs that are named after its templates.',
+    inspects: 'others',
+    find: pvcsOfTemplates,
   },
   {
     name: 'storage-class-secret',
     kinds: ['StorageClass.storage.k8s.io', 'VolumeSnapshotClass.snapshot.storage.k8s.io'],
     reads: 'parameters["csi.storage.k8s.io/provisioner-secret-name"]',
     certainty: 'certain',
-    // Usually the driver's own credentials, in its own namespace, for its own region.
-    stays: true,
-    sentence: 'A storage driver reads its credentials from the Secret that a class names in its parameters.',
+    // These are usually the driver's own credentials, in its own namespace and specific to its region.
+    protectedNamespacesOnly: true,
+    description:
+      'A storage driver reads its credentials from the Secret that a class names in its parameters.',
     find: classSecrets,
   },
 ];
 
 /**
- * Optional: the copy has the data by its own way, and the source of a claim
- * that was filled long ago is often gone.
+ * These references are optional: volume data is replicated separately, and the source of a PVC that was populated
+ * long ago often no longer exists.
  */
-function dataSources(claim: KubeObject): readonly Found[] {
+function dataSources(pvc: KubeObject): readonly Found[] {
   return ['dataSource', 'dataSourceRef'].flatMap((field) => {
-    const kind = textAt(claim, 'spec', field, 'kind');
-    const name = textAt(claim, 'spec', field, 'name');
-    const namespace = textAt(claim, 'spec', field, 'namespace') ?? claim.metadata.namespace;
+    const kind = textAt(pvc, 'spec', field, 'kind');
+    const name = textAt(pvc, 'spec', field, 'name');
+    const namespace = textAt(pvc, 'spec', field, 'namespace') ?? pvc.metadata.namespace;
     if (kind === undefined || name === undefined || namespace === undefined) return [];
-    const group = textAt(claim, 'spec', field, 'apiGroup') ?? '';
+    const group = textAt(pvc, 'spec', field, 'apiGroup') ?? '';
     return [{ to: { group, kind, namespace, name }, field: `spec.${field}.name`, optional: true }];
   });
 }
 
-/** Claims that are looked for by name for one set; the API allows a set two thousand million replicas. */
-const NAMED = 256;
+/** Limits the PVCs that are looked up by name for one StatefulSet, since the API allows two billion replicas. */
+const MAX_PVC_LOOKUPS = 256;
 
 /**
- * The claims `<template>-<set>-<ordinal>` that the set adopts when they exist
- * and makes when not. Applied before it, they keep their own size, class and
- * data; after it, the set would already have made empty ones. Those of the first
- * ordinals are named whether they are known or not; beyond, only known ones are.
+ * Returns the PVCs named `<template>-<set>-<ordinal>`, which a StatefulSet adopts if they exist and creates
+ * otherwise. Applied first, they keep their size, class and data. Applied later, the StatefulSet would already
+ * have created empty ones. The first ordinals are always returned, and higher ones only if the PVC is known.
  */
-function claimsOfTemplates(set: KubeObject, world: World): readonly Found[] {
+function pvcsOfTemplates(set: KubeObject, inventory: World): readonly Found[] {
   const prefixes = claimPrefixes(set);
   const { first, end } = ordinalsOf(set);
-  const named = Math.max(0, Math.min(end - first, Math.ceil(NAMED / prefixes.length)));
+  const lookupCount = Math.max(0, Math.min(end - first, Math.ceil(MAX_PVC_LOOKUPS / prefixes.length)));
   return prefixes.flatMap((prefix, index) => {
-    const ordinals = Array.from({ length: named }, (_, position) => first + position);
-    const known = claimOrdinals(world).get(prefix) ?? [];
-    const others = known.filter((ordinal) => ordinal >= first + named && hasOrdinal(set, ordinal));
+    const ordinals = Array.from({ length: lookupCount }, (_, position) => first + position);
+    const known = pvcOrdinals(inventory).get(prefix) ?? [];
+    const others = known.filter((ordinal) => ordinal >= first + lookupCount && hasOrdinal(set, ordinal));
     const field = `spec.volumeClaimTemplates[${index}].metadata.name`;
     const stem = prefix.slice(prefix.indexOf('/') + 1);
     return [...ordinals, ...others].flatMap((ordinal) =>
@@ -150,7 +149,7 @@ function claimsOfTemplates(set: KubeObject, world: World): readonly Found[] {
   });
 }
 
-/** The names of a StatefulSet's claims without their ordinals, one for each template: `shop/data-db`. */
+/** Returns the names of a StatefulSet's PVCs without their ordinals, one per template: `shop/data-db`. */
 export function claimPrefixes(set: KubeObject): readonly string[] {
   if (kindOf(set) !== 'StatefulSet.apps') return [];
   const { namespace, name } = set.metadata;
@@ -159,28 +158,28 @@ export function claimPrefixes(set: KubeObject): readonly string[] {
   );
 }
 
-/** Of a StatefulSet's pods: from `first`, up to but without `end`. */
+/** Returns the range of a StatefulSet's pod ordinals, from `first` (inclusive) to `end` (exclusive). */
 function ordinalsOf(set: KubeObject) {
   const first = numberAt(set, 'spec', 'ordinals', 'start') ?? 0;
   return { first, end: first + (numberAt(set, 'spec', 'replicas') ?? 1) };
 }
 
-/** Whether a StatefulSet has a pod with this number. */
+/** Whether a StatefulSet has a pod with this ordinal. */
 export function hasOrdinal(set: KubeObject, ordinal: number): boolean {
   const { first, end } = ordinalsOf(set);
   return ordinal >= first && ordinal < end;
 }
 
-/** What a StatefulSet calls a claim like this one: the prefix, as {@link claimPrefixes} has it, and the number; NaN when it would not. */
+/** Splits a PVC name into a prefix (see {@link pvcPrefixes}) and an ordinal, which is NaN if the name has none. */
 export function claimPlace({ metadata }: KubeObject): { readonly place: string; readonly ordinal: number } {
   const [, prefix = '', ordinal] = /^(.+)-(0|[1-9]\d*)$/.exec(metadata.name) ?? [];
   return { place: `${metadata.namespace}/${prefix}`, ordinal: Number(ordinal) };
 }
 
-/** The numbers of claims by {@link claimPlace}. */
-const claimOrdinals = perWorld((world) => {
+/** Indexes the ordinals of the known PVCs by prefix. */
+const pvcOrdinals = perWorld((inventory) => {
   const ordinals = new Map<string, number[]>();
-  for (const object of world.objects.values()) {
+  for (const object of inventory.objects.values()) {
     if (kindOf(object) !== 'PersistentVolumeClaim') continue;
     const { place, ordinal } = claimPlace(object);
     const known = ordinals.get(place);
@@ -190,7 +189,9 @@ const claimOrdinals = perWorld((world) => {
   return ordinals;
 });
 
-/** Parameters come in pairs, `…-secret-name` and `…-secret-namespace`; names with `${…}` are made per volume. */
+/**
+ * Parameters come in pairs, `…-secret-name` and `…-secret-namespace`. Values with `${…}` are per-volume templates.
+ */
 function classSecrets(object: KubeObject): readonly Found[] {
   const parameters = fieldsAt(object, 'parameters') ?? {};
   return Object.entries(parameters).flatMap(([parameter, name]) => {

@@ -1,7 +1,6 @@
 /**
- * What the API itself demands, whatever an object says: its namespace, the
- * definition of its kind, its owners. These hold even when inference is off,
- * because without them an object cannot be created at all.
+ * Rules for the dependencies that the Kubernetes API imposes on every object: its namespace, its CRD and its
+ * owners. They apply even when inference is off, because an object cannot be created without them.
  */
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
 import type { World } from '../world.ts';
@@ -9,7 +8,7 @@ import { NAMESPACE_RULE } from './namespace-rule.ts';
 import { CUSTOM, clusterWide, type Found, type Rule } from './rule.ts';
 import { isStateOfOperator } from './state-first.ts';
 
-/** The rule whose edges give way when they alone would close a cycle: see order.ts. */
+/** Edges of this rule are dropped when they lie on a cycle. See certain-order.ts. */
 export const OWNER_RULE = 'owner';
 
 export const structureRules: readonly Rule[] = [
@@ -18,7 +17,7 @@ export const structureRules: readonly Rule[] = [
     kinds: 'all',
     reads: 'metadata.namespace',
     certainty: 'certain',
-    sentence: 'An object exists only inside its Namespace.',
+    description: 'An object exists only inside its Namespace.',
     find: ({ metadata }) => clusterWide('', 'Namespace', metadata.namespace, 'metadata.namespace'),
   },
   {
@@ -26,8 +25,8 @@ export const structureRules: readonly Rule[] = [
     kinds: [CUSTOM],
     reads: 'apiVersion',
     certainty: 'certain',
-    sentence: 'A custom resource can be created once its CustomResourceDefinition is established.',
-    sees: 'others',
+    description: 'A custom resource can be created once its CustomResourceDefinition is established.',
+    inspects: 'others',
     find: definition,
   },
   {
@@ -35,10 +34,10 @@ export const structureRules: readonly Rule[] = [
     kinds: [CUSTOM],
     reads: 'apiVersion',
     certainty: 'certain',
-    sentence: 'An object of an aggregated API can be created once its APIService is available.',
-    sees: 'others',
-    find: (object, world) => {
-      const api = world.apiServiceOf(object.apiVersion);
+    description: 'An object of an aggregated API can be created once its APIService is available.',
+    inspects: 'others',
+    find: (object, inventory) => {
+      const api = inventory.apiServiceOf(object.apiVersion);
       return api === undefined ? [] : [{ to: api, field: 'apiVersion' }];
     },
   },
@@ -47,41 +46,41 @@ export const structureRules: readonly Rule[] = [
     kinds: 'all',
     reads: 'metadata.ownerReferences[*]',
     certainty: 'certain',
-    sentence:
-      'An object comes after its owner, unless the owner needs it, or it holds what the operator of the owner is to find.',
-    sees: 'others',
+    description:
+      'An object comes after its owner, unless the owner needs it or it holds state that the operator of the owner must reuse.',
+    inspects: 'others',
     find: owners,
   },
 ];
 
-function definition(object: KubeObject, world: World): readonly Found[] {
+function definition(object: KubeObject, inventory: World): readonly Found[] {
   const group = groupOf(object.apiVersion);
-  // An aggregated API has no definitions.
-  if (world.apiServiceOf(object.apiVersion) !== undefined) return [];
-  const known = world.definitionOf(group, object.kind);
+  // An aggregated API has no CRDs.
+  if (inventory.apiServiceOf(object.apiVersion) !== undefined) return [];
+  const known = inventory.definitionOf(group, object.kind);
   if (known !== undefined) return [{ to: known, field: 'apiVersion' }];
-  // A definition is named after the plural, which only the cluster knows.
-  const plural = world.lookup(group, object.kind)?.resource;
+  // A CRD is named after the plural resource name, which only the cluster knows.
+  const plural = inventory.lookup(group, object.kind)?.resource;
   const name = plural === undefined ? undefined : `${plural}.${group}`;
   return clusterWide('apiextensions.k8s.io', 'CustomResourceDefinition', name, 'apiVersion');
 }
 
-function owners(object: KubeObject, world: World): readonly Found[] {
-  const isBefore = isStateOfOperator(object, world);
+function owners(object: KubeObject, inventory: World): readonly Found[] {
+  const comesBeforeOwner = isStateOfOperator(object, inventory);
   return (object.metadata.ownerReferences ?? []).map((owner, index) => {
     const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-    const found: Found = {
-      to: ownerRef(object, ref, world),
+    const reference: Found = {
+      to: ownerRef(object, ref, inventory),
       field: `metadata.ownerReferences[${index}]`,
     };
-    return isBefore ? { ...found, only: 'search' } : found;
+    return comesBeforeOwner ? { ...reference, only: 'search' } : reference;
   });
 }
 
-/** An owner reference does not say whether the owner is cluster-scoped; an owner with a namespace shares the object's. */
-function ownerRef(object: KubeObject, owner: ObjectRef, world: World): ObjectRef {
+/** An owner reference does not record the owner's scope. A namespaced owner is always in the object's namespace. */
+function ownerRef(object: KubeObject, owner: ObjectRef, inventory: World): ObjectRef {
   const { namespace } = object.metadata;
-  if (namespace === undefined || world.objects.has(refKey(owner))) return owner;
-  const namespaced = world.lookup(owner.group, owner.kind)?.namespaced ?? true;
+  if (namespace === undefined || inventory.objects.has(refKey(owner))) return owner;
+  const namespaced = inventory.lookup(owner.group, owner.kind)?.namespaced ?? true;
   return namespaced ? { ...owner, namespace } : owner;
 }

@@ -1,10 +1,10 @@
-/** What the volumes of a pod refer to: each must be there before the pod starts. */
+/** Finds the objects that a pod's volumes refer to. Each must exist before the pod starts. */
 import { arrayAt, at, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { PodTemplate } from '../pod-template.ts';
 import { beside, type Found } from './rule.ts';
 
-/** Volumes and, inside projected ones, their sources: the same fields one level deeper. */
+/** Returns the volumes and the sources of projected volumes, which have the same fields one level deeper. */
 function volumeSources(template: PodTemplate): readonly { source: unknown; path: string }[] {
   return arrayAt(template.spec, 'volumes').flatMap((volume, index) => {
     const path = `${template.path}.volumes[${index}]`;
@@ -18,12 +18,12 @@ function volumeSources(template: PodTemplate): readonly { source: unknown; path:
 
 export function volumeConfigMaps(object: KubeObject, template: PodTemplate): readonly Found[] {
   return volumeSources(template).flatMap(({ source, path }) => {
-    const found = at(source, 'configMap');
+    const configMap = at(source, 'configMap');
     return beside(
       object,
-      { kind: 'ConfigMap', name: at(found, 'name') },
+      { kind: 'ConfigMap', name: at(configMap, 'name') },
       `${path}.configMap.name`,
-      at(found, 'optional'),
+      at(configMap, 'optional'),
     );
   });
 }
@@ -39,7 +39,7 @@ export function volumeSecrets(object: KubeObject, template: PodTemplate): readon
   return volumeSources(template).flatMap(({ source, path }) => {
     const types = isFields(source) ? Object.entries(source) : [];
     return types.flatMap(([type, settings]) => {
-      // A projected `secret` names itself `name`; everywhere else `name` is not a Secret's.
+      // A projected `secret` source uses `name`. In other volume types, `name` does not refer to a Secret.
       const fields = type === 'secret' ? [...SECRET_FIELDS, ['name']] : SECRET_FIELDS;
       return fields.flatMap((field) =>
         beside(
@@ -53,7 +53,7 @@ export function volumeSecrets(object: KubeObject, template: PodTemplate): readon
   });
 }
 
-/** A claim template of a StatefulSet takes the place of a volume of its name. */
+/** A StatefulSet's volumeClaimTemplate replaces a volume of the same name. */
 export function volumeClaims(object: KubeObject, template: PodTemplate): readonly Found[] {
   const replaced = new Set(
     arrayAt(object, 'spec', 'volumeClaimTemplates').map((claim) => at(claim, 'metadata', 'name')),
@@ -68,7 +68,7 @@ export function volumeClaims(object: KubeObject, template: PodTemplate): readonl
 
 const SECRETS_STORE = 'secrets-store.csi.k8s.io';
 
-/** The driver makes no volume without it, and pods of which one volume is missing do not start. */
+/** The driver cannot mount the volume without the SecretProviderClass, so the pod would not start. */
 export function volumeSecretProviders(object: KubeObject, template: PodTemplate): readonly Found[] {
   const target = { group: 'secrets-store.csi.x-k8s.io', kind: 'SecretProviderClass' };
   return arrayAt(template.spec, 'volumes').flatMap((volume, index) => {

@@ -1,7 +1,6 @@
 /**
- * Sync waves of Argo CD: objects of one application with a lower wave are
- * synchronised, and healthy, before those of a higher one. Only likely: waves
- * are often set to tidy up, not because anything needs them.
+ * Infers dependencies from Argo CD sync waves. Within an application, objects in a lower wave are synchronised and
+ * healthy before those in a higher one. The edges are only likely, because waves are often set for tidiness.
  */
 import { groupOf, type KubeObject } from '../../../api/object.ts';
 import { isCustom, kindOf } from '../kinds.ts';
@@ -19,23 +18,23 @@ export const waveRule: Rule = {
   kinds: 'all',
   reads: `metadata.annotations["${WAVE}"]`,
   certainty: 'likely',
-  sentence: 'Argo CD synchronises objects of a lower wave before those of a higher one.',
-  sees: 'others',
+  description: 'Argo CD synchronises objects of a lower wave before those of a higher one.',
+  inspects: 'others',
   find: earlierWave,
 };
 
-/** An object waits for this many of the wave before it at most, or waves of thousands would be millions of edges. */
-const WIDEST = 32;
+/** An object waits for at most this many objects of the previous wave. Large waves would create millions of edges. */
+const MAX_AWAITED_PER_WAVE = 32;
 
 interface Wave {
   readonly number: number;
   readonly keys: readonly string[];
 }
 
-function earlierWave(object: KubeObject, world: World): readonly Found[] {
-  const place = placeOf(object);
+function earlierWave(object: KubeObject, inventory: World): readonly Found[] {
+  const application = applicationOf(object);
   const number = waveOf(object);
-  const waves = place === undefined ? undefined : wavesByPlace(world).get(place);
+  const waves = application === undefined ? undefined : wavesByApplication(inventory).get(application);
   if (waves === undefined || number === undefined) return [];
   const index = waves.findIndex((wave) => wave.number === number);
   const before = waves[index - 1];
@@ -43,32 +42,37 @@ function earlierWave(object: KubeObject, world: World): readonly Found[] {
   return (before?.keys ?? []).flatMap((key) => foundByKey(key, { field, optional: true }));
 }
 
-/** The waves of each application, lowest first; each reduced to what the next waits for. */
-const wavesByPlace = perWorld((world) => {
-  const places = new Map<string, Map<number, string[]>>();
-  for (const [key, object] of world.objects) {
-    const place = placeOf(object);
+/** Indexes the waves of each application, lowest first, keeping only the objects that the next wave waits for. */
+const wavesByApplication = perWorld((inventory) => {
+  const applications = new Map<string, Map<number, string[]>>();
+  for (const [key, object] of inventory.objects) {
+    const application = applicationOf(object);
     const number = waveOf(object);
-    if (place === undefined || number === undefined) continue;
-    const waves = places.get(place) ?? new Map<number, string[]>();
-    places.set(place, waves);
+    if (application === undefined || number === undefined) continue;
+    const waves = applications.get(application) ?? new Map<number, string[]>();
+    applications.set(application, waves);
     const keys = waves.get(number);
     if (keys === undefined) waves.set(number, [key]);
     else keys.push(key);
   }
-  return new Map([...places].map(([place, waves]) => [place, sortedWaves(waves, world)]));
+  return new Map(
+    [...applications].map(([application, waves]) => [application, sortedWaves(waves, inventory)]),
+  );
 });
 
-function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, world: World): readonly Wave[] {
+function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, inventory: World): readonly Wave[] {
   return [...waves]
     .toSorted(([a], [b]) => a - b)
-    .map(([number, keys]) => ({ number, keys: awaited(keys, world) }));
+    .map(([number, keys]) => ({ number, keys: awaited(keys, inventory) }));
 }
 
-/** What takes time to become ready; of a wave without any, everything, so that waves before it still count. */
-function awaited(keys: readonly string[], world: World): readonly string[] {
-  const active = keys.filter((key) => isActive(world.objects.get(key)));
-  return (active.length > 0 ? active : keys).toSorted(compareText).slice(0, WIDEST);
+/**
+ * Picks the objects that take time to become ready. If there are none, picks all, so that earlier waves still
+ * count.
+ */
+function awaited(keys: readonly string[], inventory: World): readonly string[] {
+  const active = keys.filter((key) => isActive(inventory.objects.get(key)));
+  return (active.length > 0 ? active : keys).toSorted(compareText).slice(0, MAX_AWAITED_PER_WAVE);
 }
 
 function isActive(object: KubeObject | undefined): boolean {
@@ -80,15 +84,15 @@ function isActive(object: KubeObject | undefined): boolean {
 
 const ACTIVE: ReadonlySet<string> = new Set(['CustomResourceDefinition.apiextensions.k8s.io', 'Namespace']);
 
-/** The application that an object belongs to; objects with a wave and without one go by their namespace. */
-function placeOf({ metadata }: KubeObject): string | undefined {
+/** Identifies an object's application. Objects with a wave but no application are grouped by namespace. */
+function applicationOf({ metadata }: KubeObject): string | undefined {
   const { annotations, labels, namespace } = metadata;
   const application = annotations?.[TRACKING]?.split(':')[0] ?? labels?.[INSTANCE];
   if (application !== undefined) return `application ${application}`;
   return annotations?.[WAVE] === undefined ? undefined : `namespace ${namespace ?? ''}`;
 }
 
-/** Without the annotation it is wave 0; with something else than a whole number, none. */
+/** The default is wave 0. An annotation that is not an integer yields no wave. */
 function waveOf({ metadata: { annotations } }: KubeObject): number | undefined {
   const text = annotations?.[WAVE] ?? '0';
   return /^[+-]?\d{1,9}$/.test(text) ? Number(text) : undefined;

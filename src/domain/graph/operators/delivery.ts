@@ -1,4 +1,4 @@
-/** What deploys from elsewhere: Flux, Argo CD and Argo Rollouts, Crossplane. */
+/** References of delivery tools: Flux, Argo CD, Argo Rollouts and Crossplane. */
 import type { OperatorReference } from './reference.ts';
 
 const CHART_SOURCES: readonly string[] = [
@@ -16,14 +16,14 @@ export const deliveryReferences: readonly OperatorReference[] = [
     from: ['Kustomization.kustomize.toolkit.fluxcd.io'],
     path: 'spec.dependsOn[*]',
     to: ['Kustomization.kustomize.toolkit.fluxcd.io'],
-    sentence: 'A Flux Kustomization is applied after those that it names.',
+    description: 'A Flux Kustomization is applied after those that it names.',
   },
   {
     rule: 'flux-release-depends-on',
     from: ['HelmRelease.helm.toolkit.fluxcd.io'],
     path: 'spec.dependsOn[*]',
     to: ['HelmRelease.helm.toolkit.fluxcd.io'],
-    sentence: 'A Flux HelmRelease is installed after those that it names.',
+    description: 'A Flux HelmRelease is installed after those that it names.',
   },
   {
     rule: 'flux-source',
@@ -37,28 +37,28 @@ export const deliveryReferences: readonly OperatorReference[] = [
       'HelmChart.source.toolkit.fluxcd.io',
       'ExternalArtifact.source.toolkit.fluxcd.io',
     ],
-    sentence: 'A Flux Kustomization takes its manifests from a source.',
+    description: 'A Flux Kustomization takes its manifests from a source.',
   },
   {
     rule: 'flux-chart-source',
     from: ['HelmRelease.helm.toolkit.fluxcd.io'],
     path: 'spec.chart.spec.sourceRef',
     to: CHART_SOURCES,
-    sentence: 'A Flux HelmRelease takes its chart from a source.',
+    description: 'A Flux HelmRelease takes its chart from a source.',
   },
   {
     rule: 'flux-helm-chart-source',
     from: ['HelmChart.source.toolkit.fluxcd.io'],
     path: 'spec.sourceRef',
     to: CHART_SOURCES,
-    sentence: 'A Flux HelmChart is taken from a source.',
+    description: 'A Flux HelmChart is taken from a source.',
   },
   {
     rule: 'flux-chart',
     from: ['HelmRelease.helm.toolkit.fluxcd.io'],
     path: 'spec.chartRef',
     to: ['OCIRepository.source.toolkit.fluxcd.io', 'HelmChart.source.toolkit.fluxcd.io'],
-    sentence: 'A Flux HelmRelease refers to a chart or an artifact that holds one.',
+    description: 'A Flux HelmRelease refers to a chart or an artifact that holds one.',
   },
   {
     rule: 'flux-values',
@@ -66,7 +66,7 @@ export const deliveryReferences: readonly OperatorReference[] = [
     path: 'spec.valuesFrom[*]',
     to: ['ConfigMap', 'Secret'],
     namespace: 'same',
-    sentence: 'A Flux HelmRelease takes values from a ConfigMap or Secret.',
+    description: 'A Flux HelmRelease takes values from a ConfigMap or Secret.',
   },
   {
     rule: 'flux-substitutes',
@@ -74,7 +74,7 @@ export const deliveryReferences: readonly OperatorReference[] = [
     path: 'spec.postBuild.substituteFrom[*]',
     to: ['ConfigMap', 'Secret'],
     namespace: 'same',
-    sentence: 'A Flux Kustomization takes variables from a ConfigMap or Secret.',
+    description: 'A Flux Kustomization takes variables from a ConfigMap or Secret.',
   },
   {
     rule: 'flux-decryption',
@@ -82,7 +82,7 @@ export const deliveryReferences: readonly OperatorReference[] = [
     path: 'spec.decryption.secretRef',
     to: ['Secret'],
     namespace: 'same',
-    sentence: 'A Flux Kustomization decrypts with the keys in a Secret.',
+    description: 'A Flux Kustomization decrypts with the keys in a Secret.',
   },
   {
     rule: 'flux-source-secret',
@@ -95,58 +95,58 @@ export const deliveryReferences: readonly OperatorReference[] = [
     path: 'spec.secretRef',
     to: ['Secret'],
     namespace: 'same',
-    sentence: 'A Flux source logs in with the credentials in a Secret.',
+    description: 'A Flux source logs in with the credentials in a Secret.',
   },
   {
     rule: 'flux-account',
     from: ['Kustomization.kustomize.toolkit.fluxcd.io', 'HelmRelease.helm.toolkit.fluxcd.io'],
     path: 'spec.serviceAccountName',
     to: ['ServiceAccount'],
-    sentence: 'Flux applies as a ServiceAccount.',
+    description: 'Flux applies as a ServiceAccount.',
   },
   {
     rule: 'argo-project',
     from: ['Application.argoproj.io'],
     path: 'spec.project',
     to: ['AppProject.argoproj.io'],
-    // It is beside the Application only where that is in the namespace of Argo CD, which nothing tells.
+    // The project is in Argo CD's namespace, which is unknown and may differ from the Application's.
     optional: true,
-    sentence: 'An Argo CD Application belongs to a project.',
+    description: 'An Argo CD Application belongs to a project.',
   },
   {
     rule: 'argo-workload',
     from: ['Rollout.argoproj.io'],
     path: 'spec.workloadRef',
     to: ['Deployment.apps'],
-    sentence: 'A Rollout takes its pods from a workload.',
+    description: 'A Rollout takes its pods from a workload.',
   },
   {
     rule: 'argo-canary-service',
     from: ['Rollout.argoproj.io'],
     path: 'spec.strategy.canary.canaryService',
     to: ['Service'],
-    sentence: 'A Rollout moves traffic between Services.',
+    description: 'A Rollout moves traffic between Services.',
   },
   {
     rule: 'argo-stable-service',
     from: ['Rollout.argoproj.io'],
     path: 'spec.strategy.canary.stableService',
     to: ['Service'],
-    sentence: 'A Rollout moves traffic between Services.',
+    description: 'A Rollout moves traffic between Services.',
   },
   {
     rule: 'argo-active-service',
     from: ['Rollout.argoproj.io'],
     path: 'spec.strategy.blueGreen.activeService',
     to: ['Service'],
-    sentence: 'A Rollout moves traffic between Services.',
+    description: 'A Rollout moves traffic between Services.',
   },
   {
     rule: 'argo-preview-service',
     from: ['Rollout.argoproj.io'],
     path: 'spec.strategy.blueGreen.previewService',
     to: ['Service'],
-    sentence: 'A Rollout moves traffic between Services.',
+    description: 'A Rollout moves traffic between Services.',
   },
   {
     rule: 'argo-analysis',
@@ -155,27 +155,27 @@ export const deliveryReferences: readonly OperatorReference[] = [
     nameIn: 'templateName',
     to: ['AnalysisTemplate.argoproj.io', 'ClusterAnalysisTemplate.argoproj.io'],
     secondIf: 'clusterScope',
-    sentence: 'A Rollout judges its steps by a template.',
+    description: 'A Rollout analyses its steps with a template.',
   },
   {
     rule: 'crossplane-composition-function',
     from: ['Composition.apiextensions.crossplane.io'],
     path: 'spec.pipeline[*].functionRef',
     to: ['Function.pkg.crossplane.io'],
-    sentence: 'A Composition runs a function.',
+    description: 'A Composition runs a function.',
   },
   {
     rule: 'crossplane-composite-type',
     from: ['Composition.apiextensions.crossplane.io'],
     path: 'spec.writeConnectionSecretsToNamespace',
     to: ['Namespace'],
-    sentence: 'A Composition writes connection Secrets into a Namespace.',
+    description: 'A Composition writes connection Secrets into a Namespace.',
   },
   {
     rule: 'crossplane-package-runtime',
     from: ['Provider.pkg.crossplane.io', 'Function.pkg.crossplane.io'],
     path: 'spec.runtimeConfigRef',
     to: ['DeploymentRuntimeConfig.pkg.crossplane.io'],
-    sentence: 'A package runs as its runtime configuration says.',
+    description: 'A package runs with the settings in its runtime configuration.',
   },
 ];

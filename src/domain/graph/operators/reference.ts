@@ -1,49 +1,61 @@
-/** How a reference of a well-known custom kind is written down as data, so that another one is a line and no code. */
+/** The table format for references in well-known custom kinds. Adding a reference takes a row and no code. */
 
 /** One field in which an object of these kinds names another. */
 export interface OperatorReference {
-  /** Name of the rule: unique, stable. */
+  /** The name of the rule. It must be unique and stable. */
   readonly rule: string;
   /** The kinds that have the field, as `Certificate.cert-manager.io`; 'custom kinds' for every custom kind. */
   readonly from: readonly string[];
   /**
-   * Where the reference is: a name, `namespace/name`, or an object with `name` and perhaps `kind`
-   * and `namespace`. `[*]` stands for every item, `*` for every field, `*Ref` for those that end so,
-   * `annotations["a.b/c"]` for a key with dots.
+   * The path of the reference. The value is a name, `namespace/name`, or an object with `name` and optionally
+   * `kind` and `namespace`. In the path, `[*]` matches every item, `*` every field and `*Ref` every field with
+   * that suffix. Write a key that contains dots as `annotations["a.b/c"]`.
    */
   readonly path: string;
   /**
-   * The kinds it may name. The first is meant where the reference has no `kind`;
-   * a `kind` that is not listed makes no reference. 'named': the reference gives
-   * `apiVersion` (or `group`) and `kind` itself. 'sibling': a kind of the same operator, which
-   * `unnamed` or the reference's `kind` names, in the referrer's API group or the nearest above it.
+   * The possible target kinds. The first is the default if the reference has no `kind`, and a reference to an
+   * unlisted kind is ignored. With 'named', the reference specifies `apiVersion` (or `group`) and `kind` itself.
+   * With 'sibling', the target is a kind of the same operator, given by the reference's `kind` or by
+   * `defaultKind`, in the referrer's API group or its nearest parent group.
    */
   readonly to: readonly string[] | 'named' | 'sibling';
-  /** With 'named' and 'sibling': the kind that is meant where the reference has none. */
-  readonly unnamed?: string;
-  /** With 'named': where, in the whole object, kind and group are written instead of beside the name. */
+  /** With 'named' and 'sibling': the kind to use if the reference specifies none. */
+  readonly defaultKind?: string;
+  /** With 'named': the paths of the kind and group within the whole object, if they are not next to the name. */
   readonly typeIn?: { readonly kind: string; readonly group: string };
   /** The field of the reference that holds the name. @default 'name' */
   readonly nameIn?: string;
-  /** The field of the reference that, when it is true, means the second kind of `to`. */
+  /** A boolean field of the reference that selects the second kind in `to` when it is true. */
   readonly secondIf?: string;
-  /** 'same': always the referrer's own namespace; `always`: one where the operator usually lives. @default the `namespace` of the reference, else the referrer's own */
+  /**
+   * 'same' forces the referrer's namespace. `always` fixes the namespace, usually to the operator's own.
+   * @default the `namespace` of the reference, or else that of the referrer
+   */
   readonly namespace?: 'same' | { readonly always: string };
   /** @default 'certain' */
   readonly certainty?: 'likely';
-  /** It works without. @default what the reference says itself by `optional` */
+  /**
+   * Whether the referrer works without the target.
+   * @default the `optional` field of the reference
+   */
   readonly optional?: boolean;
-  /** Looked for only in protected namespaces. @default false */
-  readonly stays?: boolean;
-  /** What it means, in one sentence. */
-  readonly sentence: string;
+  /**
+   * Whether the target is only looked up in protected namespaces.
+   * @default false
+   */
+  readonly protectedNamespacesOnly?: boolean;
+  /** What it means, in one description. */
+  readonly description: string;
 }
 
-/** What an object makes under a name that it determines: whoever needs that, and does not find it, needs the maker. */
+/**
+ * Objects that a custom resource produces under predictable names. If one is missing, its dependants depend on the
+ * custom resource instead.
+ */
 export interface OperatorProduct {
   readonly from: string;
-  /** Where the name is; the first path that holds one counts. */
+  /** The paths that may hold the name. The first one with a value is used. */
   readonly paths: readonly string[];
-  /** What is made: the kind, and the name with `{}` for what was found. */
+  /** The produced objects. In `name`, `{}` is replaced by the value found at `paths`. */
   readonly makes: readonly { readonly kind: string; readonly name: string }[];
 }

@@ -1,30 +1,29 @@
 /**
- * What runs once, and by what of its status it says that it has come to its end,
- * as data. A copy has no status, so its operator would run it again: a migration,
- * a training, the restoration of a database from an old backup. Signs that an
- * operator takes back when it tries again are no end. Backups are records of what
- * was written elsewhere and are copied.
+ * Lists the kinds that run once, and the status fields that show that a run has finished. A copy has no status, so
+ * its operator would run it again: a migration, a training job, a database restore from an old backup. States that
+ * an operator clears when it retries do not count as finished. Backup objects are records of data stored
+ * elsewhere, so they are copied.
  */
 
-/** Any one sign is enough. */
+/** A status value that shows that a run has finished. Any one of them is sufficient. */
 export type EndSign =
   | { readonly condition: string; readonly is: readonly ('True' | 'False')[] }
-  /** Below `status`; any value where none is listed. */
+  /** `path` is relative to `status`. Without `is`, any value matches. */
   | { readonly path: readonly string[]; readonly is?: readonly string[] };
 
 export interface RunOnce {
-  /** As `PipelineRun.tekton.dev`. */
+  /** Kinds with their group, such as `PipelineRun.tekton.dev`. */
   readonly kinds: readonly string[];
   readonly ends: readonly EndSign[];
 }
 
-const holds = (...conditions: readonly string[]): readonly EndSign[] =>
+const trueConditions = (...conditions: readonly string[]): readonly EndSign[] =>
   conditions.map((condition) => ({ condition, is: ['True'] }));
 
 export const runOnceKinds: readonly RunOnce[] = [
   { kinds: ['Pod'], ends: [{ path: ['phase'], is: ['Succeeded', 'Failed'] }] },
-  // A failed Job has run to its end too: its effects, as far as they went, are in the data.
-  { kinds: ['Job.batch'], ends: holds('Complete', 'Failed') },
+  // A failed Job has finished too: whatever effects it had are already in the data.
+  { kinds: ['Job.batch'], ends: trueConditions('Complete', 'Failed') },
   {
     kinds: ['PipelineRun.tekton.dev', 'TaskRun.tekton.dev', 'CustomRun.tekton.dev', 'Run.tekton.dev'],
     ends: [{ condition: 'Succeeded', is: ['True', 'False'] }, { path: ['completionTime'] }],
@@ -43,7 +42,7 @@ export const runOnceKinds: readonly RunOnce[] = [
   },
   {
     kinds: ['RayJob.ray.io'],
-    // A jobStatus of FAILED may be followed by another attempt; that of the deployment says when none is left.
+    // A FAILED jobStatus may be followed by a retry. jobDeploymentStatus shows when no retries are left.
     ends: [
       { path: ['jobStatus'], is: ['SUCCEEDED'] },
       { path: ['jobDeploymentStatus'], is: ['Complete', 'Failed'] },
@@ -53,13 +52,13 @@ export const runOnceKinds: readonly RunOnce[] = [
     kinds: ['TFJob', 'PyTorchJob', 'MPIJob', 'XGBoostJob', 'PaddleJob', 'JAXJob', 'MXJob'].map(
       (kind) => `${kind}.kubeflow.org`,
     ),
-    ends: holds('Succeeded', 'Failed'),
+    ends: trueConditions('Succeeded', 'Failed'),
   },
-  { kinds: ['TrainJob.trainer.kubeflow.org'], ends: holds('Complete', 'Failed') },
-  { kinds: ['JobSet.jobset.x-k8s.io'], ends: holds('Completed', 'Failed') },
+  { kinds: ['TrainJob.trainer.kubeflow.org'], ends: trueConditions('Complete', 'Failed') },
+  { kinds: ['JobSet.jobset.x-k8s.io'], ends: trueConditions('Completed', 'Failed') },
   {
     kinds: ['Job.batch.volcano.sh'],
-    // One that is aborted can be resumed.
+    // An aborted job can be resumed, so it does not count as finished.
     ends: [{ path: ['state', 'phase'], is: ['Completed', 'Failed', 'Terminated'] }],
   },
   {
@@ -74,7 +73,7 @@ export const runOnceKinds: readonly RunOnce[] = [
     kinds: ['PerconaServerMongoDBRestore.psmdb.percona.com'],
     ends: [{ path: ['state'], is: ['ready', 'error', 'rejected'] }],
   },
-  { kinds: ['Restore.k8s.mariadb.com'], ends: holds('Complete') },
+  { kinds: ['Restore.k8s.mariadb.com'], ends: trueConditions('Complete') },
   {
     kinds: ['Restore.velero.io'],
     ends: [{ path: ['phase'], is: ['Completed', 'PartiallyFailed', 'Failed', 'FailedValidation'] }],

@@ -1,10 +1,10 @@
 /**
- * What describes the processes, machines and disks of one cluster, as data. In
- * another cluster it is wrong: a storage system would look for disks that are
- * not there, a database would wait for a leader that never comes.
+ * Lists the kinds that describe the processes, nodes and disks of one specific cluster. They are invalid in
+ * another cluster: a storage system would look for missing disks, and a database would wait for a leader that is
+ * gone.
  */
 
-/** Kinds of which every object is of that sort; `*` for all kinds of a group. */
+/** The cluster-specific kinds by API group. `*` means every kind in the group. */
 const KINDS: Readonly<Record<string, readonly string[]>> = {
   'longhorn.io': [
     'BackingImageDataSource',
@@ -42,4 +42,4 @@ const KINDS: Readonly<Record<string, readonly string[]>> = {
 };
 
 export const describesOneCluster = (group: string, kind: string): boolean =>
-  KINDS[group]?.some((one) => one === '*' || one === kind) ?? false;
+  KINDS[group]?.some((listed) => listed === '*' || listed === kind) ?? false;

@@ -1,19 +1,21 @@
-/** Traefik: routes, what they send traffic to, and how. Its kinds have the same names in the group of version 2. */
+/** References of Traefik resources. The Traefik v2 API group has kinds with the same names. */
 import type { OperatorReference } from './reference.ts';
 
 const GROUPS = ['traefik.io', 'traefik.containo.us'] as const;
 const ROUTES = ['IngressRoute', 'IngressRouteTCP', 'IngressRouteUDP'] as const;
 
-/** `from` and `to` without a group are of Traefik. */
+/**
+ * Builds one row per API group. The kinds in `from`, and those passed to `inGroup`, are qualified with that group.
+ */
 function rows(
   reference: Omit<OperatorReference, 'from' | 'to'>,
   from: readonly string[],
-  to: (own: (kind: string) => string) => readonly string[],
+  to: (inGroup: (kind: string) => string) => readonly string[],
 ): readonly OperatorReference[] {
   return GROUPS.map((group) => {
-    const own = (kind: string) => `${kind}.${group}`;
+    const inGroup = (kind: string) => `${kind}.${group}`;
     const rule = group === 'traefik.io' ? reference.rule : `${reference.rule}-v2`;
-    return { ...reference, rule, from: from.map(own), to: to(own) };
+    return { ...reference, rule, from: from.map(inGroup), to: to(inGroup) };
   });
 }
 
@@ -22,34 +24,34 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-backend',
       path: 'spec.routes[*].services[*]',
-      sentence: 'A route sends traffic to a Service, or to one that Traefik puts together.',
+      description: 'A route sends traffic to a Service or a TraefikService.',
     },
     ROUTES,
-    (own) => ['Service', own('TraefikService')],
+    (inGroup) => ['Service', inGroup('TraefikService')],
   ),
   ...rows(
     {
       rule: 'traefik-middleware',
       path: 'spec.routes[*].middlewares[*]',
-      sentence: 'A route passes requests through a Middleware.',
+      description: 'A route passes requests through a Middleware.',
     },
     ['IngressRoute'],
-    (own) => [own('Middleware')],
+    (inGroup) => [inGroup('Middleware')],
   ),
   ...rows(
     {
       rule: 'traefik-tcp-middleware',
       path: 'spec.routes[*].middlewares[*]',
-      sentence: 'A route passes connections through a MiddlewareTCP.',
+      description: 'A route passes connections through a MiddlewareTCP.',
     },
     ['IngressRouteTCP'],
-    (own) => [own('MiddlewareTCP')],
+    (inGroup) => [inGroup('MiddlewareTCP')],
   ),
   ...rows(
     {
       rule: 'traefik-tls-secret',
       path: 'spec.tls.secretName',
-      sentence: 'A route proves who it is with the certificate in a Secret.',
+      description: 'A route serves the TLS certificate in a Secret.',
     },
     ['IngressRoute', 'IngressRouteTCP'],
     () => ['Secret'],
@@ -58,70 +60,70 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-tls-option',
       path: 'spec.tls.options',
-      sentence: 'A route takes the settings of its encryption from a TLSOption.',
+      description: 'A route takes its TLS settings from a TLSOption.',
     },
     ['IngressRoute', 'IngressRouteTCP'],
-    (own) => [own('TLSOption')],
+    (inGroup) => [inGroup('TLSOption')],
   ),
   ...rows(
     {
       rule: 'traefik-tls-store',
       path: 'spec.tls.store',
-      sentence: 'A route takes its certificates from a TLSStore.',
+      description: 'A route takes its certificates from a TLSStore.',
     },
     ['IngressRoute'],
-    (own) => [own('TLSStore')],
+    (inGroup) => [inGroup('TLSStore')],
   ),
   ...rows(
     {
       rule: 'traefik-transport',
       path: 'spec.routes[*].services[*].serversTransport',
-      sentence: 'A Service is reached as a ServersTransport says.',
+      description: 'A ServersTransport configures the connection to a Service.',
     },
     ['IngressRoute'],
-    (own) => [own('ServersTransport')],
+    (inGroup) => [inGroup('ServersTransport')],
   ),
   ...rows(
     {
       rule: 'traefik-weighted-service',
       path: 'spec.weighted.services[*]',
-      sentence: 'A TraefikService divides traffic between Services.',
+      description: 'A TraefikService divides traffic between Services.',
     },
     ['TraefikService'],
-    (own) => ['Service', own('TraefikService')],
+    (inGroup) => ['Service', inGroup('TraefikService')],
   ),
   ...rows(
     {
       rule: 'traefik-mirroring',
       path: 'spec.mirroring',
-      sentence: 'A TraefikService sends traffic to a Service, and a copy of it to others.',
+      description: 'A TraefikService sends traffic to a Service, and a copy of it to others.',
     },
     ['TraefikService'],
-    (own) => ['Service', own('TraefikService')],
+    (inGroup) => ['Service', inGroup('TraefikService')],
   ),
   ...rows(
     {
       rule: 'traefik-mirror',
       path: 'spec.mirroring.mirrors[*]',
-      sentence: 'A TraefikService mirrors traffic to a Service.',
+      description: 'A TraefikService mirrors traffic to a Service.',
     },
     ['TraefikService'],
-    (own) => ['Service', own('TraefikService')],
+    (inGroup) => ['Service', inGroup('TraefikService')],
   ),
   ...rows(
     {
       rule: 'traefik-chained-middleware',
       path: 'spec.chain.middlewares[*]',
-      sentence: 'A Middleware may be a chain of others.',
+      description: 'A Middleware may be a chain of others.',
     },
     ['Middleware'],
-    (own) => [own('Middleware')],
+    (inGroup) => [inGroup('Middleware')],
   ),
   ...rows(
     {
       rule: 'traefik-error-page',
       path: 'spec.errors.service',
-      sentence: 'A Middleware takes its error pages from a Service.',
+      description: 'A Middleware takes its error pages from a Service.',
     },
     ['Middleware'],
     () => ['Service'],
@@ -130,7 +132,7 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-login-secret',
       path: 'spec.*Auth.secret',
-      sentence: 'A Middleware compares logins with those in a Secret.',
+      description: 'A Middleware compares logins with those in a Secret.',
     },
     ['Middleware'],
     () => ['Secret'],
@@ -139,7 +141,7 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-transport-authorities',
       path: 'spec.rootCAsSecrets[*]',
-      sentence: 'A ServersTransport checks servers against certificates in Secrets.',
+      description: 'A ServersTransport checks servers against certificates in Secrets.',
     },
     ['ServersTransport'],
     () => ['Secret'],
@@ -148,7 +150,7 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-transport-certificate',
       path: 'spec.certificatesSecrets[*]',
-      sentence: 'A ServersTransport logs in with certificates in Secrets.',
+      description: 'A ServersTransport logs in with certificates in Secrets.',
     },
     ['ServersTransport'],
     () => ['Secret'],
@@ -157,7 +159,7 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-client-authorities',
       path: 'spec.clientAuth.secretNames[*]',
-      sentence: 'A TLSOption checks clients against certificates in Secrets.',
+      description: 'A TLSOption checks clients against certificates in Secrets.',
     },
     ['TLSOption'],
     () => ['Secret'],
@@ -166,7 +168,7 @@ export const traefikReferences: readonly OperatorReference[] = [
     {
       rule: 'traefik-store-certificate',
       path: 'spec.defaultCertificate.secretName',
-      sentence: 'A TLSStore has its certificate from a Secret.',
+      description: 'A TLSStore takes its certificate from a Secret.',
     },
     ['TLSStore'],
     () => ['Secret'],

@@ -1,4 +1,6 @@
-/** What measures and scales: the Prometheus operator, KEDA, the vertical autoscaler. */
+/**
+ * References of monitoring and autoscaling resources: the Prometheus operator, KEDA and the VerticalPodAutoscaler.
+ */
 import type { OperatorReference } from './reference.ts';
 
 export const watchingReferences: readonly OperatorReference[] = [
@@ -7,7 +9,7 @@ export const watchingReferences: readonly OperatorReference[] = [
     from: ['Prometheus.monitoring.coreos.com'],
     path: 'spec.alerting.alertmanagers[*]',
     to: ['Service'],
-    sentence: 'Prometheus sends its alerts to the Service of an Alertmanager.',
+    description: 'Prometheus sends its alerts to the Service of an Alertmanager.',
   },
   {
     rule: 'prometheus-account',
@@ -19,7 +21,7 @@ export const watchingReferences: readonly OperatorReference[] = [
     ],
     path: 'spec.serviceAccountName',
     to: ['ServiceAccount'],
-    sentence: 'Prometheus and its like run as a ServiceAccount.',
+    description: 'Prometheus, Alertmanager and ThanosRuler run as a ServiceAccount.',
   },
   {
     rule: 'prometheus-secrets',
@@ -31,7 +33,7 @@ export const watchingReferences: readonly OperatorReference[] = [
     ],
     path: 'spec.secrets[*]',
     to: ['Secret'],
-    sentence: 'Prometheus and its like mount Secrets.',
+    description: 'Prometheus, Alertmanager and ThanosRuler mount Secrets.',
   },
   {
     rule: 'prometheus-config-maps',
@@ -43,14 +45,14 @@ export const watchingReferences: readonly OperatorReference[] = [
     ],
     path: 'spec.configMaps[*]',
     to: ['ConfigMap'],
-    sentence: 'Prometheus and its like mount ConfigMaps.',
+    description: 'Prometheus, Alertmanager and ThanosRuler mount ConfigMaps.',
   },
   {
     rule: 'prometheus-scrape-config',
     from: ['Prometheus.monitoring.coreos.com'],
     path: 'spec.additionalScrapeConfigs',
     to: ['Secret'],
-    sentence: 'Prometheus takes additional scrape configuration from a Secret.',
+    description: 'Prometheus takes additional scrape configuration from a Secret.',
   },
   {
     rule: 'prometheus-pull-secret',
@@ -62,7 +64,7 @@ export const watchingReferences: readonly OperatorReference[] = [
     ],
     path: 'spec.imagePullSecrets[*]',
     to: ['Secret'],
-    sentence: 'The images are pulled with the credentials in a Secret.',
+    description: 'The images are pulled with the credentials in a Secret.',
   },
   {
     rule: 'prometheus-storage-class',
@@ -74,63 +76,63 @@ export const watchingReferences: readonly OperatorReference[] = [
     ],
     path: 'spec.storage.volumeClaimTemplate.spec.storageClassName',
     to: ['StorageClass.storage.k8s.io'],
-    sentence: 'The volumes are made by a StorageClass.',
+    description: 'The volumes are provisioned by a StorageClass.',
   },
   {
     rule: 'alertmanager-config',
     from: ['Alertmanager.monitoring.coreos.com'],
     path: 'spec.configSecret',
     to: ['Secret'],
-    sentence: 'An Alertmanager takes its configuration from a Secret.',
+    description: 'An Alertmanager takes its configuration from a Secret.',
   },
   {
     rule: 'service-monitor-secret',
     from: ['ServiceMonitor.monitoring.coreos.com'],
     path: 'spec.endpoints[*].basicAuth.*',
     to: ['Secret'],
-    sentence: 'A target is scraped with the credentials in a Secret.',
+    description: 'A target is scraped with the credentials in a Secret.',
   },
   {
     rule: 'service-monitor-token',
     from: ['ServiceMonitor.monitoring.coreos.com'],
     path: 'spec.endpoints[*].authorization.credentials',
     to: ['Secret'],
-    sentence: 'A target is scraped with the token in a Secret.',
+    description: 'A target is scraped with the token in a Secret.',
   },
   {
     rule: 'keda-scale-target',
     from: ['ScaledObject.keda.sh'],
     path: 'spec.scaleTargetRef',
     to: 'named',
-    unnamed: 'Deployment.apps',
-    sentence: 'A ScaledObject comes after the workload whose replicas it sets.',
+    defaultKind: 'Deployment.apps',
+    description: 'A ScaledObject comes after the workload whose replicas it sets.',
   },
   {
     rule: 'keda-authentication',
     from: ['ScaledObject.keda.sh', 'ScaledJob.keda.sh'],
     path: 'spec.triggers[*].authenticationRef',
     to: ['TriggerAuthentication.keda.sh', 'ClusterTriggerAuthentication.keda.sh'],
-    sentence: 'A trigger logs in to what it measures.',
+    description: 'A trigger authenticates to its event source.',
   },
   {
     rule: 'keda-authentication-secret',
     from: ['TriggerAuthentication.keda.sh'],
     path: 'spec.secretTargetRef[*]',
     to: ['Secret'],
-    sentence: 'A trigger logs in with the credentials in a Secret.',
+    description: 'A trigger logs in with the credentials in a Secret.',
   },
   {
     rule: 'keda-authentication-config-map',
     from: ['TriggerAuthentication.keda.sh'],
     path: 'spec.configMapTargetRef[*]',
     to: ['ConfigMap'],
-    sentence: 'A trigger takes settings from a ConfigMap.',
+    description: 'A trigger takes settings from a ConfigMap.',
   },
   {
     rule: 'vertical-scale-target',
     from: ['VerticalPodAutoscaler.autoscaling.k8s.io'],
     path: 'spec.targetRef',
     to: 'named',
-    sentence: 'A vertical autoscaler comes after the workload whose requests it sets.',
+    description: 'A vertical autoscaler comes after the workload whose requests it sets.',
   },
 ];

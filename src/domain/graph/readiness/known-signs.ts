@@ -1,12 +1,11 @@
 /**
- * By which fields custom resources say that they are ready, as data: read by
- * signs.ts, and by the generator of the reference page. Names of conditions and
- * paths of fields are written into recovery points, so they are never renamed. A
- * kind is here with what nobody shows before it serves, and stops showing when
- * it does not; what stays away in a smaller or fresh copy is no sign.
+ * Lists the readiness signals of custom resources: the conditions and status fields that show that they are ready.
+ * signals.ts and the generator of the reference page read these tables. Condition names and field paths are stored
+ * in recovery points, so never rename them. A signal must appear only once the resource is serving and disappear
+ * when it stops. A value that a smaller or freshly restored copy may never reach is not a signal.
  */
 
-/** Conditions that by convention are true of what works, whatever the kind. */
+/** Conditions that by convention are true for a healthy resource of any kind. */
 export const SIGN_CONDITIONS: readonly string[] = [
   'Ready',
   'Available',
@@ -17,27 +16,27 @@ export const SIGN_CONDITIONS: readonly string[] = [
   'Established',
 ];
 
-/** Conditions of a well-known operator that say the same under a name of its own. */
+/** Readiness conditions that a well-known operator reports under its own names. */
 export interface KindConditions {
-  /** As `Cluster.postgresql.cnpg.io`. */
+  /** Kinds with their group, such as `Cluster.postgresql.cnpg.io`. */
   readonly kinds: readonly string[];
   readonly conditions: readonly string[];
 }
 
 export const KIND_CONDITIONS: readonly KindConditions[] = [
-  // All of no replicas are ready as well: the second waits until somebody answers.
+  // AllReplicasReady is also true with zero replicas. ClusterAvailable waits until one is serving.
   { kinds: ['RabbitmqCluster.rabbitmq.com'], conditions: ['AllReplicasReady', 'ClusterAvailable'] },
   { kinds: ['K8ssandraCluster.k8ssandra.io'], conditions: ['CassandraInitialized'] },
   { kinds: ['ZookeeperCluster.zookeeper.pravega.io'], conditions: ['PodsReady'] },
   { kinds: ['Infinispan.infinispan.org'], conditions: ['WellFormed'] },
 ];
 
-/** A field of a well-known kind that says it without a condition. */
+/** A status field of a well-known kind that reports readiness without a condition. */
 export interface SignField {
   readonly kinds: readonly string[];
-  /** Below `status`; with it, the name of the sign that is written into recovery points. */
+  /** Relative to `status`. The full path is the name of the signal that is stored in recovery points. */
   readonly path: readonly string[];
-  /** Any of these says it. */
+  /** Any of these values means ready. */
   readonly values: readonly string[];
 }
 
@@ -71,7 +70,7 @@ export const SIGN_FIELDS: readonly SignField[] = [
   },
   { kinds: ['AerospikeCluster.asdb.aerospike.com'], path: ['phase'], values: ['Completed'] },
   { kinds: ['Hazelcast.hazelcast.com'], path: ['phase'], values: ['Running'] },
-  // Search: yellow serves everything, and is all that a single node can be.
+  // Search: a yellow cluster serves all its data, and a single node can never be better than yellow.
   { kinds: ['Elasticsearch.elasticsearch.k8s.elastic.co'], path: ['phase'], values: ['Ready'] },
   {
     kinds: ['Elasticsearch.elasticsearch.k8s.elastic.co', 'OpenSearchCluster.opensearch.opster.io'],

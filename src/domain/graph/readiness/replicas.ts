@@ -1,4 +1,4 @@
-/** Readiness of what runs a number of pods: rolled out when as many as wanted are available and none is outdated. */
+/** Readiness of replicated workloads. A rollout is complete when all desired replicas are available and updated. */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../kinds.ts';
@@ -6,12 +6,12 @@ import type { Readiness, ReadinessRule } from '../types.ts';
 import { conditionOf, explain, failed, observed, progressing, ready } from './verdict.ts';
 
 export const deployment: ReadinessRule = (object) => {
-  const unseen = observed(object);
-  if (unseen !== undefined) return unseen;
+  const unobserved = observed(object);
+  if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const total = numberAt(object, 'status', 'replicas') ?? 0;
   if (at(object, 'spec', 'paused') === true && total === 0 && wanted > 0) {
-    return failed(`0 of ${wanted} replicas: it is paused, and starts none until it is resumed`);
+    return failed(`0 of ${wanted} replicas: the Deployment is paused and starts no pods until it is resumed`);
   }
   const counts = { wanted, total, ...countsOf(object, 'updatedReplicas', 'availableReplicas') };
   // A paused Deployment keeps pods of an older template on purpose.
@@ -23,9 +23,8 @@ export const deployment: ReadinessRule = (object) => {
 };
 
 /**
- * A deadline that has passed is told and no more: the controller goes on trying,
- * and an execution that follows on one which failed would else find the
- * condition from before and fail at once, although its cause has been removed.
+ * An exceeded progress deadline is only reported, because the controller keeps trying. Otherwise an execution that
+ * follows a failed one would find the old condition and fail immediately, even after the cause was fixed.
  */
 function withPassedDeadline(object: KubeObject, state: Readiness): Readiness {
   const progress = conditionOf(object, 'Progressing');
@@ -34,8 +33,8 @@ function withPassedDeadline(object: KubeObject, state: Readiness): Readiness {
 }
 
 export const statefulSet: ReadinessRule = (object) => {
-  const unseen = observed(object);
-  if (unseen !== undefined) return unseen;
+  const unobserved = observed(object);
+  if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const counts = countsOf(object, 'updatedReplicas', 'availableReplicas');
   // Pods below the partition, and all under OnDelete, stay at the older revision on purpose.
@@ -47,18 +46,18 @@ export const statefulSet: ReadinessRule = (object) => {
 };
 
 export const daemonSet: ReadinessRule = (object) => {
-  const unseen = observed(object);
-  if (unseen !== undefined) return unseen;
+  const unobserved = observed(object);
+  if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'status', 'desiredNumberScheduled') ?? 0;
   const counts = countsOf(object, 'updatedNumberScheduled', 'numberAvailable');
   const onDelete = textAt(object, 'spec', 'updateStrategy', 'type') === 'OnDelete';
   return rolledOut(object, { ...counts, wanted, total: wanted, updated: onDelete ? wanted : counts.updated });
 };
 
-/** ReplicaSets and ReplicationControllers: they have one template only, so nothing is ever outdated. */
+/** ReplicaSets and ReplicationControllers have a single template, so their replicas are never outdated. */
 export const replicaSet: ReadinessRule = (object) => {
-  const unseen = observed(object);
-  if (unseen !== undefined) return unseen;
+  const unobserved = observed(object);
+  if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const total = numberAt(object, 'status', 'replicas') ?? 0;
   const { available } = countsOf(object, 'availableReplicas', 'availableReplicas');
@@ -70,7 +69,7 @@ export interface Replicas {
   readonly available: number;
 }
 
-/** Of workloads that count theirs; undefined for everything else. */
+/** Returns the replica counts of a workload, or undefined for kinds that have none. */
 export function replicasOf(object: KubeObject): Replicas | undefined {
   switch (kindOf(object)) {
     case 'Deployment.apps':
@@ -93,7 +92,7 @@ export function replicasOf(object: KubeObject): Replicas | undefined {
 
 interface Counts {
   readonly wanted: number;
-  /** All that exist, outdated and superfluous ones included. */
+  /** All existing replicas, including outdated and extra ones. */
   readonly total: number;
   readonly updated: number;
   readonly available: number;
@@ -114,12 +113,12 @@ function rolledOut(object: KubeObject, { wanted, total, updated, available }: Co
   if (available < wanted)
     return progressing(withCause(object, `${available} of ${wanted} replicas available`));
   if (updated < wanted) return progressing(withCause(object, `${updated} of ${wanted} replicas updated`));
-  if (total > wanted) return progressing(`${total - wanted} superfluous replicas still to end`);
+  if (total > wanted) return progressing(`waiting for ${total - wanted} extra replicas to terminate`);
   return ready;
 }
 
-/** What keeps pods from being made, e.g. an exceeded quota, when the controller says so. */
+/** Appends the reason why pods cannot be created, such as an exceeded quota, if the controller reports one. */
 function withCause(object: KubeObject, message: string): string {
   const failure = conditionOf(object, 'ReplicaFailure');
-  return failure?.status === 'True' ? `${message}: ${explain(failure, 'replicas fail')}` : message;
+  return failure?.status === 'True' ? `${message}: ${explain(failure, 'pods cannot be created')}` : message;
 }

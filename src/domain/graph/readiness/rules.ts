@@ -1,4 +1,4 @@
-/** Readiness of everything that does not count replicas. */
+/** Readiness rules for the kinds that have no replica counts. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import { objectKey } from '../../../api/object.ts';
 import { isAccountToken } from '../account-token.ts';
@@ -21,7 +21,7 @@ export const job: ReadinessRule = (object) => {
   const failure = conditionOf(object, 'Failed');
   if (failure?.status === 'True') return failed(explain(failure, 'the job has failed'));
   if (conditionOf(object, 'Complete')?.status === 'True') return ready;
-  // Suspended in the source, suspended here: there is nothing to wait for.
+  // A Job that was suspended in the source stays suspended, so there is nothing to wait for.
   if (at(object, 'spec', 'suspend') === true) return ready;
   const wanted = numberAt(object, 'spec', 'completions') ?? 1;
   const succeeded = numberAt(object, 'status', 'succeeded') ?? 0;
@@ -44,8 +44,8 @@ export const pod: ReadinessRule = (object) => {
 };
 
 /**
- * A claim whose class waits for its first consumer is ready while it is
- * pending: it is bound only when a pod needs it, and that pod comes later.
+ * A pending PVC with a WaitForFirstConsumer class counts as ready: it is bound only when a pod uses it, and that
+ * pod is restored later.
  */
 export const claim: ReadinessRule = (object, context) => {
   const phase = textAt(object, 'status', 'phase');
@@ -61,8 +61,8 @@ export const claim: ReadinessRule = (object, context) => {
 
 export const definition: ReadinessRule = (object) => {
   const names = conditionOf(object, 'NamesAccepted');
-  if (names?.status === 'False') return failed(explain(names, 'its names are taken'));
-  return conditionOf(object, 'Established')?.status === 'True' ? ready : progressing('not served yet');
+  if (names?.status === 'False') return failed(explain(names, 'its names conflict with another CRD'));
+  return conditionOf(object, 'Established')?.status === 'True' ? ready : progressing('not established yet');
 };
 
 export const service: ReadinessRule = (object) => {
@@ -74,18 +74,20 @@ export const service: ReadinessRule = (object) => {
 export const namespace: ReadinessRule = (object) =>
   textAt(object, 'status', 'phase') === 'Active' ? ready : progressing('not active yet');
 
-/** A pod that mounts an empty one starts without a token. */
+/** A pod that mounts a token Secret before it is populated starts without a token. */
 export const secret: ReadinessRule = (object) => {
   if (!isAccountToken(object)) return ready;
   const hasToken = (textAt(object, 'data', 'token') ?? '') !== '';
-  return hasToken ? ready : progressing('the token of its account is not there yet');
+  return hasToken ? ready : progressing('waiting for the ServiceAccount token to be populated');
 };
 
-/** Until its controller has counted, the API server refuses every pod. */
+/** The API server rejects every pod until the quota controller has calculated the status. */
 export const quota: ReadinessRule = (object) => {
   const counted = fieldsAt(object, 'status', 'hard') ?? {};
-  const isCounted = Object.keys(fieldsAt(object, 'spec', 'hard') ?? {}).every((what) => what in counted);
-  return isCounted ? ready : progressing('nothing is counted yet');
+  const isCounted = Object.keys(fieldsAt(object, 'spec', 'hard') ?? {}).every(
+    (resource) => resource in counted,
+  );
+  return isCounted ? ready : progressing('waiting for the quota controller to calculate its status');
 };
 
 export const apiService: ReadinessRule = (object) => {
@@ -95,23 +97,23 @@ export const apiService: ReadinessRule = (object) => {
 };
 
 /**
- * A custom resource says by convention how it is: `Stalled` and `Reconciling`
- * (kstatus), `Ready` or `Available`. Those and others that it showed in the
- * source are waited for; one that showed none and has none is ready when it
- * exists, for nothing can be waited for.
+ * By convention, a custom resource reports its state with the conditions `Stalled` and `Reconciling` (kstatus),
+ * `Ready` or `Available`. These are waited for, as are any other signals that it showed in the source. A resource
+ * with no signals, now or in the source, is ready as soon as it exists.
  */
 export const customResource: ReadinessRule = (object, context) => {
   const stalled = conditionOf(object, 'Stalled');
-  if (stalled?.status === 'True') return failed(explain(stalled, 'its controller has given up'));
-  const unseen =
+  if (stalled?.status === 'True') return failed(explain(stalled, 'its controller reports Stalled'));
+  const unobserved =
     numberAt(object, 'status', 'observedGeneration') === undefined ? undefined : observed(object);
-  if (unseen !== undefined) return unseen;
+  if (unobserved !== undefined) return unobserved;
   const reconciling = conditionOf(object, 'Reconciling');
-  if (reconciling?.status === 'True') return progressing(explain(reconciling, 'its controller is at work'));
+  if (reconciling?.status === 'True')
+    return progressing(explain(reconciling, 'its controller is still reconciling it'));
   const condition = conditionOf(object, 'Ready') ?? conditionOf(object, 'Available');
   if (condition !== undefined && !holds(condition, object)) {
     return progressing(isStale(condition, object) ? UNSEEN : explain(condition, 'not ready yet'));
   }
-  const lack = lackOf(object, context.shown(objectKey(object)));
-  return lack === undefined ? ready : progressing(lack);
+  const missingSignal = lackOf(object, context.shown(objectKey(object)));
+  return missingSignal === undefined ? ready : progressing(missingSignal);
 };

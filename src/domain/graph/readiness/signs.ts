@@ -1,9 +1,8 @@
 /**
- * Whether custom resources show the signs of readiness that are known of them
- * (known-signs.ts). A point records which of these an object showed in the source,
- * and the restored object is waited for until it shows the same: before its
- * controller has seen it, it shows nothing at all. What it did not show in the
- * source is not asked of it here, for that may never come.
+ * Checks the readiness signals of custom resources (known-signals.ts). A recovery point records which signals an
+ * object showed in the source, and the restore waits until it shows them again. This is needed because a restored
+ * object has no status until its controller has seen it. Signals that it did not show in the source are not
+ * required, since they may never appear.
  */
 import { at, numberAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
@@ -12,16 +11,16 @@ import { isCustom, kindOf } from '../kinds.ts';
 import { KIND_CONDITIONS, SIGN_CONDITIONS, SIGN_FIELDS, type SignField } from './known-signs.ts';
 import { conditionOf, explain, holds, isStale, observed, UNSEEN } from './verdict.ts';
 
-/** Kept up to date by every controller that writes it, whatever else it says. */
+/** Every controller that writes this field keeps it up to date, regardless of the rest of the status. */
 const OBSERVED = 'status.observedGeneration';
 
-interface Sign {
+interface Signal {
   readonly name: string;
-  /** Why it is not shown; undefined when it is. */
+  /** Returns why the object does not show the signal, or undefined if it does. */
   readonly lack: (object: KubeObject) => string | undefined;
 }
 
-const observedSign: Sign = {
+const observedSignal: Signal = {
   name: OBSERVED,
   lack: (object) =>
     numberAt(object, 'status', 'observedGeneration') === undefined || observed(object) !== undefined
@@ -29,7 +28,7 @@ const observedSign: Sign = {
       : undefined,
 };
 
-const conditionSign = (name: string): Sign => ({
+const conditionSignal = (name: string): Signal => ({
   name,
   lack: (object) => {
     const condition = conditionOf(object, name);
@@ -39,51 +38,52 @@ const conditionSign = (name: string): Sign => ({
   },
 });
 
-function fieldSign({ path, values }: SignField): Sign {
+function fieldSignal({ path, values }: SignField): Signal {
   const name = ['status', ...path].join('.');
   const wanted = values.map((value) => `"${value}"`).join(' or ');
   const lack = (object: KubeObject): string | undefined => {
-    const found = at(object, 'status', ...path);
-    if (typeof found !== 'string') return missing(name);
-    return values.includes(found) ? undefined : `${name} is "${found}", not ${wanted} yet`;
+    const actual = at(object, 'status', ...path);
+    if (typeof actual !== 'string') return missing(name);
+    return values.includes(actual) ? undefined : `${name} is "${actual}", not ${wanted} yet`;
   };
   return { name, lack };
 }
 
-const missing = (name: string): string => `its controller does not say ${name} yet, as it did in the source`;
+const missing = (name: string): string =>
+  `waiting for its controller to report ${name}, as it did in the source`;
 
-const ANY_KIND: readonly Sign[] = [observedSign, ...SIGN_CONDITIONS.map(conditionSign)];
+const COMMON_SIGNALS: readonly Signal[] = [observedSignal, ...SIGN_CONDITIONS.map(conditionSignal)];
 
-const OF_KIND: ReadonlyMap<string, readonly (readonly [kind: string, sign: Sign])[]> = grouped(
+const SIGNALS_BY_KIND: ReadonlyMap<string, readonly (readonly [kind: string, sign: Signal])[]> = grouped(
   [
-    ...KIND_CONDITIONS.flatMap(({ kinds, conditions }) => pairs(kinds, conditions.map(conditionSign))),
-    ...SIGN_FIELDS.flatMap((field) => pairs(field.kinds, [fieldSign(field)])),
+    ...KIND_CONDITIONS.flatMap(({ kinds, conditions }) => pairs(kinds, conditions.map(conditionSignal))),
+    ...SIGN_FIELDS.flatMap((field) => pairs(field.kinds, [fieldSignal(field)])),
   ],
   ([kind]) => kind,
 );
 
-function pairs(kinds: readonly string[], signs: readonly Sign[]): (readonly [string, Sign])[] {
-  return kinds.flatMap((kind) => signs.map((sign) => [kind, sign] as const));
+function pairs(kinds: readonly string[], signals: readonly Signal[]): (readonly [string, Signal])[] {
+  return kinds.flatMap((kind) => signals.map((signal) => [kind, signal] as const));
 }
 
-const signsFor = (object: KubeObject): readonly Sign[] =>
+const signalsFor = (object: KubeObject): readonly Signal[] =>
   isCustom(groupOf(object.apiVersion))
-    ? [...ANY_KIND, ...(OF_KIND.get(kindOf(object)) ?? []).map(([, sign]) => sign)]
+    ? [...COMMON_SIGNALS, ...(SIGNALS_BY_KIND.get(kindOf(object)) ?? []).map(([, signal]) => signal)]
     : [];
 
-/** Names of the signs of readiness that an object shows, status included: what a point records. */
+/** Returns the names of the readiness signals that a live object shows. Recovery points record them. */
 export function shownBy(object: KubeObject): readonly string[] {
   if (at(object, 'status') === undefined) return [];
-  return signsFor(object).flatMap(({ name, lack }) => (lack(object) === undefined ? name : []));
+  return signalsFor(object).flatMap(({ name, lack }) => (lack(object) === undefined ? name : []));
 }
 
 /**
- * @param shown names of the signs that the object showed in the source; those that are not known mean nothing
- * @returns why it does not show them all yet; undefined when it does
+ * @param shown names of the signals that the object showed in the source; unknown names are ignored
+ * @returns why one of them is still missing, or undefined if the object shows them all
  */
 export function lackOf(object: KubeObject, shown: readonly string[]): string | undefined {
   if (shown.length === 0) return undefined;
-  for (const { name, lack } of signsFor(object)) {
+  for (const { name, lack } of signalsFor(object)) {
     const why = shown.includes(name) ? lack(object) : undefined;
     if (why !== undefined) return why;
   }

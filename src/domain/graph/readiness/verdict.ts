@@ -1,4 +1,4 @@
-/** The words in which every rule of readiness answers, and what several of them read. */
+/** Constructors for readiness results, and status helpers that the readiness rules share. */
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Readiness } from '../types.ts';
@@ -27,24 +27,24 @@ export function conditionOf(object: KubeObject | undefined, type: string): Statu
   };
 }
 
-/** Whether a condition is of an older spec, as far as it says of which. */
+/** Whether a condition refers to an older generation. One without `observedGeneration` is never stale. */
 export const isStale = ({ observedGeneration }: StatusCondition, { metadata }: KubeObject): boolean =>
   observedGeneration !== undefined && observedGeneration < (metadata.generation ?? 0);
 
-/** Whether a condition is true of the spec as it is now. */
+/** Whether a condition is true for the current generation. */
 export const holds = (condition: StatusCondition | undefined, object: KubeObject): boolean =>
   condition?.status === 'True' && !isStale(condition, object);
 
 export const UNSEEN = 'its controller has not seen it yet';
 
-/** @returns what to answer while the status is of an older spec; undefined when it is of this one */
+/** @returns a progressing result while the status refers to an older generation, otherwise undefined */
 export function observed(object: KubeObject): Readiness | undefined {
   const generation = object.metadata.generation ?? 0;
-  const seen = numberAt(object, 'status', 'observedGeneration') ?? 0;
-  return seen < generation ? progressing(UNSEEN) : undefined;
+  const observedAt = numberAt(object, 'status', 'observedGeneration') ?? 0;
+  return observedAt < generation ? progressing(UNSEEN) : undefined;
 }
 
-/** A sentence about a condition that does not hold: its message, or else its reason. */
-export function explain(condition: StatusCondition, otherwise: string): string {
-  return condition.message || condition.reason || otherwise;
+/** Describes a condition by its message, its reason or the fallback text, whichever is set first. */
+export function explain(condition: StatusCondition, fallback: string): string {
+  return condition.message || condition.reason || fallback;
 }

@@ -1,24 +1,23 @@
-/** Readiness of webhook configurations: it is that of what answers for them, which they only name. */
+/** Readiness of webhook configurations, which is determined by the backends that they name. */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { ReadinessRule } from '../types.ts';
 import { progressing, ready } from './verdict.ts';
 
 /**
- * While nothing answers for a webhook that must be asked, the API server refuses
- * what it reviews. One whose Service is not there is not waited for: nothing that
- * comes later would bring it.
+ * While a required webhook has no ready backend, the API server rejects the requests that it reviews. A webhook
+ * whose Service does not exist is not waited for, because no later step would create it.
  */
 export const webhooks: ReadinessRule = (object, context) => {
-  const silent = backendsOf(object).find(
+  const unready = backendsOf(object).find(
     ({ namespace, name }) => context.isAnswered(namespace, name) === false,
   );
-  return silent === undefined
+  return unready === undefined
     ? ready
-    : progressing(`nothing answers at Service/${silent.namespace}/${silent.name} yet`);
+    : progressing(`Service/${unready.namespace}/${unready.name} has no ready endpoints yet`);
 };
 
-/** The Services behind those webhooks of a configuration that must be asked. */
+/** Returns the Services of the required webhooks in a configuration (those without `failurePolicy: Ignore`). */
 export function backendsOf(
   configuration: KubeObject,
 ): readonly { readonly namespace: string; readonly name: string }[] {

@@ -21,7 +21,7 @@ const odd = {
   longestPath: [],
 };
 
-/** The text without its quoted parts; throws when a quote is left open. */
+/** Empties the quoted strings in a text, and fails if a quote is left open. */
 function withoutQuoted(text: string): string {
   const rest = text.replaceAll(/"(?:[^"\\]|\\.)*"/g, '""');
   expect(rest.replaceAll('""', '')).not.toContain('"');

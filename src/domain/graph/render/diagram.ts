@@ -1,7 +1,6 @@
 /**
- * A graph for other programs to draw: Graphviz DOT and Mermaid, and JSON with
- * everything. An arrow points from what needs to what is needed. Names only
- * ever stand in quoted labels; the ids of nodes are made here.
+ * Renders a graph as Graphviz DOT, Mermaid or complete JSON. Arrows point from a dependant to its dependency.
+ * Object names appear only in quoted labels, and node IDs are generated.
  */
 import { grouped } from '../grouped.ts';
 import { count, shortener } from './names.ts';
@@ -36,7 +35,7 @@ function diagramOf(record: GraphRecord): Diagram {
     const [a, b] = [ids.get(from), ids.get(to)];
     if (a === undefined || b === undefined) return [];
     const label = [...new Set(because.map(({ rule }) => rule))].join(', ');
-    const evidence = because.map((one) => `${short(one.from)} ${one.field} (${one.rule})`);
+    const evidence = because.map((reason) => `${short(reason.from)} ${reason.field} (${reason.rule})`);
     return [{ from: a, to: b, label, evidence, isOnLongestPath: steps.has(`${from} ${to}`) }];
   });
   return { nodes, links };
@@ -45,7 +44,10 @@ function diagramOf(record: GraphRecord): Diagram {
 const labelOf = (name: string, objects = 1): readonly string[] =>
   objects > 1 ? [name, count(objects, 'object')] : [name];
 
-/** For `dot -Tsvg`. Waves are ranks; hovering an arrow shows its evidence; the longest path is bold. */
+/**
+ * Renders input for `dot -Tsvg`. Waves are ranks, an arrow's tooltip shows its evidence, and the longest path is
+ * bold.
+ */
 export function renderDot(record: GraphRecord): string {
   const { nodes, links } = diagramOf(record);
   const { namespace, name } = record.scenario;
@@ -66,13 +68,13 @@ export function renderDot(record: GraphRecord): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** A quoted string of DOT; the lines of a label are parted by its own escape. */
+/** Quotes a DOT string, and joins the lines of a label with DOT's newline escape. */
 function dotText(lines: readonly string[]): string {
   const escaped = lines.map((line) => line.replaceAll('\\', '\\\\').replaceAll('"', '\\"'));
   return `"${escaped.join('\\n')}"`;
 }
 
-/** For Markdown pages. What it cannot hold (evidence) is in the JSON. */
+/** Renders a diagram for Markdown pages. It cannot show the evidence, which is available in the JSON. */
 export function renderMermaid(record: GraphRecord): string {
   const { nodes, links } = diagramOf(record);
   const bold = links.flatMap(({ isOnLongestPath }, index) => (isOnLongestPath ? [index] : []));
@@ -88,12 +90,12 @@ export function renderMermaid(record: GraphRecord): string {
   return `${lines.join('\n')}\n`;
 }
 
-/** Mermaid writes what would end or break a quoted text as numbered entities, without an ampersand. */
+/** Escapes special characters as Mermaid entities, which are numeric and have no ampersand. */
 function mermaidText(text: string): string {
   return text.replace(/[#&"<>`\\]/g, (character) => `#${character.codePointAt(0) ?? 0};`);
 }
 
-/** Everything, with the evidence of every edge and the wave of every unit. */
+/** Renders the whole record, including the evidence for every edge and the wave of every unit. */
 export function renderJson(record: GraphRecord): string {
   return `${JSON.stringify({ ...record, waves: byWave(record) }, undefined, 2)}\n`;
 }

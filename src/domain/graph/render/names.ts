@@ -1,9 +1,9 @@
 /**
- * Short names and counts for people. A group is left out of a key where that
- * cannot be misread, as in a scenario's own edges: `Deployment/shop/web`.
+ * Formats names, counts and sizes for display. A key omits its API group where that is unambiguous, as in a
+ * scenario's explicit edges: `Deployment/shop/web`.
  */
 
-/** A function that shortens the keys of one graph; a kind that two groups have keeps its group. */
+/** Returns a function that shortens the keys of one graph. A kind that exists in two groups keeps its group. */
 export function shortener(keys: Iterable<string>): (key: string) => string {
   const groups = new Map<string, string>();
   const ambiguous = new Set<string>();
@@ -43,31 +43,31 @@ export function bytesText(bytes: number): string {
   return Math.abs(kib) < 1024 ? `${kib.toFixed(1)} KiB` : `${(kib / 1024).toFixed(1)} MiB`;
 }
 
-const LONGEST_WORD_CUT = 12;
+const MAX_PARTIAL_WORD = 12;
 
-/** Takes the middle out of a text that is longer than `width`: both ends of a field path say the most. */
+/** Removes the middle of a text that is longer than `width`, because the ends of a field path matter most. */
 export function shortened(text: string, width: number): string {
   if (text.length <= width) return text;
   const kept = Math.max(width - 1, 2);
   const head = Math.min(Math.floor(kept / 3), 13);
   const tail = text.slice(text.length - (kept - head));
-  // Rather a little shorter than to begin in the middle of a word.
+  // Prefer a slightly shorter result to one that resumes in the middle of a word.
   const dot = tail.indexOf('.');
-  return `${text.slice(0, head)}…${dot >= 0 && dot < LONGEST_WORD_CUT ? tail.slice(dot + 1) : tail}`;
+  return `${text.slice(0, head)}…${dot >= 0 && dot < MAX_PARTIAL_WORD ? tail.slice(dot + 1) : tail}`;
 }
 
 const REASONS: Readonly<Record<string, string>> = {
-  GeneratedByController: 'made again by its controller',
-  ClusterOwned: 'made by every cluster itself',
-  Transient: 'of the moment only',
-  Completed: 'has run to its end',
+  GeneratedByController: 'recreated by its controller',
+  ClusterOwned: 'created by each cluster',
+  Transient: 'transient',
+  Completed: 'already completed',
   BeingDeleted: 'being deleted',
   ExcludedByUser: 'excluded by spec.resources',
-  NotChosen: 'not chosen by spec.resources, nor needed',
-  NotReadable: "the operator's account may not read it",
-  CopiedSeparately: 'volume data, copied by other means',
-  Bookkeeping: "Antipode's own",
+  NotChosen: 'not selected by spec.resources and not a dependency',
+  NotReadable: "not readable by the operator's ServiceAccount",
+  CopiedSeparately: 'volume data, replicated separately',
+  Bookkeeping: 'internal to Antipode',
 };
 
-/** Why an object is left out, in words; the reason itself when it is not known here. */
+/** Describes why an object is omitted. An unknown reason is returned unchanged. */
 export const leftOutText = (reason: string): string => REASONS[reason] ?? reason;

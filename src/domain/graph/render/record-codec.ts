@@ -1,12 +1,15 @@
 /**
- * A graph record as text that fits into a ConfigMap: gzip, then base64. Apart
- * from the record because packing is work for a thread, not for a pure function.
+ * Encodes a graph record for a ConfigMap with gzip and base64. It is separate from record.ts, which is pure,
+ * because compression runs on the thread pool.
  */
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
 import { everSmaller, type GraphRecord } from './record.ts';
 
-/** In characters. An object may have 1.5 MiB in etcd and a ConfigMap 1 MiB of data; the rest is for metadata. */
+/**
+ * In characters. A ConfigMap holds at most 1 MiB of data and an etcd object 1.5 MiB. The rest is left for
+ * metadata.
+ */
 export const PACKED_LIMIT = 900 * 1024;
 
 export type Packed =

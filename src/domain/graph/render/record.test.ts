@@ -28,7 +28,7 @@ describe('a packed graph', () => {
       { numRuns: 30 },
     ));
 
-  it('fits its limit or is not made, and lacks evidence before anything else', async () => {
+  it('drops evidence first to fit its limit, and is too large if nothing fits', async () => {
     const full = await pack(shopRecord);
     const length = full.kind === 'packed' ? full.text.length : 0;
     expect(length).toBeGreaterThan(0);
@@ -41,7 +41,7 @@ describe('a packed graph', () => {
     expect(await pack(shopRecord, 10)).toEqual({ kind: 'too-large' });
   });
 
-  it('lacks why objects are included before it lacks why they depend on each other', async () => {
+  it('drops inclusion reasons before dependency evidence', async () => {
     const why = { by: 'Service/shop/web', rule: 'answers-service', field: 'metadata.labels' };
     const objects = shopRecord.objects.map((object) => ({ ...object, why }));
     const full = await pack({ ...shopRecord, objects });
@@ -54,11 +54,11 @@ describe('a packed graph', () => {
     expect(JSON.stringify(smaller)).not.toContain('answers-service');
   });
 
-  it('says so when the text is none', async () => {
+  it('is unreadable when the text is invalid', async () => {
     expect(await unpack('no such thing')).toMatchObject({ kind: 'unreadable' });
   });
 
-  it('is not read when it unpacks to more than any graph has', async () => {
+  it('is unreadable when it exceeds the unpacked size limit', async () => {
     const packed = await pack(shopRecord);
 
     expect(packed.kind === 'packed' && (await unpack(packed.text, 1000))).toEqual({
@@ -69,7 +69,7 @@ describe('a packed graph', () => {
 });
 
 describe('the record of a point', () => {
-  it('says of each object why it is included, where the selection does not name it', () => {
+  it('records why each object is included, unless it was selected directly', () => {
     const why = { by: 'Service/shop/web', rule: 'answers-service', field: 'metadata.labels' };
     const object = { apiVersion: 'v1', digest: 'd', resourceVersion: '1', bytes: 10 };
     const named = { ...object, key: 'Service/shop/web' };
@@ -88,7 +88,7 @@ describe('whether a graph changed', () => {
   const manifest = manifestOf({ units: ['Secret/shop/a'], objects: [] });
   const essence = (changes: Partial<GraphRecord>) => essenceOf({ ...recordOf(manifest), ...changes });
 
-  it('does not depend on the point, on sizes, or on the Pods of the moment', () => {
+  it('does not depend on the point, on sizes, or on short-lived Pods', () => {
     const objects = [{ key: 'Secret/shop/a', bytes: 1 }];
     const before = essence({ objects, leftOut: [{ key: 'Pod/shop/x', reason: 'GeneratedByController' }] });
     const after = essence({
@@ -105,16 +105,16 @@ describe('whether a graph changed', () => {
   it.each<[string, Partial<GraphRecord>]>([
     ['a unit', { units: [] }],
     ['an edge', { edges: shopRecord.edges }],
-    ['an object left out by the user', { leftOut: [{ key: 'Secret/shop/b', reason: 'ExcludedByUser' }] }],
+    ['an object excluded by the user', { leftOut: [{ key: 'Secret/shop/b', reason: 'ExcludedByUser' }] }],
     [
-      'why an object is in it',
+      'the reason why an object is included',
       {
         objects: [
           { key: 'Secret/shop/a', bytes: 1, why: { by: 'Pod/shop/p', rule: 'volume-secret', field: 'spec' } },
         ],
       },
     ],
-    ['something that is missing', { dangling: shopRecord.dangling }],
+    ['a dangling reference', { dangling: shopRecord.dangling }],
   ])('depends on %s', (_, changes) => {
     expect(essence(changes)).not.toBe(essence({}));
   });

@@ -1,8 +1,7 @@
 /**
- * The graph of a scenario as it is shown to people: what a recovery point's
- * manifest says of units, order and evidence, without what only a restore needs.
- * It travels from the operator to the command line in a ConfigMap, so it can be
- * cut down to a size, evidence first, and says what was cut.
+ * The displayable graph of a scenario: the units, order and evidence from a recovery point's manifest, without the
+ * fields that only a restore needs. The operator publishes it to the CLI in a ConfigMap, so it can be truncated to
+ * fit, evidence first. The record lists what was omitted.
  */
 import { z } from 'zod';
 import type { PointManifest } from '../../protection/point.ts';
@@ -12,9 +11,9 @@ const evidence = z.object({
   to: z.string(),
   rule: z.string(),
   field: z.string(),
-  /** How sure the rule is, in a word. */
+  /** `certain` or `likely`. */
   certainty: z.string(),
-  /** The part of the field that names it, when the field holds more. */
+  /** The part of the field that names the target, if the field holds a longer text. */
   matched: z.string().optional(),
 });
 /** Why one object needs another. */
@@ -22,8 +21,8 @@ export type Evidence = z.infer<typeof evidence>;
 
 const omission = z.enum(['inclusions', 'further-evidence', 'evidence', 'left-out', 'edges']);
 /**
- * What was cut to fit: why each object is included; all but the first reason of each edge; every reason; the
- * lists of what was left out and not found; the edges themselves.
+ * A part that was removed to fit the size limit. In order: the inclusion reasons, all but the first reason of each
+ * edge, all reasons, the lists of omitted and missing objects, and the edges themselves.
  */
 export type Omission = z.infer<typeof omission>;
 
@@ -31,17 +30,20 @@ export const graphRecord = z.object({
   formatVersion: z.literal(1),
   scenario: z.object({ namespace: z.string(), name: z.string() }),
   sourceRegion: z.string(),
-  /** The first recovery point of which this is the graph: later ones may have the same. Empty while nothing is copied. */
+  /** The first recovery point with this graph; later points may share it. Empty until a point exists. */
   point: z.string(),
-  /** Of that point. */
+  /** The sequence number of that point. */
   sequence: z.int().optional(),
-  /** RFC 3339, of that point. */
+  /** The capture time of that point, in RFC 3339 format. */
   capturedAt: z.string(),
   objects: z.array(
     z.object({
       key: z.string(),
       bytes: z.int(),
-      /** The object that refers to it or is served by it, and how; absent when the selection itself names it. */
+      /**
+       * The object that refers to this one or is served by it, and how. Absent if the object was selected
+       * directly.
+       */
       why: z.object({ by: z.string(), rule: z.string(), field: z.string() }).optional(),
     }),
   ),
@@ -49,9 +51,9 @@ export const graphRecord = z.object({
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(evidence) })),
   longestPath: z.array(z.string()),
   leftOut: z.array(z.object({ key: z.string(), reason: z.string() })),
-  /** How many objects were not chosen, of which `leftOut` may name only some; absent when all were. */
+  /** The number of unselected objects, since `leftOut` may list only some. Absent if all objects were selected. */
   notChosen: z.int().optional(),
-  /** Referred to, needed, and not in the source. */
+  /** Required references whose targets do not exist in the source. */
   dangling: z.array(evidence),
   missingNamespaces: z.array(z.string()),
   volumesWithoutData: z.array(z.string()),
@@ -59,7 +61,7 @@ export const graphRecord = z.object({
 });
 export type GraphRecord = z.infer<typeof graphRecord>;
 
-/** The graph of a recovery point, whole. */
+/** Returns the complete graph record of a recovery point. */
 export function recordOf(manifest: Omit<PointManifest, 'archive'>): GraphRecord {
   const { name, sequence, scenario, sourceRegion, capturedAt } = manifest;
   const { units, edges, longestPath, leftOut } = manifest;
@@ -85,8 +87,11 @@ export function recordOf(manifest: Omit<PointManifest, 'archive'>): GraphRecord 
   };
 }
 
-/** What comes and goes while an application runs, by itself or beside it: no reason to publish a graph anew. */
-const FLEETING: ReadonlySet<string> = new Set([
+/**
+ * Objects omitted for these reasons come and go while an application runs. They do not cause a graph to be
+ * republished.
+ */
+const SHORT_LIVED_REASONS: ReadonlySet<string> = new Set([
   'GeneratedByController',
   'Transient',
   'Completed',
@@ -95,8 +100,8 @@ const FLEETING: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * What must change for a graph to count as changed: not the point it was read
- * from, not sizes, not the Pods of the moment. The text is for hashing only.
+ * Returns the text that is hashed to detect a changed graph. It ignores the recovery point, object sizes and
+ * short-lived objects such as Pods.
  */
 export function essenceOf(record: GraphRecord): string {
   const { point: _point, sequence: _sequence, capturedAt: _capturedAt, ...graph } = record;
@@ -104,44 +109,44 @@ export function essenceOf(record: GraphRecord): string {
   return JSON.stringify({
     ...rest,
     objects: objects.map(({ bytes: _bytes, ...object }) => object),
-    leftOut: leftOut.filter(({ reason }) => !FLEETING.has(reason)),
+    leftOut: leftOut.filter(({ reason }) => !SHORT_LIVED_REASONS.has(reason)),
   });
 }
 
-/** The record, and then ever smaller versions of it, each saying what it lacks. */
+/** Yields the record and then progressively smaller versions, each listing what it omits. */
 export function* everSmaller(whole: GraphRecord): Generator<GraphRecord> {
   yield whole;
   const objects = whole.objects.map(({ key, bytes }) => ({ key, bytes }));
   const hadWhy = whole.objects.some(({ why }) => why !== undefined);
-  const cut: readonly Omission[] = hadWhy ? ['inclusions'] : [];
+  const alreadyOmitted: readonly Omission[] = hadWhy ? ['inclusions'] : [];
   const record: GraphRecord = { ...whole, objects };
-  if (hadWhy) yield { ...record, omitted: [...cut] };
+  if (hadWhy) yield { ...record, omitted: [...alreadyOmitted] };
   const first = record.edges.map((edge) => ({ ...edge, because: edge.because.slice(0, 1) }));
-  yield { ...record, edges: first, omitted: [...cut, 'further-evidence'] };
+  yield { ...record, edges: first, omitted: [...alreadyOmitted, 'further-evidence'] };
   const bare = record.edges.map((edge) => ({ ...edge, because: [] }));
-  yield { ...record, edges: bare, omitted: [...cut, 'evidence'] };
+  yield { ...record, edges: bare, omitted: [...alreadyOmitted, 'evidence'] };
   const short: GraphRecord = {
     ...record,
     edges: bare,
     leftOut: [],
     dangling: [],
-    omitted: [...cut, 'evidence', 'left-out'],
+    omitted: [...alreadyOmitted, 'evidence', 'left-out'],
   };
   yield short;
-  yield { ...short, edges: [], omitted: [...cut, 'evidence', 'left-out', 'edges'] };
+  yield { ...short, edges: [], omitted: [...alreadyOmitted, 'evidence', 'left-out', 'edges'] };
 }
 
 const OMISSIONS: Readonly<Record<Omission, string>> = {
   inclusions: 'why each object is included',
   'further-evidence': 'all but the first reason of each dependency',
   evidence: 'the reasons of dependencies',
-  'left-out': 'the lists of objects left out and not found',
+  'left-out': 'the lists of excluded and missing objects',
   edges: 'the dependencies',
 };
 
-/** A sentence about what was cut; undefined when nothing was. */
+/** Describes what was omitted from the record, or returns undefined if it is complete. */
 export function omissionText({ omitted }: GraphRecord): string | undefined {
   if (omitted.length === 0) return undefined;
-  const what = omitted.map((one) => OMISSIONS[one]).join(', ');
-  return `The graph is too large to be published whole: ${what} cannot be shown. The recovery point has them.`;
+  const parts = omitted.map((part) => OMISSIONS[part]).join(', ');
+  return `The graph is too large to publish in full: ${parts} cannot be shown. The recovery point contains the full graph.`;
 }

@@ -1,4 +1,4 @@
-/** How a text is emphasised: by nothing, or by a terminal's colours. Passed in, so that rendering stays pure. */
+/** Text emphasis, either plain or with terminal colours. The style is passed in so that rendering stays pure. */
 
 export interface Style {
   readonly bold: (text: string) => string;

@@ -4,23 +4,23 @@ import { coloured } from './style.ts';
 import { renderTree, wrapped } from './tree.ts';
 
 describe('the tree of a graph', () => {
-  it('shows the units of the shop in waves, with what each needs and why', () => {
+  it('shows the units in waves, with their dependencies and evidence', () => {
     expect(renderTree(shopRecord)).toMatchInlineSnapshot(`
       "dr/shop: 9 objects (6.9 KiB) in 6 units, 8 dependencies, 5 waves
-      from region eu-west, as in recovery point dr-shop-20260301t120000z of 2026-03-01T12:00:00.000Z
-      A unit starts as soon as what it needs is ready; its wave is the earliest it can be in.
+      from region eu-west, recovery point dr-shop-20260301t120000z, captured at 2026-03-01T12:00:00.000Z
+      A unit starts as soon as its dependencies are ready. Its wave is the earliest it can start in.
 
       Wave 1: 1 unit
       └─ Namespace/shop
 
       Wave 2: 1 unit
       └─ Secret/shop/db-credentials
-         needs Namespace/shop (wave 1), being in it
+         needs Namespace/shop (wave 1), its namespace
 
       Wave 3: 1 unit
       └─ StatefulSet/shop/db
          with Service/shop/db
-         needs Namespace/shop (wave 1), being in it
+         needs Namespace/shop (wave 1), its namespace
          needs Secret/shop/db-credentials (wave 2) because
              StatefulSet/shop/db spec.template…containers[0].envFrom[0].secretRef.name (env-from-secret)
 
@@ -30,11 +30,11 @@ describe('the tree of a graph', () => {
       │      Deployment/shop/cart spec.templ…env[3].value "db.shop.svc:5432" (host-name, likely)
       └─ Deployment/shop/web
          with ConfigMap/shop/web, Service/shop/web
-         needs Namespace/shop (wave 1), being in it
+         needs Namespace/shop (wave 1), its namespace
          needs Secret/shop/db-credentials (wave 2) because
              Deployment/shop/web spec.template.spec.containers[0].envFrom[0] (env-from-secret)
              Deployment/shop/web spec.template…env[0].valueFrom.secretKeyRef.name (env-secret-key)
-             and 1 further reason
+             and 1 more reason
          needs StatefulSet/shop/db (wave 3) because
              Deployment/shop/web spec.dependencies.edges[0] (explicit)
 
@@ -46,15 +46,15 @@ describe('the tree of a graph', () => {
       Longest path (5): Namespace/shop → Secret/shop/db-credentials → StatefulSet/shop/db →
         Deployment/shop/web → Ingress/shop/shop
 
-      Left out: 3 objects
-        2 made again by its controller (GeneratedByController)
-        1 made by every cluster itself (ClusterOwned)
+      Excluded: 3 objects
+        2 recreated by its controller (GeneratedByController)
+        1 created by each cluster (ClusterOwned)
 
-      Referred to, but not in the source: 1 object
+      Referenced but missing in the source: 1 object
         ConfigMap/shop/feature-flags needed by
           Deployment/shop/cart spec.template.spec.volumes[0] (volume-config-map)
 
-      Claims without their data: PersistentVolumeClaim/shop/data-db-0
+      PVCs without replicated data: PersistentVolumeClaim/shop/data-db-0
       "
     `);
   });
@@ -96,7 +96,7 @@ describe('the tree of a graph', () => {
     );
   });
 
-  it('says the same with and without colours', () => {
+  it('has the same text with and without colours', () => {
     // oxlint-disable-next-line no-control-regex
     const withoutCodes = renderTree(shopRecord, coloured).replaceAll(/\u001b\[\d+m/g, '');
 
@@ -124,24 +124,24 @@ describe('the tree of a graph', () => {
     expect(tree).toContain('─ Service.serving.knative.dev/shop/a\n');
   });
 
-  it('counts what was not chosen, also when not all of it is named', () => {
+  it('counts all unselected objects, even if only some are listed', () => {
     const leftOut = [...shopRecord.leftOut, { key: 'ConfigMap/shop/idle', reason: 'NotChosen' }];
 
     const tree = renderTree({ ...shopRecord, leftOut, notChosen: 2500 });
 
-    expect(tree).toContain('Left out: 2503 objects');
-    expect(tree).toContain('  2500 not chosen by spec.resources, nor needed (NotChosen)');
+    expect(tree).toContain('Excluded: 2503 objects');
+    expect(tree).toContain('  2500 not selected by spec.resources and not a dependency (NotChosen)');
   });
 
-  it('says what was cut from a graph that was too large', () => {
+  it('reports what was omitted from a graph that was too large', () => {
     expect(renderTree({ ...shopRecord, omitted: ['evidence'] })).toContain(
-      'too large to be published whole: the reasons of dependencies',
+      'too large to publish in full: the reasons of dependencies',
     );
   });
 });
 
-describe('wrapped', () => {
-  it('breaks at blanks only, indents further lines, and makes none of nothing', () => {
+describe('text wrapping', () => {
+  it('breaks only at spaces, indents continuation lines, and yields no lines for an empty text', () => {
     expect(wrapped('aa bb cc', 5, '  ')).toEqual(['aa bb', '  cc']);
     expect(wrapped('', 5, '')).toEqual([]);
   });

@@ -1,7 +1,7 @@
 /**
- * A graph as text for a terminal, 100 columns wide: units in the waves they can
- * start in, each printed once, under each its objects and what it needs with
- * the field that says so. What is needed is referred to by name and wave.
+ * Renders a graph for a terminal, 100 columns wide. Each unit is printed once, in the earliest wave in which it
+ * can start, followed by its objects and its dependencies. A dependency is shown with its name, its wave and the
+ * field that causes it.
  */
 import { grouped } from '../grouped.ts';
 import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
@@ -10,13 +10,13 @@ import { type Evidence, type GraphRecord, omissionText } from './record.ts';
 import { plain, type Style } from './style.ts';
 import { byWave, wavesOf } from './waves.ts';
 
-/** Columns of a line; names longer than that are never broken. */
+/** The line width in columns. Longer names are never broken. */
 const WIDTH = 100;
-/** Reasons shown of one dependency; JSON has all. */
-const REASONS_SHOWN = 2;
-const DANGLING_SHOWN = 20;
-/** A field cut down to less than this says too little. */
-const LEAST_FIELD = 24;
+/** The number of reasons shown per dependency. The JSON output has all of them. */
+const MAX_LISTED_REASONS = 2;
+const MAX_LISTED_DANGLING = 20;
+/** A field path shortened to less than this is not informative. */
+const MIN_FIELD_WIDTH = 24;
 
 interface Context {
   readonly record: GraphRecord;
@@ -26,7 +26,7 @@ interface Context {
   readonly style: Style;
 }
 
-/** Ends with a newline. */
+/** The result ends with a newline. */
 export function renderTree(record: GraphRecord, style: Style = plain): string {
   const context: Context = {
     record,
@@ -36,10 +36,10 @@ export function renderTree(record: GraphRecord, style: Style = plain): string {
     style,
   };
   const waves = byWave(record).flatMap((ids, index) => ['', ...waveLines(ids, index + 1, context)]);
-  return `${[...heading(context), ...waves, ...closing(context)].join('\n')}\n`;
+  return `${[...heading(context), ...waves, ...footer(context)].join('\n')}\n`;
 }
 
-/** Every key that may be printed. */
+/** Returns every key that may be printed. */
 export function keysOf({ units, edges, leftOut, dangling }: GraphRecord): readonly string[] {
   return [
     ...units.flatMap(({ id, objects }) => [id, ...objects]),
@@ -58,8 +58,8 @@ function heading({ record, waves, style }: Context): readonly string[] {
       `${scenario.namespace}/${scenario.name}: ${count(objects.length, 'object')} (${bytesText(bytes)}) in ` +
         `${count(units.length, 'unit')}, ${count(edges.length, 'dependency')}, ${count(last, 'wave')}`,
     ),
-    `from region ${sourceRegion}, ${point === '' ? 'as seen at' : `as in recovery point ${point} of`} ${capturedAt}`,
-    'A unit starts as soon as what it needs is ready; its wave is the earliest it can be in.',
+    `from region ${sourceRegion}, ${point === '' ? 'observed at' : `recovery point ${point}, captured at`} ${capturedAt}`,
+    'A unit starts as soon as its dependencies are ready. Its wave is the earliest it can start in.',
   ];
 }
 
@@ -94,17 +94,17 @@ function unitLines(id: string, objects: readonly string[], context: Context): re
 function needLines({ to, because }: GraphRecord['edges'][number], context: Context): readonly string[] {
   const { short, waves, style } = context;
   const where = style.dim(`(wave ${waves.get(to) ?? '?'})`);
-  // What every object of a namespace has is said in few words.
+  // Every object depends on its namespace, so that dependency is abbreviated.
   const reasons = because.filter(({ rule }) => rule !== NAMESPACE_RULE);
-  if (because.length > 0 && reasons.length === 0) return [`needs ${short(to)} ${where}, being in it`];
-  const rest = reasons.length - REASONS_SHOWN;
+  if (because.length > 0 && reasons.length === 0) return [`needs ${short(to)} ${where}, its namespace`];
+  const rest = reasons.length - MAX_LISTED_REASONS;
   return [
     `needs ${short(to)} ${where}${reasons.length === 0 ? '' : ' because'}`,
     ...reasons
-      .slice(0, REASONS_SHOWN)
+      .slice(0, MAX_LISTED_REASONS)
       .flatMap((reason) => reasonLines(reason, short))
       .map(style.dim),
-    ...(rest > 0 ? [style.dim(`    and ${count(rest, 'further reason')}`)] : []),
+    ...(rest > 0 ? [style.dim(`    and ${count(rest, 'more reason')}`)] : []),
   ];
 }
 
@@ -114,23 +114,24 @@ export function ruleText({ rule, certainty, matched }: Evidence): string {
   return matched === undefined ? text : `"${matched}" ${text}`;
 }
 
-/** On one line with the field shortened, or on two where the name leaves no room for it. */
+/** Prints one line with the field shortened, or two lines if the name leaves no room for the field. */
 function reasonLines(evidence: Evidence, short: (key: string) => string): readonly string[] {
   const { from, field } = evidence;
   const name = short(from);
   const why = ruleText(evidence);
-  // 3 for the branch, 4 for the indent, 2 for the blanks between the parts.
+  // Subtract 3 for the branch, 4 for the indent and 2 for the spaces between the parts.
   const room = WIDTH - 3 - 4 - 2 - name.length - why.length;
-  if (room >= Math.min(field.length, LEAST_FIELD)) return [`    ${name} ${shortened(field, room)} ${why}`];
+  if (room >= Math.min(field.length, MIN_FIELD_WIDTH))
+    return [`    ${name} ${shortened(field, room)} ${why}`];
   return [`    ${name}`, `      ${shortened(field, WIDTH - 3 - 6 - 1 - why.length)} ${why}`];
 }
 
-function closing({ record, short, style }: Context): readonly string[] {
+function footer({ record, short, style }: Context): readonly string[] {
   const { longestPath, leftOut, dangling, missingNamespaces, volumesWithoutData } = record;
   const path = longestPath.map(short).join(' → ');
   const reasons = [...grouped(leftOut, ({ reason }) => reason)].map(([reason, { length }]) => ({
     reason,
-    // Not all of them need be named.
+    // The record may list only some of the unselected objects.
     number: reason === 'NotChosen' ? Math.max(length, record.notChosen ?? 0) : length,
   }));
   const sections = [
@@ -138,7 +139,7 @@ function closing({ record, short, style }: Context): readonly string[] {
     leftOut.length === 0
       ? []
       : [
-          `Left out: ${count(
+          `Excluded: ${count(
             reasons.reduce((sum, { number }) => sum + number, 0),
             'object',
           )}`,
@@ -147,24 +148,24 @@ function closing({ record, short, style }: Context): readonly string[] {
     dangling.length === 0
       ? []
       : [
-          style.warning(`Referred to, but not in the source: ${count(dangling.length, 'object')}`),
+          style.warning(`Referenced but missing in the source: ${count(dangling.length, 'object')}`),
           ...dangling
-            .slice(0, DANGLING_SHOWN)
-            .flatMap((one) => [`  ${short(one.to)} needed by`, ...reasonLines(one, short)]),
-          ...(dangling.length > DANGLING_SHOWN ? ['  and more: see -o json'] : []),
+            .slice(0, MAX_LISTED_DANGLING)
+            .flatMap((reference) => [`  ${short(reference.to)} needed by`, ...reasonLines(reference, short)]),
+          ...(dangling.length > MAX_LISTED_DANGLING ? ['  and more: see -o json'] : []),
         ],
     missingNamespaces.length === 0
       ? []
-      : [style.warning(`Selected namespaces that the source lacks: ${missingNamespaces.join(', ')}`)],
+      : [style.warning(`Selected namespaces missing in the source: ${missingNamespaces.join(', ')}`)],
     volumesWithoutData.length === 0
       ? []
-      : wrapped(`Claims without their data: ${volumesWithoutData.map(short).join(', ')}`, WIDTH, '  '),
+      : wrapped(`PVCs without replicated data: ${volumesWithoutData.map(short).join(', ')}`, WIDTH, '  '),
     wrapped(omissionText(record) ?? '', WIDTH, '  '),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }
 
-/** Breaks a text at blanks into lines of at most `width`, further ones indented; none for an empty text. */
+/** Wraps a text at spaces to `width` columns and indents the continuation lines. An empty text yields no lines. */
 export function wrapped(text: string, width: number, indent: string): readonly string[] {
   const lines: string[] = [];
   let line = '';

@@ -10,7 +10,7 @@ const graphs = fc.array(fc.tuple(fc.nat(11), fc.nat(11)), { maxLength: 30 }).map
 }));
 
 describe('waves', () => {
-  it('put every unit after all it needs, and no later than it must be', () => {
+  it('put every unit in the earliest wave after its dependencies', () => {
     fc.assert(
       fc.property(graphs, (graph) => {
         const waves = wavesOf(graph);
@@ -35,8 +35,8 @@ describe('waves', () => {
   it('do not depend on the order of the units', () => {
     fc.assert(
       fc.property(graphs, (graph) => {
-        const turned = wavesOf({ ...graph, units: graph.units.toReversed() });
-        expect(Object.fromEntries(turned)).toEqual(Object.fromEntries(wavesOf(graph)));
+        const reversed = wavesOf({ ...graph, units: graph.units.toReversed() });
+        expect(Object.fromEntries(reversed)).toEqual(Object.fromEntries(wavesOf(graph)));
       }),
     );
   });

@@ -1,7 +1,7 @@
 /**
- * Replay as people picture it: waves. Units of one wave need only units of
- * earlier ones. Replay itself does not wait for a whole wave: each unit starts
- * as soon as what it needs is ready, so a wave is the earliest it can be in.
+ * Groups units into waves for display. The units of a wave depend only on units of earlier waves. A restore does
+ * not wait for a whole wave: each unit starts as soon as its dependencies are ready, so its wave is the earliest
+ * in which it can start.
  */
 import { grouped } from '../grouped.ts';
 import { components } from '../topology.ts';
@@ -11,7 +11,7 @@ export interface WaveInput {
   readonly edges: readonly { readonly from: string; readonly to: string }[];
 }
 
-/** The wave of each unit, from 1, in an order in which every unit comes after those it needs. */
+/** Returns the wave of each unit, counted from 1. In the map, every unit comes after its dependencies. */
 export function wavesOf({ units, edges }: WaveInput): ReadonlyMap<string, number> {
   const needs = new Map(
     [...grouped(edges, ({ from }) => from)].map(([from, all]) => [from, all.map(({ to }) => to)] as const),

@@ -34,7 +34,7 @@ const db = object('StatefulSet', 'db', { spec: { team: 'a' } });
 const queue = object('StatefulSet', 'queue', { spec: { team: 'b' } });
 const shop = [web, api, db, queue];
 
-describe('a rule that names what is needed', () => {
+describe('a rule with needs.object', () => {
   const needs = { object: "'StatefulSet/' + object.metadata.namespace + '/queue'" };
 
   it('makes every object that it matches wait, with its expression as evidence', () => {
@@ -63,7 +63,7 @@ describe('a rule that names what is needed', () => {
     ]);
   });
 
-  it('refers to what is not among the objects, in the group that this kind has here', () => {
+  it('refers to missing objects, using the group that their kind has among the known ones', () => {
     const text = "['StatefulSet/other/db', 'Secret/shop/token', 'Issuer.cert-manager.io/shop/ca']";
     const { missing, edges } = apply([rule("object.metadata.name == 'web'", { object: text }, true)], shop);
     expect(edges).toEqual([]);
@@ -83,7 +83,7 @@ describe('a rule that names what is needed', () => {
     );
   });
 
-  it('is told when it gives something that is no name, or could be several', () => {
+  it('warns when it returns an invalid or ambiguous name', () => {
     const twice = [...shop, { ...queue, apiVersion: 'example.io/v1' }];
     const result = apply(
       [rule("object.kind == 'Deployment'", { object: "['queue', 'StatefulSet/shop/queue']" })],
@@ -91,7 +91,7 @@ describe('a rule that names what is needed', () => {
     );
     expect(codes(result)).toEqual(['NotAName warning', 'Ambiguous warning']);
     expect(result.findings[0]?.message).toContain(
-      'gives "queue" for Deployment.apps/shop/api, which names no object',
+      'returns "queue" for Deployment.apps/shop/api, which is not an object name',
     );
     expect(result.findings[1]?.message).toContain(
       'StatefulSet.apps/shop/queue, StatefulSet.example.io/shop/queue',
@@ -99,8 +99,8 @@ describe('a rule that names what is needed', () => {
   });
 });
 
-describe('a rule that says which others are needed', () => {
-  it('makes an object wait for every other it is true of', () => {
+describe('a rule with needs.match', () => {
+  it('makes an object wait for every other object that matches', () => {
     const needs = { match: "other.kind == 'StatefulSet' && other.spec.team == object.spec.team" };
     expect(arrows(apply([rule("object.kind == 'Deployment'", needs)], shop))).toEqual([
       'Deployment.apps/shop/api needs StatefulSet.apps/shop/queue',
@@ -116,7 +116,7 @@ describe('a rule that says which others are needed', () => {
     expect(apply([rule("object.kind == 'Deployment'", needs, true)], shop).findings).toEqual([]);
   });
 
-  it('gives the same however its conditions are arranged', () => {
+  it('gives the same result however its conditions are arranged', () => {
     const parts = [
       "other.kind == 'StatefulSet'",
       'other.spec.team == object.spec.team',
@@ -136,8 +136,8 @@ describe('a rule that says which others are needed', () => {
   });
 });
 
-describe('an expression that has no result', () => {
-  it('matches nothing, quietly, when it has one for other objects', () => {
+describe('an expression that fails', () => {
+  it('does not match, without a warning, if it succeeds for other objects', () => {
     const result = apply([rule('object.spec.uses.size() == 2', { object: "'StatefulSet/shop/db'" })], shop);
     expect(arrows(result)).toEqual(['Deployment.apps/shop/web needs StatefulSet.apps/shop/db']);
     expect(result.findings).toEqual([]);
@@ -156,11 +156,11 @@ describe('an expression that has no result', () => {
       'Deployment.apps/shop/api',
     ],
     ['needs.match', rule('true', { match: "other.spec.taem == 'a'" }), 'Deployment.apps/shop/api'],
-  ])('for any object is told, with the first: %s', (field, written, first) => {
+  ])('for every object is reported with the first one: %s', (field, written, first) => {
     const result = apply([written], shop);
     expect(codes(result)).toEqual(['AlwaysFails warning']);
     expect(result.findings[0]?.message).toContain(
-      `rule "mine" has no effect: ${field} fails on every object it is tried on, first on ${first}, because there is no taem`,
+      `rule "mine" has no effect: ${field} fails on every object, first on ${first}, because there is no taem`,
     );
   });
 });
@@ -182,11 +182,11 @@ describe('the content of Secrets', () => {
   it.each([
     'has(object.data) || has(object.stringData)',
     "object.metadata.annotations.exists(a, a.startsWith('kubectl'))",
-  ])('cannot be asked for by %s', (match) => {
+  ])('cannot be read by %s', (match) => {
     expect(apply([rule(match, { object: "'Deployment/shop/web'" })], [secret, web]).edges).toEqual([]);
   });
 
-  it('is all that is hidden of them', () => {
+  it('is the only part that is hidden', () => {
     const match =
       "object.kind == 'Secret' && object.type == 'Opaque' && object.metadata.annotations.kept == 'yes'";
     expect(apply([rule(match, { object: "'Deployment/shop/web'" })], [secret, web]).edges).toHaveLength(1);
@@ -214,17 +214,17 @@ describe('a rule that costs too much', () => {
       `object.no || object.data.words.exists(a, object.no || object.data.words.exists(b, object.no || b.no))`,
     ],
     [
-      'loops over what is written',
+      'loops over literals',
       `${digits}.map(a, ${digits}.map(b, ${digits}.map(c, [a + b + c] + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits} + ${digits}))).size() == 0`,
     ],
     ['lists that double', `${doubled(12)}.size() == 0`],
-    ['texts that double', `[object.data.long]${'.map(a, a + a)'.repeat(20)}.size() == 0`],
+    ['strings that double', `[object.data.long]${'.map(a, a + a)'.repeat(20)}.size() == 0`],
     [
-      'texts made of many',
+      'joined strings',
       "object.data.words.all(a, object.data.words.map(b, a + b).join(a).contains('z') == false)",
     ],
-    ['texts searched in texts', "object.data.long.contains(object.data.half + 'b')"],
-    ['texts taken to pieces', "object.data.long.split('').size() == 0"],
+    ['substring searches', "object.data.long.contains(object.data.half + 'b')"],
+    ['split strings', "object.data.long.split('').size() == 0"],
     ['deep comparisons', 'object.data.words.all(a, object.data == object.data)'],
     [
       'comparisons of shared lists',
@@ -240,7 +240,7 @@ describe('a rule that costs too much', () => {
     );
   });
 
-  it('because of how deep an object is costs no more than the budget, and not the stack', () => {
+  it('on a deeply nested object exhausts the budget, not the stack', () => {
     const nest = () => Array.from({ length: 10_000 }).reduce<unknown>((inner) => [inner], 'x');
     const deep = object('ConfigMap', 'deep', { one: nest(), two: nest() });
     expect(codes(apply([rule('object.one == object.two', { match: 'true' })], [deep]))).toEqual([
@@ -261,7 +261,7 @@ describe('a rule that costs too much', () => {
     );
   });
 
-  it('leaves the others what they need', () => {
+  it('does not use up the budget of other rules', () => {
     const costly = {
       ...rule('true', { match: 'object.spec.words.exists(w, w == other.metadata.name)' }),
       name: 'costly',
@@ -285,15 +285,15 @@ describe('a rule that costs too much', () => {
     expect(result.findings[0]?.message).toContain('all rules together take more than 3000 steps');
   });
 
-  it('in dependencies is refused as well', () => {
+  it('by creating too many dependencies is rejected too', () => {
     const result = apply([rule('true', { match: 'true' })], many);
     expect(codes(result)).toEqual(['TooManyEdges refused']);
     expect(result.edges).toEqual([]);
-    expect(result.findings[0]?.message).toContain('makes more than 10000 dependencies');
+    expect(result.findings[0]?.message).toContain('creates more than 10000 dependencies');
   });
 });
 
-describe('laws of rules', () => {
+describe('properties of rules', () => {
   const kinds = fc.constantFrom('Deployment', 'StatefulSet', 'ConfigMap');
   const objects = fc.uniqueArray(
     fc.record({
@@ -327,7 +327,7 @@ describe('laws of rules', () => {
     );
   });
 
-  it('whatever the budget is, it is kept, and a rule has all of its dependencies or none', () => {
+  it('with any budget, a rule yields either all of its dependencies or none', () => {
     fc.assert(
       fc.property(made, fc.integer({ min: 1, max: 400 }), (all, steps) => {
         const whole = apply(rules, all);
@@ -346,7 +346,7 @@ describe('laws of rules', () => {
   });
 });
 
-it('applies the same rules again with the same result, whatever the budget: what is known already costs the same', () => {
+it('repeats the same result with any budget, because cached evaluations cost the same', () => {
   const compiled = compileRules([
     rule("object.kind == 'Deployment'", { object: "object.spec.uses.map(u, 'StatefulSet/shop/' + u)" }),
     { ...rule("object.spec.team == 'a'", { match: 'object.spec.team == other.spec.team' }), name: 'team' },

@@ -1,8 +1,7 @@
 /**
- * This file applies a user's rules to the objects: it finds what needs what because a rule
- * says so. Like the inferred references, these can be of objects that are not among the
- * objects yet, so this is asked again as the closure grows; the findings that count are those
- * of the last time.
+ * Applies the user's dependency rules to the objects. Like inferred references, the results may point to objects
+ * that are not yet known, so this runs again in every round of dependency discovery. Only the findings of the last
+ * round count.
  */
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { compareEdges, compareText } from '../sorting.ts';
@@ -25,18 +24,15 @@ import { Trials } from './trials.ts';
 import { type Seen, seenIn } from './visible.ts';
 
 export interface RuleReferences {
-  /** The edges are between objects, sorted, and never lead from an object to itself. */
+  /** Edges between the objects. They are sorted and never lead from an object to itself. */
   readonly edges: readonly ObjectEdge[];
-  /** These references lead to what is not among the objects. They are sorted. */
+  /** References whose target is not among the objects, sorted. */
   readonly missing: readonly Reference[];
   /** The findings are in the order of the rules. */
   readonly findings: readonly RuleFinding[];
 }
 
-/**
- * The work is bounded by `budget`, whatever the rules and the objects are. A
- * rule that exceeds its share contributes nothing but a finding.
- */
+/** `budget` bounds the work for any rules and objects. A rule that exceeds its limit contributes only a finding. */
 export function applyRules(
   rules: readonly CompiledRule[],
   objects: readonly KubeObject[],
@@ -44,8 +40,8 @@ export function applyRules(
 ): RuleReferences {
   if (rules.length === 0) return { edges: [], missing: [], findings: [] };
   const meter = new Meter(budget);
-  const seen = indexObjects(objects);
-  const results = rules.map((rule) => applyRule(rule, seen, meter, budget));
+  const index = indexObjects(objects);
+  const results = rules.map((rule) => applyRule(rule, index, meter, budget));
   return {
     edges: results.flatMap(({ edges }) => edges).toSorted(compareEdges),
     missing: results
@@ -55,17 +51,17 @@ export function applyRules(
   };
 }
 
-/** Returns the name of a rule as evidence: rules of inference have other names. */
+/** Returns the rule name shown as evidence. The prefix distinguishes it from the inference rules. */
 export const userRuleName = (name: string): string => `${USER_RULE}${name}`;
 
 const USER_RULE = 'user:';
 
-/** Tells whether a dependency was made by a rule of the user. */
+/** Whether a user rule created the dependency. */
 export const isByUserRule = ({ rule }: Pick<ObjectEdge, 'rule'>): boolean => rule.startsWith(USER_RULE);
 
-/** It takes so many steps to look a text up among the names of all objects. */
+/** The cost of looking up one name among all objects. */
 const STEPS_PER_NAME = 10;
-/** It takes so many steps to note a dependency, and to follow it when the graph is built. */
+/** The cost of recording one dependency and following it when the graph is built. */
 const STEPS_PER_DEPENDENCY = 40;
 
 interface ObjectIndex {
@@ -83,7 +79,7 @@ interface Run {
   readonly index: ObjectIndex;
   readonly meter: Meter;
   readonly budget: Budget;
-  /** This object is being looked at. */
+  /** The key of the object being evaluated. */
   at: string;
   readonly edges: ObjectEdge[];
   readonly missing: Reference[];
@@ -95,46 +91,47 @@ function applyRule(rule: CompiledRule, index: ObjectIndex, meter: Meter, budget:
   meter.startRule();
   try {
     const dependants = dependantsOf(run);
-    const isWithin = rule.needs.by === 'object' ? addNamed(run, dependants) : addMatching(run, dependants);
-    if (isWithin) return run;
-    return { edges: [], missing: [], findings: [tooManyEdges(placeOf(run, run.at), budget.edges)] };
+    const isWithinLimit =
+      rule.needs.by === 'object' ? addNamed(run, dependants) : addMatching(run, dependants);
+    if (isWithinLimit) return run;
+    return { edges: [], missing: [], findings: [tooManyEdges(locationOf(run, run.at), budget.edges)] };
   } catch (error) {
     if (!(error instanceof OverBudgetError)) throw error;
-    return { edges: [], missing: [], findings: [overBudget(placeOf(run, run.at), error)] };
+    return { edges: [], missing: [], findings: [overBudget(locationOf(run, run.at), error)] };
   }
 }
 
-const placeOf = ({ rule }: Run, object: string) => ({ list: 'rules' as const, rule: rule.name, object });
+const locationOf = ({ rule }: Run, object: string) => ({ list: 'rules' as const, rule: rule.name, object });
 const scopeOf = ({ object }: Seen): Scope => ({ name: 'object', value: object });
 
 function dependantsOf(run: Run): readonly Seen[] {
   const trials = new Trials(run.rule.match.expression, run.meter);
-  const found = run.index.all.filter((one) => {
-    run.at = one.key;
-    return trials.isTrue(one.key, scopeOf(one));
+  const found = run.index.all.filter((dependant) => {
+    run.at = dependant.key;
+    return trials.isTrue(dependant.key, scopeOf(dependant));
   });
-  noteFailure(run, 'match', trials);
+  reportFailure(run, 'match', trials);
   return found;
 }
 
-function noteFailure(run: Run, field: string, { alwaysFailed }: Trials): void {
+function reportFailure(run: Run, field: string, { alwaysFailed }: Trials): void {
   if (alwaysFailed === undefined) return;
   const { key, message } = alwaysFailed;
-  run.findings.push(alwaysFails(placeOf(run, key), field, message));
+  run.findings.push(alwaysFails(locationOf(run, key), field, message));
 }
 
 /** @returns whether the number of dependencies is within the limit */
 function addNamed(run: Run, dependants: readonly Seen[]): boolean {
   const trials = new Trials(run.rule.needs.expression, run.meter);
-  for (const one of dependants) {
-    run.at = one.key;
-    const texts = new Set(trials.texts(one.key, scopeOf(one)));
+  for (const dependant of dependants) {
+    run.at = dependant.key;
+    const texts = new Set(trials.texts(dependant.key, scopeOf(dependant)));
     for (const text of texts) {
       addName(run, text);
       if (run.edges.length + run.missing.length > run.budget.edges) return false;
     }
   }
-  noteFailure(run, 'needs.object', trials);
+  reportFailure(run, 'needs.object', trials);
   return true;
 }
 
@@ -150,10 +147,10 @@ function addName(run: Run, text: string): void {
       run.missing.push({ ...evidence(run), to: found.ref, optional: run.rule.optional });
       return;
     case 'ambiguous':
-      noteOnce(run, ambiguous(placeOf(run, run.at), text, found.candidates));
+      reportOnce(run, ambiguous(locationOf(run, run.at), text, found.candidates));
       return;
     case 'not-a-name':
-      noteOnce(run, notAName(placeOf(run, run.at), text));
+      reportOnce(run, notAName(locationOf(run, run.at), text));
   }
 }
 
@@ -171,8 +168,8 @@ function addEdge(run: Run, to: string): void {
   run.edges.push({ ...evidence(run), to });
 }
 
-/** A mistake in a rule shows on every object; the first is enough. */
-function noteOnce(run: Run, finding: RuleFinding): void {
+/** A mistake in a rule affects every object, so only the first occurrence is reported. */
+function reportOnce(run: Run, finding: RuleFinding): void {
   if (run.findings.every(({ code }) => code !== finding.code)) run.findings.push(finding);
 }
 
@@ -183,32 +180,31 @@ function addMatching(run: Run, dependants: readonly Seen[]): boolean {
   const { alone, together } = splitPair(run.rule.needs.expression);
   const others = alone === undefined ? run.index.all : candidates(run, alone);
   const trials = new Trials(together, run.meter);
-  const without: string[] = [];
-  for (const one of dependants) {
-    run.at = one.key;
+  const unmatched: string[] = [];
+  for (const dependant of dependants) {
+    run.at = dependant.key;
     const before = run.edges.length;
     for (const other of others) {
-      const scope = { name: 'other', value: other.object, outer: scopeOf(one) };
-      if (other.key !== one.key && trials.isTrue(one.key, scope)) addEdge(run, other.key);
+      const scope = { name: 'other', value: other.object, outer: scopeOf(dependant) };
+      if (other.key !== dependant.key && trials.isTrue(dependant.key, scope)) addEdge(run, other.key);
       if (run.edges.length > run.budget.edges) return false;
     }
-    if (run.edges.length === before) without.push(one.key);
+    if (run.edges.length === before) unmatched.push(dependant.key);
   }
-  noteFailure(run, 'needs.match', trials);
-  noteWithout(run, without);
+  reportFailure(run, 'needs.match', trials);
+  reportUnmatched(run, unmatched);
   return true;
 }
 
-function noteWithout(run: Run, [first, ...others]: readonly string[]): void {
+function reportUnmatched(run: Run, [first, ...others]: readonly string[]): void {
   if (first === undefined || run.rule.optional || run.findings.length > 0) return;
-  run.findings.push(nothingFound(placeOf(run, first), others.length));
+  run.findings.push(nothingFound(locationOf(run, first), [first, ...others]));
 }
 
 /**
- * Splits what a pair must fulfil into what is said of `other` alone and the rest. The first
- * part is asked once per object instead of once per pair, which makes the usual rule
- * (`other.kind == … && …`) cheap. A failure counts as false on either side, so the split
- * changes no result.
+ * Splits a pair condition into the part that does not mention `object` and the rest. The first part is evaluated
+ * once per object instead of once per pair, which makes the typical rule (`other.kind == … && …`) cheap. A failure
+ * counts as false in both parts, so the split does not change the result.
  */
 function splitPair(expression: Expression): {
   readonly alone: Expression | undefined;
@@ -217,10 +213,10 @@ function splitPair(expression: Expression): {
   const parts = conjuncts(expression);
   const alone = parts.filter((part) => !mentions(part, 'object'));
   const together = parts.filter((part) => mentions(part, 'object'));
-  return { alone: connected(alone), together: connected(together) ?? { op: 'value', value: true } };
+  return { alone: conjunction(alone), together: conjunction(together) ?? { op: 'value', value: true } };
 }
 
-function connected([first, ...others]: readonly Expression[]): Expression | undefined {
+function conjunction([first, ...others]: readonly Expression[]): Expression | undefined {
   if (first === undefined) return undefined;
   return others.reduce((left, right): Expression => ({ op: 'and', left, right }), first);
 }
@@ -231,6 +227,6 @@ function candidates(run: Run, alone: Expression): readonly Seen[] {
     run.at = other.key;
     return trials.isTrue(other.key, { name: 'other', value: other.object });
   });
-  noteFailure(run, 'needs.match', trials);
+  reportFailure(run, 'needs.match', trials);
   return found;
 }

@@ -1,4 +1,4 @@
-/** That a step is a step: no function and no text makes the budget mean more work than it says. */
+/** Checks that steps reflect real work: no function or input does much more work than it is charged for. */
 
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
@@ -14,14 +14,14 @@ import { OPERATORS } from './operators.ts';
 
 const UNBOUNDED = { evaluation: 1e12, rule: 1e12, total: 1e12, edges: 1e12 };
 
-/** Texts that are as much work as can be for something: each character is a run of its own, or a near miss. */
+/** Worst-case strings, in which every character starts a new run or is a near miss. */
 const half = 25_000;
 const TEXTS = {
-  'letters in turns': 'aA'.repeat(half),
-  'letters between others': 'éA'.repeat(half),
+  'alternating case': 'aA'.repeat(half),
+  'letters between non-ASCII characters': 'éA'.repeat(half),
   'letters of two bytes': 'Ωa'.repeat(half),
   emoji: '😀'.repeat(half),
-  'halves of emoji': '\ud83d'.repeat(2 * half),
+  'lone surrogates': '\ud83d'.repeat(2 * half),
   'one letter': 'a'.repeat(2 * half),
   space: `${' '.repeat(2 * half - 1)}x`,
 };
@@ -53,7 +53,7 @@ const withItself =
   (name: string): Calls =>
   (text) => [call(name, text, `${text.slice(0, -1)}y`)];
 
-/** Every function and operator that goes over a text, and how it is called with one. */
+/** Every function and operator that scans a string, and how to call it with one. */
 const READING: Readonly<Record<string, Calls>> = {
   'size/1': alone('size/1'),
   'lowerAscii/1': alone('lowerAscii/1'),
@@ -77,7 +77,7 @@ const READING: Readonly<Record<string, Calls>> = {
   '>=': withItself('>='),
   '+': withItself('+'),
 };
-/** Those that do not, whatever they are given: a number has at most twenty digits. */
+/** The functions and operators that never scan a string. A number has at most twenty digits. */
 const NOT_READING: readonly string[] = ['dyn/1', 'string/1', 'int/1', 'in', '-', '*', '/', '%'];
 
 const spentOn = (run: Call): number => {
@@ -86,7 +86,7 @@ const spentOn = (run: Call): number => {
   return meter.spent;
 };
 
-it('every function and operator is known to read texts, or known not to', () => {
+it('every function and operator is classified as scanning strings or not', () => {
   expect([...Object.keys(READING), ...NOT_READING].toSorted()).toEqual([...OPERATIONS.keys()].toSorted());
 });
 
@@ -110,7 +110,7 @@ const plain = parseExpression("object.words.all(w, w != 'x' && w.size() > 0)", f
 const plainSteps: Call = (meter) =>
   plain.kind === 'expression' && evaluate(plain.expression, { name: 'object', value: { words } }, meter);
 
-/** The best of several times: the others had to wait for something else. */
+/** Takes the fastest of several runs, because slower ones were delayed by other work. */
 function nanosPerStep(run: Call): number {
   const times = Array.from({ length: 5 }, () => {
     const start = performance.now();
@@ -120,7 +120,7 @@ function nanosPerStep(run: Call): number {
   return Math.min(...times);
 }
 
-describe('what a rule gives', () => {
+describe('the names that a rule returns', () => {
   const listing = (items: readonly string[]): KubeObject =>
     anObject('ConfigMap', 'shop/list', { data: { items: items.join(',') } });
   const applied = (object: KubeObject) => {
@@ -131,15 +131,15 @@ describe('what a rule gives', () => {
   };
 
   it.each([
-    ['names of what is not there', (index: number) => `Secret/shop/s${index}`],
-    ['no names', (index: number) => `s${index}`],
-  ])('is paid for by what it takes to look for it: %s', (_what, item) => {
+    ['names of missing objects', (index: number) => `Secret/shop/s${index}`],
+    ['invalid names', (index: number) => `s${index}`],
+  ])('are charged for their lookup: %s', (_what, item) => {
     const many = (length: number) => listing(Array.from({ length }, (_, index) => item(index)));
     expect(applied(many(1000)).findings.map(({ code }) => code)).not.toContain('OverBudget');
     expect(applied(many(20_000)).findings.map(({ code }) => code)).toEqual(['OverBudget']);
   });
 
-  it('is shown as far as a message has room for', () => {
+  it('are truncated in messages', () => {
     const long = 'x/'.repeat(200_000);
     const [finding] = applied(listing([long])).findings;
     expect(finding?.code).toBe('NotAName');

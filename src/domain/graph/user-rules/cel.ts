@@ -1,21 +1,19 @@
 /**
- * Reads the CEL expressions of users' rules: parses and type-checks them, and
- * turns them into the small language of expression.ts. The only place that
- * knows the CEL library. What rules may not use is refused here, with the place
- * in the text and what to write instead, so that nothing is left to be found
- * out when objects are looked at.
+ * Parses and type-checks the CEL expressions in user rules, and converts them to the subset in expression.ts. This
+ * is the only module that uses the CEL library. Unsupported features are rejected here, with their position and an
+ * alternative, so that they do not surface later during evaluation.
  */
 import { type ASTNode, Environment, ParseError } from '@marcbachmann/cel-js';
 import type { Expression, Literal, Macro, Operator } from './expression.ts';
 import { FUNCTIONS } from './functions.ts';
 import { OPERATORS } from './operators.ts';
 
-/** What an expression must give: true or false, or the name of an object or a list of such names. */
+/** The required result of an expression: a boolean, or an object name or list of object names. */
 export type Gives = 'bool' | 'names';
 
 export interface ExpressionProblem {
   readonly message: string;
-  /** Where in the expression, counted from 1. */
+  /** The position in the expression, counted from 1. */
   readonly column?: number;
 }
 
@@ -23,7 +21,7 @@ export type ParsedExpression =
   | { readonly kind: 'expression'; readonly expression: Expression }
   | { readonly kind: 'problem'; readonly problem: ExpressionProblem };
 
-/** Bound the recursion of everything that walks an expression. Generous: 1024 characters rarely reach them. */
+/** These bound the recursion of all code that walks an expression. 1024 characters rarely reach them. */
 const LIMITS = {
   maxAstNodes: 400,
   maxDepth: 40,
@@ -31,11 +29,11 @@ const LIMITS = {
   maxMapEntries: 64,
   maxCallArguments: 8,
 };
-const MOST_CHARACTERS = 1024;
+const MAX_LENGTH = 1024;
 /** Each level multiplies the cost by the length of a list. */
-const MOST_NESTED_MACROS = 3;
+const MAX_MACRO_DEPTH = 3;
 
-// Objects are maps of anything: their kinds are not known before run time.
+// Objects are dynamically typed maps, because their kinds are not known until run time.
 const oneObject = new Environment({ limits: LIMITS, homogeneousAggregateLiterals: false }).registerVariable(
   'object',
   'map<string, dyn>',
@@ -47,24 +45,25 @@ const TYPES: Readonly<Record<Gives, readonly string[]>> = {
   // `list<T>` is the type of an empty list.
   names: ['string', 'list', 'list<string>', 'list<T>', 'dyn'],
 };
-const WANTED: Readonly<Record<Gives, string>> = {
+const EXPECTED: Readonly<Record<Gives, string>> = {
   bool: 'true or false',
-  names: "a text such as 'StatefulSet/shop/db', or a list of such texts",
+  names: "a string such as 'StatefulSet/shop/db', or a list of such strings",
 };
 
-/** @param pair whether it may speak of `other` besides `object` */
-export function parseExpression(text: string, pair: boolean, gives: Gives): ParsedExpression {
-  if (text.length > MOST_CHARACTERS) return problem(`is longer than ${MOST_CHARACTERS} characters`);
+/** @param pair whether the expression may use `other` in addition to `object` */
+export function parseExpression(text: string, pair: boolean, resultType: Gives): ParsedExpression {
+  if (text.length > MAX_LENGTH) return problem(`is longer than ${MAX_LENGTH} characters`);
   const environment = pair ? twoObjects : oneObject;
   const checked = environment.check(text);
   if (checked.error instanceof ParseError) return fromChecker(checked.error, text, pair);
-  // Before the types: of a function that is not for rules, the checker may only say that its types do not fit.
+  // Convert before reporting type errors: for an unsupported function, the checker may only report a type
+  // mismatch.
   const expression = convert(environment.parse(text).ast, 0);
   if (expression instanceof Refusal) return { kind: 'problem', problem: expression.problem };
   if (!checked.valid) return fromChecker(checked.error, text, pair);
   const { type = 'dyn' } = checked;
-  if (TYPES[gives].includes(type)) return { kind: 'expression', expression };
-  return problem(`gives ${type}, but must give ${WANTED[gives]}`, 1);
+  if (TYPES[resultType].includes(type)) return { kind: 'expression', expression };
+  return problem(`returns ${type}, but must return ${EXPECTED[resultType]}`, 1);
 }
 
 const problem = (message: string, column?: number): ParsedExpression => ({
@@ -77,13 +76,13 @@ type CheckError = ReturnType<Environment['check']>['error'];
 function fromChecker(error: CheckError, text: string, pair: boolean): ParsedExpression {
   const start = error?.range?.start;
   const column = start === undefined ? undefined : Math.min(start, text.length) + 1;
-  const said = error?.summary ?? 'cannot be read';
-  const limit = /^Exceeded (maxAstNodes|maxDepth|maxListElements|maxCallArguments)/.test(said);
+  const summary = error?.summary ?? 'cannot be parsed';
+  const limit = /^Exceeded (maxAstNodes|maxDepth|maxListElements|maxCallArguments)/.test(summary);
   if (limit) return problem('is too large or nested too deeply: split the rule into several', column);
-  const unknown = /^Unknown variable: (\w+)/.exec(said)?.[1];
-  if (unknown === undefined) return problem(`is not a valid expression: ${said}`, column);
-  const known = pair ? '`object` and `other` are' : 'only `object` is';
-  return problem(`speaks of ${unknown}, which is not known here: ${known}`, column);
+  const unknown = /^Unknown variable: (\w+)/.exec(summary)?.[1];
+  if (unknown === undefined) return problem(`is not a valid expression: ${summary}`, column);
+  const available = pair ? '`object` and `other` are' : 'only `object` is';
+  return problem(`uses the unknown variable ${unknown}: ${available} available here`, column);
 }
 
 /** Carries a problem out of {@link convert}. */
@@ -103,7 +102,7 @@ const MACROS: Readonly<Record<string, Macro>> = {
   map: 'map',
 };
 
-/** @param nested how many macros it is inside of */
+/** @param nested the number of enclosing macros */
 function convert(node: ASTNode, nested: number): Converted {
   if (isBinary(node)) return binary(node.op, node.args, nested);
   switch (node.op) {
@@ -112,19 +111,19 @@ function convert(node: ASTNode, nested: number): Converted {
     case 'id':
       return { op: 'variable', name: node.args };
     case '.':
-      return one(node.args[0], nested, (of) => ({ op: 'field', of, name: node.args[1] }));
+      return convertOne(node.args[0], nested, (of) => ({ op: 'field', of, name: node.args[1] }));
     case '[]':
-      return two(node.args, nested, (of, at) => ({ op: 'index', of, at }));
+      return convertTwo(node.args, nested, (of, at) => ({ op: 'index', of, at }));
     case 'list':
-      return several(node.args, nested, (items) => ({ op: 'list', items }));
+      return convertAll(node.args, nested, (items) => ({ op: 'list', items }));
     case '!_':
-      return one(node.args, nested, (of) => ({ op: 'not', of }));
+      return convertOne(node.args, nested, (of) => ({ op: 'not', of }));
     case '-_':
-      return one(node.args, nested, (of) => ({ op: 'negate', of }));
+      return convertOne(node.args, nested, (of) => ({ op: 'negate', of }));
     case '&&':
-      return two(node.args, nested, (left, right) => ({ op: 'and', left, right }));
+      return convertTwo(node.args, nested, (left, right) => ({ op: 'and', left, right }));
     case '||':
-      return two(node.args, nested, (left, right) => ({ op: 'or', left, right }));
+      return convertTwo(node.args, nested, (left, right) => ({ op: 'or', left, right }));
     case '?:':
       return choice(node.args, nested);
     case 'call':
@@ -134,7 +133,10 @@ function convert(node: ASTNode, nested: number): Converted {
     case 'map':
     case '.?':
     case '[?]':
-      return new Refusal('writes a map or an optional field, which rules cannot use: use has() and ?:', node);
+      return new Refusal(
+        'uses a map literal or an optional field, which rules do not support: use has() and ?:',
+        node,
+      );
   }
 }
 
@@ -144,26 +146,26 @@ function isBinary(node: ASTNode): node is Extract<ASTNode, { readonly op: Operat
 
 type Converted = Expression | Refusal;
 
-function one(node: ASTNode, nested: number, make: (part: Expression) => Expression): Converted {
+function convertOne(node: ASTNode, nested: number, build: (part: Expression) => Expression): Converted {
   const part = convert(node, nested);
-  return part instanceof Refusal ? part : make(part);
+  return part instanceof Refusal ? part : build(part);
 }
 
-function two(
+function convertTwo(
   [first, second]: readonly [ASTNode, ASTNode],
   nested: number,
-  make: (first: Expression, second: Expression) => Converted,
+  build: (first: Expression, second: Expression) => Converted,
 ): Converted {
   const left = convert(first, nested);
   if (left instanceof Refusal) return left;
   const right = convert(second, nested);
-  return right instanceof Refusal ? right : make(left, right);
+  return right instanceof Refusal ? right : build(left, right);
 }
 
-function several(
+function convertAll(
   nodes: readonly ASTNode[],
   nested: number,
-  make: (parts: readonly Expression[]) => Expression,
+  build: (parts: readonly Expression[]) => Expression,
 ): Converted {
   const parts: Expression[] = [];
   for (const node of nodes) {
@@ -171,23 +173,26 @@ function several(
     if (part instanceof Refusal) return part;
     parts.push(part);
   }
-  return make(parts);
+  return build(parts);
 }
 
 function binary(operator: Operator, sides: readonly [ASTNode, ASTNode], nested: number): Converted {
-  return two(sides, nested, (left, right) => ({ op: 'binary', operator, left, right }));
+  return convertTwo(sides, nested, (left, right) => ({ op: 'binary', operator, left, right }));
 }
 
-function choice([asked, yes, no]: readonly [ASTNode, ASTNode, ASTNode], nested: number): Converted {
-  return two([yes, no], nested, (whenTrue, whenFalse) =>
-    one(asked, nested, (condition) => ({ op: 'choice', condition, whenTrue, whenFalse })),
+function choice([conditionNode, yes, no]: readonly [ASTNode, ASTNode, ASTNode], nested: number): Converted {
+  return convertTwo([yes, no], nested, (whenTrue, whenFalse) =>
+    convertOne(conditionNode, nested, (condition) => ({ op: 'choice', condition, whenTrue, whenFalse })),
   );
 }
 
 function literal(node: ASTNode, value: unknown): Converted {
   return isLiteral(value)
     ? { op: 'value', value }
-    : new Refusal('uses bytes or an unsigned number, which rules cannot: write a text or a number', node);
+    : new Refusal(
+        'uses bytes or an unsigned number, which rules do not support: use a string or a number',
+        node,
+      );
 }
 
 function isLiteral(value: unknown): value is Literal {
@@ -197,17 +202,22 @@ function isLiteral(value: unknown): value is Literal {
 function convertCall(node: ASTNode, name: string, nodes: readonly ASTNode[], nested: number): Converted {
   const [first] = nodes;
   if (name === 'has' && first?.op === '.') {
-    return one(first.args[0], nested, (of) => ({ op: 'has', of, name: first.args[1] }));
+    return convertOne(first.args[0], nested, (of) => ({ op: 'has', of, name: first.args[1] }));
   }
   return FUNCTIONS.has(`${name}/${nodes.length}`)
-    ? several(nodes, nested, (args) => ({ op: 'call', name, args }))
-    : notForRules(node, name);
+    ? convertAll(nodes, nested, (args) => ({ op: 'call', name, args }))
+    : unsupportedFunction(node, name);
 }
 
-const NAMES = [...new Set([...FUNCTIONS.keys()].map((key) => key.replace(/\/.*/, '')))].toSorted().join(', ');
+const FUNCTION_NAMES = [...new Set([...FUNCTIONS.keys()].map((key) => key.replace(/\/.*/, '')))]
+  .toSorted()
+  .join(', ');
 
-function notForRules(node: ASTNode, name: string): Refusal {
-  return new Refusal(`calls ${name}(), which rules cannot use: they can use has, ${NAMES}`, node);
+function unsupportedFunction(node: ASTNode, name: string): Refusal {
+  return new Refusal(
+    `calls ${name}(), which rules do not support: the available functions are has, ${FUNCTION_NAMES}`,
+    node,
+  );
 }
 
 function convertMethod(
@@ -217,18 +227,18 @@ function convertMethod(
 ): Converted {
   const macro = MACROS[name];
   if (macro === undefined) return convertCall(node, name, [receiver, ...args], nested);
-  if (nested >= MOST_NESTED_MACROS) {
+  if (nested >= MAX_MACRO_DEPTH) {
     return new Refusal(
-      `nests ${macro}() more than ${MOST_NESTED_MACROS} deep: split the rule into several`,
+      `nests ${macro}() more than ${MAX_MACRO_DEPTH} deep: split the rule into several`,
       node,
     );
   }
   const [variable, ...bodies] = args;
   const [first, second] = bodies;
-  if (variable?.op !== 'id' || first === undefined) return notForRules(node, name);
+  if (variable?.op !== 'id' || first === undefined) return unsupportedFunction(node, name);
   const over = convert(receiver, nested);
   if (over instanceof Refusal) return over;
   const whole = { op: 'macro', macro, over, variable: variable.args } as const;
-  if (second === undefined) return one(first, nested + 1, (body) => ({ ...whole, body }));
-  return two([first, second], nested + 1, (condition, body) => ({ ...whole, condition, body }));
+  if (second === undefined) return convertOne(first, nested + 1, (body) => ({ ...whole, body }));
+  return convertTwo([first, second], nested + 1, (condition, body) => ({ ...whole, condition, body }));
 }

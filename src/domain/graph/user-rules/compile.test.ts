@@ -15,7 +15,7 @@ function problems(...rules: readonly UserRule[]): readonly string[] {
   return compiled.kind === 'problems' ? compiled.problems.map(describeProblem) : [];
 }
 
-describe('reading the rules of a scenario', () => {
+describe('compiling the dependency rules of a scenario', () => {
   it('accepts rules of both forms', () => {
     const result = compileRules([
       rule(),
@@ -30,7 +30,7 @@ describe('reading the rules of a scenario', () => {
     });
   });
 
-  it('names the rule, the field, the expression and the place of every problem', () => {
+  it('names the rule, the field, the expression and the position of every problem', () => {
     expect(problems(rule({ match: 'object.kind' }), rule({ name: 'b', match: 'object.' }))).toEqual([
       expect.stringMatching(
         /^spec\.dependencies\.rules\[1\] \("b"\), match: "object\." is not a valid expression: .* \(at character 8\)$/,
@@ -39,9 +39,9 @@ describe('reading the rules of a scenario', () => {
     expect(
       problems(rule({ match: 'self.a' }), rule(), rule({ name: 'c', needs: { match: 'other.a == nobody' } })),
     ).toEqual([
-      'spec.dependencies.rules[0] ("queue-first"), match: "self.a" speaks of self, which is not known here: only `object` is (at character 1)',
-      'spec.dependencies.rules[1] ("queue-first"), name is the name of an earlier rule: give it another',
-      'spec.dependencies.rules[2] ("c"), needs.match: "other.a == nobody" speaks of nobody, which is not known here: `object` and `other` are (at character 12)',
+      'spec.dependencies.rules[0] ("queue-first"), match: "self.a" uses the unknown variable self: only `object` is available here (at character 1)',
+      'spec.dependencies.rules[1] ("queue-first"), name is already used by an earlier rule: choose a unique name',
+      'spec.dependencies.rules[2] ("c"), needs.match: "other.a == nobody" uses the unknown variable nobody: `object` and `other` are available here (at character 12)',
     ]);
   });
 
@@ -52,7 +52,7 @@ describe('reading the rules of a scenario', () => {
   });
 });
 
-describe('reading the rules of readiness', () => {
+describe('compiling readiness rules', () => {
   const readiness = (changes: Partial<UserReadiness>): UserReadiness => ({
     name: 'db',
     match: "object.kind == 'Database'",
@@ -60,7 +60,7 @@ describe('reading the rules of readiness', () => {
     ...changes,
   });
 
-  it('accepts rules with and without a sign of failure', () => {
+  it('accepts rules with and without a failed expression', () => {
     const rules = [readiness({}), readiness({ name: 'b', failed: "object.status.phase == 'Broken'" })];
     expect(compileReadiness(rules)).toMatchObject({
       kind: 'compiled',
@@ -70,10 +70,14 @@ describe('reading the rules of readiness', () => {
 
   it.each([
     ['match', 'object.', /\("db"\), match: "object\." is not a valid expression/],
-    ['ready', "'Running'", /\("db"\), ready: "'Running'" gives string, but must give true or false/],
-    ['ready', 'other.status.ready', /ready: .* speaks of other, which is not known here: only `object` is/],
-    ['failed', "object.kind.matches('(a+)+$')", /failed: .* calls matches\(\), which rules cannot use/],
-  ] as const)('names the rule and the place when %s is %s', (field, text, expected) => {
+    ['ready', "'Running'", /\("db"\), ready: "'Running'" returns string, but must return true or false/],
+    [
+      'ready',
+      'other.status.ready',
+      /ready: .* uses the unknown variable other: only `object` is available here/,
+    ],
+    ['failed', "object.kind.matches('(a+)+$')", /failed: .* calls matches\(\), which rules do not support/],
+  ] as const)('names the rule and the field when %s is %s', (field, text, expected) => {
     const compiled = compileReadiness([readiness({ [field]: text })]);
     expect(compiled.kind === 'problems' && compiled.problems.map(describeProblem)).toEqual([
       expect.stringMatching(expected),

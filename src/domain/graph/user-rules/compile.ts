@@ -1,7 +1,6 @@
 /**
- * Reads the rules of a scenario once: either all of them can be applied, or
- * there is a list of what is wrong with them. Needs nothing but the rules, so
- * that a wrong one is refused before any cluster is asked.
+ * Compiles the rules of a scenario. The result is either all the rules or a list of problems. It needs only the
+ * rules, so an invalid one is rejected before any cluster is queried.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { parseExpression } from './cel.ts';
@@ -10,7 +9,7 @@ import { type Compiled, type CompiledOne, compileAll } from './problems.ts';
 
 /** A rule as a user writes it, in `spec.dependencies.rules`. */
 export type UserRule = DRScenarioSpec['dependencies']['rules'][number];
-/** The same, in `spec.dependencies.readiness`. */
+/** A rule as a user writes it, in `spec.dependencies.readiness`. */
 export type UserReadiness = DRScenarioSpec['dependencies']['readiness'][number];
 
 export interface CompiledText {
@@ -21,7 +20,7 @@ export interface CompiledText {
 export interface CompiledRule {
   readonly name: string;
   readonly match: CompiledText;
-  /** by 'object': gives names of objects; by 'match': is true of the pairs that depend on each other. */
+  /** With 'object', the expression returns object names. With 'match', it is true for each dependent pair. */
   readonly needs: CompiledText & { readonly by: 'object' | 'match' };
   readonly optional: boolean;
 }
@@ -39,16 +38,16 @@ export const compileRules = (rules: readonly UserRule[]): Compiled<CompiledRule>
 export const compileReadiness = (rules: readonly UserReadiness[]): Compiled<CompiledReadiness> =>
   compileAll('readiness', rules, compileReadinessRule);
 
-/** Stops at the first problem: the others of the same rule often follow from it. */
+/** Stops at the first problem, because later problems in the same rule often follow from it. */
 function compileRule(rule: UserRule): CompiledOne<CompiledRule> {
   const match = compileBool('match', rule.match);
   if (match.kind === 'problem') return match;
-  const way = wayOf(rule.needs);
-  if (way === undefined) {
+  const source = needsExpressionOf(rule.needs);
+  if (source === undefined) {
     const problem = { message: 'must have exactly one of object and match' };
     return { kind: 'problem', field: 'needs', text: '', problem };
   }
-  const { by, text } = way;
+  const { by, text } = source;
   const needs = parseExpression(text, by === 'match', by === 'match' ? 'bool' : 'names');
   if (needs.kind === 'problem') return { ...needs, field: `needs.${by}`, text };
   const { name, optional } = rule;
@@ -58,7 +57,7 @@ function compileRule(rule: UserRule): CompiledOne<CompiledRule> {
   };
 }
 
-function wayOf({ object, match }: UserRule['needs']) {
+function needsExpressionOf({ object, match }: UserRule['needs']) {
   if (object !== undefined && match === undefined) return { by: 'object', text: object } as const;
   if (match !== undefined && object === undefined) return { by: 'match', text: match } as const;
   return undefined;

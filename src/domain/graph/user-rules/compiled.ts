@@ -1,4 +1,4 @@
-/** This file puts all rules of a spec together, for whoever checks or uses the spec. */
+/** The entry point for validating and compiling all user rules of a spec. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
   type CompiledReadiness,
@@ -10,22 +10,22 @@ import {
 import { type Compiled, describeProblem, type RuleProblem } from './problems.ts';
 
 export interface UserRules {
-  /** Of `spec.dependencies.rules`. */
+  /** Compiled from `spec.dependencies.rules`. */
   readonly needs: readonly CompiledRule[];
-  /** Of `spec.dependencies.readiness`. */
+  /** Compiled from `spec.dependencies.readiness`. */
   readonly readiness: readonly CompiledReadiness[];
 }
 
 export const NO_RULES: UserRules = { needs: [], readiness: [] };
 
-/** A spec in force holds a rule that cannot be used, e.g. because it was accepted by an earlier version. */
+/** An accepted spec contains an invalid rule, for example because an earlier version accepted it. */
 export class InvalidRulesError extends Error {
   override readonly name = 'InvalidRulesError';
   readonly code = 'InvalidRules';
   readonly retry = 'never';
 }
 
-/** Everything that is wrong with the rules of a spec; empty when all can be used. */
+/** Returns every problem in the rules of a spec. The list is empty if all are valid. */
 export function ruleProblems({ rules, readiness }: DRScenarioSpec['dependencies']): readonly RuleProblem[] {
   return [compileRules(rules), compileReadiness(readiness)].flatMap((compiled) =>
     compiled.kind === 'problems' ? compiled.problems : [],
@@ -33,21 +33,21 @@ export function ruleProblems({ rules, readiness }: DRScenarioSpec['dependencies'
 }
 
 /**
- * The rules of a spec that is in force, ready for use. They were checked when it was accepted.
- * @throws InvalidRulesError naming every rule that is wrong, and what is wrong with it
+ * Compiles the rules of an accepted spec. They were validated when the spec was accepted.
+ * @throws InvalidRulesError naming every invalid rule and its problem
  */
 export function compiledRules({ dependencies }: DRScenarioSpec): UserRules {
   return {
-    needs: usable(compileRules(dependencies.rules)),
+    needs: rulesOrThrow(compileRules(dependencies.rules)),
     readiness: compiledReadiness(dependencies.readiness),
   };
 }
 
 /** @throws InvalidRulesError */
 export const compiledReadiness = (rules: readonly UserReadiness[]): readonly CompiledReadiness[] =>
-  usable(compileReadiness(rules));
+  rulesOrThrow(compileReadiness(rules));
 
-function usable<Rule>(compiled: Compiled<Rule>): readonly Rule[] {
+function rulesOrThrow<Rule>(compiled: Compiled<Rule>): readonly Rule[] {
   if (compiled.kind === 'compiled') return compiled.rules;
   throw new InvalidRulesError(compiled.problems.map(describeProblem).join('; '));
 }

@@ -8,7 +8,7 @@ import { Failure } from './values.ts';
 
 const UNBOUNDED = { evaluation: 1e9, rule: 1e9, total: 1e9, edges: 1e9 };
 
-function answer(text: string, object: object, gives: 'bool' | 'names' = 'bool'): unknown {
+function resultOf(text: string, object: object, gives: 'bool' | 'names' = 'bool'): unknown {
   const parsed = parseExpression(text, false, gives);
   if (parsed.kind === 'problem') throw new Error(parsed.problem.message);
   return evaluate(parsed.expression, { name: 'object', value: object }, new Meter(UNBOUNDED));
@@ -61,49 +61,49 @@ describe('an expression on an object', () => {
     ['object.kind == 3 || object.metadata == object.spec || [1, [2]] == [1, [3]]', false],
     ['object.metadata == object.metadata && object.spec.template == object.spec.template', true],
   ])('%s is %s', (text, expected) => {
-    expect(answer(text, web)).toBe(expected);
+    expect(resultOf(text, web)).toBe(expected);
   });
 
   it.each([
     ['object.spec.strategy.type == 1', 'there is no strategy'],
-    ["object.kind.name == 'x'", 'there is no name in a text'],
+    ["object.kind.name == 'x'", 'there is no name in a string'],
     ['object.constructor == object', 'there is no constructor'],
     ['object.spec.template.spec.containers[2] == 1', 'there is no item 2'],
     ['object.spec.replicas / 0 == 1', 'divided by zero'],
-    ['9223372036854775807 + 1 == 1', 'grows too large'],
-    ['object.kind + 1 == object.kind', 'a text and a number cannot be reckoned together'],
-    ['object.kind < object.spec', 'a text cannot be compared with a map'],
-    ['object.kind ? true : false', 'true or false is needed, not a text'],
-    ['object.kind.all(k, true)', 'a text has no items'],
-    ["object.spec.replicas.contains('x')", 'a function does not take a number and a text'],
-    ["int('twelve') == 1", 'not a whole number'],
-  ])('%s has no result, because %s', (text, reason) => {
-    const result = answer(text, web);
+    ['9223372036854775807 + 1 == 1', 'overflows'],
+    ['object.kind + 1 == object.kind', 'a string and a number cannot be combined in arithmetic'],
+    ['object.kind < object.spec', 'a string cannot be compared with a map'],
+    ['object.kind ? true : false', 'true or false was expected, but the value is a string'],
+    ['object.kind.all(k, true)', 'a string is not a list or a map'],
+    ["object.spec.replicas.contains('x')", 'a function does not accept a number and a string'],
+    ["int('twelve') == 1", 'not an integer'],
+  ])('%s fails with "%s"', (text, reason) => {
+    const result = resultOf(text, web);
     expect(result).toBeInstanceOf(Failure);
     expect(result instanceof Failure && result.message).toContain(reason);
   });
 
-  it('is decided by one side of && and ||, and by one item of all and exists, whatever the others are', () => {
+  it('short-circuits &&, ||, all and exists on one deciding value, even if the others fail', () => {
     const failing = 'object.spec.strategy.type';
-    expect(answer(`${failing} || object.kind == 'Deployment'`, web)).toBe(true);
-    expect(answer(`${failing} && object.kind == 'Job'`, web)).toBe(false);
+    expect(resultOf(`${failing} || object.kind == 'Deployment'`, web)).toBe(true);
+    expect(resultOf(`${failing} && object.kind == 'Job'`, web)).toBe(false);
     expect(
-      answer("object.spec.template.spec.containers.exists(c, c.ports == 1 || c.name == 'log')", web),
+      resultOf("object.spec.template.spec.containers.exists(c, c.ports == 1 || c.name == 'log')", web),
     ).toBe(true);
-    expect(answer(`${failing} || object.kind == 'Job'`, web)).toBeInstanceOf(Failure);
+    expect(resultOf(`${failing} || object.kind == 'Job'`, web)).toBeInstanceOf(Failure);
   });
 
-  it('gives a text, or a list of texts, that names objects', () => {
-    expect(answer("'Secret/' + object.metadata.namespace + '/' + object.metadata.name", web, 'names')).toBe(
+  it('returns an object name or a list of names', () => {
+    expect(resultOf("'Secret/' + object.metadata.namespace + '/' + object.metadata.name", web, 'names')).toBe(
       'Secret/shop/web',
     );
     expect(
-      answer("object.spec.template.spec.containers.map(c, 'ConfigMap/shop/' + c.name)", web, 'names'),
+      resultOf("object.spec.template.spec.containers.map(c, 'ConfigMap/shop/' + c.name)", web, 'names'),
     ).toEqual(['ConfigMap/shop/web', 'ConfigMap/shop/log']);
   });
 });
 
-describe('compared with the library that reads the expressions', () => {
+describe('compared with the evaluator of the CEL library', () => {
   const library = new Environment({ homogeneousAggregateLiterals: false }).registerVariable(
     'object',
     'map<string, dyn>',
@@ -154,7 +154,7 @@ describe('compared with the library that reads the expressions', () => {
       parts.map(([a, , bang]) => `${bang}(${a})`).reduce((l, r, i) => `(${l}) ${parts[i]?.[1]} ${r}`),
     );
 
-  it('every expression has the same result, or none in both', () => {
+  it('every expression has the same result, or fails in both', () => {
     let decided = 0;
     fc.assert(
       fc.property(expression, object, (source, value) => {
@@ -164,7 +164,7 @@ describe('compared with the library that reads the expressions', () => {
         } catch {
           expected = 'none';
         }
-        const actual = answer(source, value);
+        const actual = resultOf(source, value);
         if (typeof actual === 'boolean') decided += 1;
         expect(actual instanceof Failure ? 'none' : actual).toEqual(expected);
       }),
@@ -174,7 +174,7 @@ describe('compared with the library that reads the expressions', () => {
   });
 });
 
-describe('whatever is written', () => {
+describe('arbitrary input', () => {
   const words =
     'object other x ( ) [ ] { } . , : ? ! - + * / % && || == != < in true null 1 2.5 0x1u .all(x, .map(x, .exists(x, .filter(x, has( size( object.l .join() .kind [0] cel.bind(x, dyn( type( // é';
   const piece = fc.constantFrom(

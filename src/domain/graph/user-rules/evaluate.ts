@@ -1,9 +1,8 @@
 /**
- * Runs the expression of a rule on objects. Not done by the library that reads
- * it: that has no limit on what an evaluation costs, one thrown from outside
- * would be swallowed by `||`, `all` and `exists`, which carry on after an error,
- * and its `matches` backtracks. Here every operator is paid for before it is
- * done, and the recursion is as deep as the expression, which cel.ts limits.
+ * Evaluates rule expressions. The CEL library's evaluator is not used: it has no cost limit, a limit error thrown
+ * from outside would be swallowed by `||`, `all` and `exists` (which continue after an error), and its `matches`
+ * backtracks. Here every operation is charged before it runs, and recursion is bounded by the depth of the
+ * expression, which cel.ts limits.
  */
 import { isFields } from '../../../api/fields.ts';
 import type { Expression } from './expression.ts';
@@ -12,7 +11,7 @@ import type { Meter } from './meter.ts';
 import { OPERATORS } from './operators.ts';
 import { describeType, Failure, fieldOf, isList, itemsOf, valueOf } from './values.ts';
 
-/** What names stand for; the inner one wins. */
+/** A variable binding. Inner scopes shadow outer ones. */
 export interface Scope {
   readonly name: string;
   readonly value: unknown;
@@ -22,7 +21,7 @@ export interface Scope {
 type Of<Op extends Expression['op']> = Extract<Expression, { readonly op: Op }>;
 
 /**
- * @returns a JSON value with whole numbers as `bigint`, or a {@link Failure} when the expression has none
+ * @returns a JSON value with integers as `bigint`, or a {@link Failure} if the expression has no value
  * @throws OverBudgetError
  */
 export function evaluate(expression: Expression, scope: Scope | undefined, meter: Meter): unknown {
@@ -45,9 +44,9 @@ export function evaluate(expression: Expression, scope: Scope | undefined, meter
     case 'negate':
       return negate(evaluate(expression.of, scope, meter));
     case 'and':
-      return connect(expression, false, scope, meter);
+      return logical(expression, false, scope, meter);
     case 'or':
-      return connect(expression, true, scope, meter);
+      return logical(expression, true, scope, meter);
     case 'choice':
       return choose(expression, scope, meter);
     case 'binary':
@@ -61,7 +60,7 @@ export function evaluate(expression: Expression, scope: Scope | undefined, meter
 
 function lookUp(name: string, scope: Scope | undefined): unknown {
   for (let at = scope; at !== undefined; at = at.outer) if (at.name === name) return at.value;
-  return new Failure(`nothing is called ${name}`);
+  return new Failure(`the variable ${name} is not defined`);
 }
 
 function field({ of, name }: Of<'field'>, scope: Scope | undefined, meter: Meter): unknown {
@@ -77,12 +76,12 @@ function has({ of, name }: Of<'has'>, scope: Scope | undefined, meter: Meter): u
 
 function index({ of, at }: Of<'index'>, scope: Scope | undefined, meter: Meter): unknown {
   const value = evaluate(of, scope, meter);
-  const place = evaluate(at, scope, meter);
+  const key = evaluate(at, scope, meter);
   if (value instanceof Failure) return value;
-  if (place instanceof Failure) return place;
-  if (typeof place === 'string') return fieldOf(value, place);
-  if (typeof place === 'bigint' && isList(value)) return valueOf(value[Number(place)], `item ${place}`);
-  return new Failure(`${describeType(value)} has no place named by ${describeType(place)}`);
+  if (key instanceof Failure) return key;
+  if (typeof key === 'string') return fieldOf(value, key);
+  if (typeof key === 'bigint' && isList(value)) return valueOf(value[Number(key)], `item ${key}`);
+  return new Failure(`${describeType(value)} cannot be indexed by ${describeType(key)}`);
 }
 
 function all(
@@ -105,14 +104,19 @@ function not(value: unknown): unknown {
 
 function negate(value: unknown): unknown {
   if (value instanceof Failure || typeof value === 'number') return value instanceof Failure ? value : -value;
-  return typeof value === 'bigint' ? -value : new Failure(`${describeType(value)} cannot be negative`);
+  return typeof value === 'bigint' ? -value : new Failure(`${describeType(value)} cannot be negated`);
 }
 
 const notBool = (value: unknown): Failure =>
-  value instanceof Failure ? value : new Failure(`true or false is needed, not ${describeType(value)}`);
+  value instanceof Failure
+    ? value
+    : new Failure(`true or false was expected, but the value is ${describeType(value)}`);
 
-/** `deciding` on either side decides, also beside a failure: CEL's && and || do not care for order. */
-function connect(
+/**
+ * If either operand equals `deciding`, that is the result even if the other fails: CEL's && and || are
+ * commutative.
+ */
+function logical(
   { left, right }: Of<'and' | 'or'>,
   deciding: boolean,
   scope: Scope | undefined,
@@ -142,8 +146,10 @@ function binary({ operator, left, right }: Of<'binary'>, scope: Scope | undefine
 function call({ name, args }: Of<'call'>, scope: Scope | undefined, meter: Meter): unknown {
   const values = all(args, scope, meter);
   if (values instanceof Failure) return values;
-  const found = FUNCTIONS.get(`${name}/${args.length}`);
-  return found === undefined ? new Failure(`there is no function ${name}`) : found(meter, values);
+  const implementation = FUNCTIONS.get(`${name}/${args.length}`);
+  return implementation === undefined
+    ? new Failure(`there is no function ${name}`)
+    : implementation(meter, values);
 }
 
 function macro(expression: Of<'macro'>, scope: Scope | undefined, meter: Meter): unknown {
@@ -167,7 +173,7 @@ function macro(expression: Of<'macro'>, scope: Scope | undefined, meter: Meter):
   return kept instanceof Failure ? kept : mapItems(kept, (item) => run(body, item));
 }
 
-/** One `deciding` item decides, whatever fails before or after it. */
+/** One item that equals `deciding` determines the result, even if other items fail. */
 function quantify(
   items: readonly unknown[],
   deciding: boolean,
@@ -175,9 +181,9 @@ function quantify(
 ): boolean | Failure {
   let failure: Failure | undefined;
   for (const item of items) {
-    const held = test(item);
-    if (held === deciding) return deciding;
-    if (typeof held !== 'boolean') failure ??= notBool(held);
+    const result = test(item);
+    if (result === deciding) return deciding;
+    if (typeof result !== 'boolean') failure ??= notBool(result);
   }
   return failure ?? !deciding;
 }
@@ -185,9 +191,9 @@ function quantify(
 function filter(items: readonly unknown[], test: (item: unknown) => unknown): readonly unknown[] | Failure {
   const kept: unknown[] = [];
   for (const item of items) {
-    const held = test(item);
-    if (typeof held !== 'boolean') return notBool(held);
-    if (held) kept.push(item);
+    const result = test(item);
+    if (typeof result !== 'boolean') return notBool(result);
+    if (result) kept.push(item);
   }
   return kept;
 }

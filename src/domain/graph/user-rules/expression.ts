@@ -1,8 +1,7 @@
 /**
- * The expressions of users' rules as data: the part of CEL (github.com/google/cel-spec)
- * that rules may use. Apart from cel.ts, which reads them, and evaluate.ts,
- * which runs them, so that neither the parser's own tree nor anything else it
- * can express reaches the evaluation.
+ * The syntax tree for the subset of CEL (github.com/google/cel-spec) that user rules may use. It sits between
+ * cel.ts, which parses, and evaluate.ts, which evaluates, so that neither the parser's own tree nor any
+ * unsupported feature reaches the evaluator.
  */
 
 export type Macro = 'all' | 'exists' | 'exists_one' | 'filter' | 'map';
@@ -31,7 +30,7 @@ export type Expression =
       readonly left: Expression;
       readonly right: Expression;
     }
-  /** A function; of `a.f(b)`, `a` is the first argument. */
+  /** A function call. In `a.f(b)`, `a` is the first argument. */
   | { readonly op: 'call'; readonly name: string; readonly args: readonly Expression[] }
   | {
       readonly op: 'macro';
@@ -39,18 +38,18 @@ export type Expression =
       readonly over: Expression;
       readonly variable: string;
       readonly body: Expression;
-      /** Only of `map(variable, condition, body)`. */
+      /** Set only for `map(variable, condition, body)`. */
       readonly condition?: Expression;
     };
 
-/** The parts that must all hold: `a && b && c` is [a, b, c]. */
+/** Splits a conjunction into its operands: `a && b && c` becomes [a, b, c]. */
 export function conjuncts(expression: Expression): readonly Expression[] {
   return expression.op === 'and'
     ? [...conjuncts(expression.left), ...conjuncts(expression.right)]
     : [expression];
 }
 
-/** Whether a name occurs at all, also where a macro gives it another meaning. */
+/** Whether a variable name occurs anywhere, even where a macro shadows it. */
 export function mentions(expression: Expression, name: string): boolean {
   if (expression.op === 'variable') return expression.name === name;
   return partsOf(expression).some((part) => mentions(part, name));

@@ -1,21 +1,22 @@
-/** What is said about rules that were applied and did not do what their author meant. */
+/** Messages about valid user rules that had no effect or an unintended one when they were applied. */
+import { firstFew } from '../../first-few.ts';
 import type { OverBudgetError } from './meter.ts';
 import type { RuleList } from './problems.ts';
 
 export type FindingCode =
-  /** Costs more than its share; none of its dependencies count. */
+  /** The rule exceeds its cost budget. All its dependencies are discarded. */
   | 'OverBudget'
-  /** Makes more dependencies than allowed; none of them count. */
+  /** The rule creates more dependencies than allowed. All of them are discarded. */
   | 'TooManyEdges'
-  /** An expression has no result for any object. */
+  /** An expression fails for every object. */
   | 'AlwaysFails'
-  /** Gives a text that names no object. */
+  /** The rule returns a string that is not an object name. */
   | 'NotAName'
-  /** Names an object by a kind that several API groups have. */
+  /** The rule names an object by a kind that exists in several API groups. */
   | 'Ambiguous'
-  /** Matches an object, but finds nothing that it needs. */
+  /** The rule matches an object but finds no dependency for it. */
   | 'NothingFound'
-  /** Matches no object at all. */
+  /** The rule matches no object. */
   | 'MatchesNothing';
 
 export interface RuleFinding {
@@ -24,13 +25,13 @@ export interface RuleFinding {
   readonly severity: 'refused' | 'warning';
   /** Name of the rule. */
   readonly rule: string;
-  /** refKey of the first object it is about; empty when it is about none. */
+  /** The refKey of the first affected object, or empty if there is none. */
   readonly object: string;
-  /** A sentence for people: the rule, the object, what is wrong and what to do. */
+  /** States the rule, the object, the problem and the remedy. */
   readonly message: string;
 }
 
-/** Where a finding was made. */
+/** The rule and object that a finding refers to. */
 export interface Place {
   readonly list: RuleList;
   readonly rule: string;
@@ -41,76 +42,76 @@ const finding = (
   { list, rule, object }: Place,
   code: FindingCode,
   severity: RuleFinding['severity'],
-  what: string,
+  problem: string,
 ): RuleFinding => ({
   code,
   severity,
   rule,
   object,
-  message: `spec.dependencies.${list}: rule "${rule}" ${what}`,
+  message: `spec.dependencies.${list}: rule "${rule}" ${problem}`,
 });
 
-export function overBudget(place: Place, { limit, message }: OverBudgetError): RuleFinding {
-  const share = {
-    evaluation: `takes ${message} on ${place.object}`,
-    rule: `takes ${message} on all objects, and was stopped at ${place.object}`,
-    total: `was stopped at ${place.object}: all rules together take ${message}`,
+export function overBudget(location: Place, { limit, message }: OverBudgetError): RuleFinding {
+  const exceeded = {
+    evaluation: `takes ${message} on ${location.object}`,
+    rule: `takes ${message} on all objects, and was stopped at ${location.object}`,
+    total: `was stopped at ${location.object} because all rules together take ${message}`,
   };
   const remedy =
-    'begin its expressions with what rules out most objects, such as the kind, and nest fewer all(), exists() and map()';
-  return finding(place, 'OverBudget', 'refused', `${share[limit]}: ${remedy}`);
+    'start its expressions with a selective condition, such as the kind, and nest fewer all(), exists() and map() calls';
+  return finding(location, 'OverBudget', 'refused', `${exceeded[limit]}: ${remedy}`);
 }
 
-export const tooManyEdges = (place: Place, most: number): RuleFinding =>
+export const tooManyEdges = (location: Place, maxEdges: number): RuleFinding =>
   finding(
-    place,
+    location,
     'TooManyEdges',
     'refused',
-    `makes more than ${most} dependencies, the last of them at ${place.object}: narrow match or needs`,
+    `creates more than ${maxEdges} dependencies, and was stopped at ${location.object}: narrow match or needs`,
   );
 
-export const alwaysFails = (place: Place, field: string, message: string): RuleFinding =>
+export const alwaysFails = (location: Place, field: string, message: string): RuleFinding =>
   finding(
-    place,
+    location,
     'AlwaysFails',
     'warning',
-    `has no effect: ${field} fails on every object it is tried on, first on ${place.object}, because ${message}; ask with has() first, or correct the name`,
+    `has no effect: ${field} fails on every object, first on ${location.object}, because ${message}; guard the field with has(), or correct its name`,
   );
 
-export const neverReady = (place: Place, message: string): RuleFinding =>
+export const neverReady = (location: Place, message: string): RuleFinding =>
   finding(
-    place,
+    location,
     'AlwaysFails',
     'warning',
-    `calls nothing ready: ready fails on every object of the source that it is about, first on ${place.object}, because ${message}; correct the name, or wait for it in another field`,
+    `never reports an object as ready: ready fails on every matching object in the source, first on ${location.object}, because ${message}; correct the field name, or use another field`,
   );
 
-export const matchesNothing = (place: Place): RuleFinding =>
-  finding(place, 'MatchesNothing', 'warning', 'is about no object: correct match, or remove the rule');
+export const matchesNothing = (location: Place): RuleFinding =>
+  finding(location, 'MatchesNothing', 'warning', 'matches no object: correct match, or remove the rule');
 
-/** As much of a text as a message shows. */
-const SHOWN = 80;
+/** The maximum number of characters of a returned string that a message quotes. */
+const MAX_QUOTED_LENGTH = 80;
 
-export const notAName = (place: Place, text: string): RuleFinding =>
+export const notAName = (location: Place, text: string): RuleFinding =>
   finding(
-    place,
+    location,
     'NotAName',
     'warning',
-    `gives "${text.slice(0, SHOWN)}" for ${place.object}, which names no object: write Kind/namespace/name, or Kind/name without a namespace`,
+    `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which is not an object name: use Kind/namespace/name, or Kind/name for a cluster-scoped object`,
   );
 
-export const ambiguous = (place: Place, text: string, candidates: readonly string[]): RuleFinding =>
+export const ambiguous = (location: Place, text: string, candidates: readonly string[]): RuleFinding =>
   finding(
-    place,
+    location,
     'Ambiguous',
     'warning',
-    `gives "${text.slice(0, SHOWN)}" for ${place.object}, which could be any of ${candidates.join(', ')}: add the group to the kind`,
+    `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which could be any of ${candidates.join(', ')}: add the group to the kind`,
   );
 
-export const nothingFound = (place: Place, others: number): RuleFinding =>
+export const nothingFound = (location: Place, dependants: readonly string[]): RuleFinding =>
   finding(
-    place,
+    location,
     'NothingFound',
     'warning',
-    `matches ${place.object}${others === 0 ? '' : ` and ${others} more`}, but needs.match is true of no other object: correct it, or set optional: true`,
+    `matches ${firstFew(dependants, 1)}, but needs.match matches no other object: correct it, or set optional: true`,
   );

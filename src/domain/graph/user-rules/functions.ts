@@ -1,7 +1,7 @@
 /**
- * The functions that rules may call. A closed list: what is not here is refused
- * when the rule is read. `matches` is missing on purpose: JavaScript's regular
- * expressions backtrack, and a pattern such as `(a+)+$` would never end.
+ * The functions that user rules may call. Any other function is rejected when the rule is compiled. `matches` is
+ * deliberately missing: JavaScript's regular expressions backtrack, so a pattern such as `(a+)+$` could run
+ * forever.
  */
 import { isFields } from '../../../api/fields.ts';
 import type { Meter } from './meter.ts';
@@ -9,21 +9,21 @@ import { describeType, Failure, isList, isNumber, stepsFor } from './values.ts';
 
 type CelFunction = (meter: Meter, args: readonly unknown[]) => unknown;
 
-/** By `name/number of arguments`, the receiver being one of them. */
+/** Keyed by `name/arity`. The receiver counts as an argument. */
 export const FUNCTIONS: ReadonlyMap<string, CelFunction> = new Map([
   ['size/1', (meter, [value]) => size(value, meter)],
   ['dyn/1', (_meter, [value]) => value],
   ['string/1', (_meter, [value]) => asText(value)],
   ['int/1', (_meter, [value]) => asInt(value)],
-  ['startsWith/2', onTexts((text, part) => text.startsWith(part))],
-  ['endsWith/2', onTexts((text, part) => text.endsWith(part))],
-  ['contains/2', searching((text, part) => text.includes(part))],
-  ['indexOf/2', searching((text, part) => BigInt(text.indexOf(part)))],
-  ['lastIndexOf/2', searching((text, part) => BigInt(text.lastIndexOf(part)))],
-  ['split/2', searching(split)],
-  ['lowerAscii/1', onTexts((text) => inOtherCase(text, 'A', 'Z'), 2)],
-  ['upperAscii/1', onTexts((text) => inOtherCase(text, 'a', 'z'), 2)],
-  ['trim/1', onTexts((text) => text.trim())],
+  ['startsWith/2', stringFunction((text, part) => text.startsWith(part))],
+  ['endsWith/2', stringFunction((text, part) => text.endsWith(part))],
+  ['contains/2', searchFunction((text, part) => text.includes(part))],
+  ['indexOf/2', searchFunction((text, part) => BigInt(text.indexOf(part)))],
+  ['lastIndexOf/2', searchFunction((text, part) => BigInt(text.lastIndexOf(part)))],
+  ['split/2', searchFunction(split)],
+  ['lowerAscii/1', stringFunction((text) => flipCase(text, 'A', 'Z'), 2)],
+  ['upperAscii/1', stringFunction((text) => flipCase(text, 'a', 'z'), 2)],
+  ['trim/1', stringFunction((text) => text.trim())],
   ['substring/2', (meter, [text, start]) => substring(meter, text, start)],
   ['substring/3', (meter, [text, start, end]) => substring(meter, text, start, end)],
   ['join/1', (meter, [list]) => join(meter, list, '')],
@@ -31,13 +31,13 @@ export const FUNCTIONS: ReadonlyMap<string, CelFunction> = new Map([
 ] satisfies [string, CelFunction][]);
 
 const wrongArguments = (args: readonly unknown[]): Failure =>
-  new Failure(`a function does not take ${args.map(describeType).join(' and ')}`);
+  new Failure(`a function does not accept ${args.map(describeType).join(' and ')}`);
 
 /**
- * A function of texts that looks at each character a few times at most.
- * @param effort how many times as long as copying the text it takes
+ * Wraps a string function that runs in linear time.
+ * @param effort its cost relative to copying the string
  */
-function onTexts(work: (text: string, part: string) => unknown, effort = 1): CelFunction {
+function stringFunction(work: (text: string, part: string) => unknown, effort = 1): CelFunction {
   return (meter, args) => {
     const [text, part = ''] = args;
     if (typeof text !== 'string' || typeof part !== 'string') return wrongArguments(args);
@@ -46,8 +46,8 @@ function onTexts(work: (text: string, part: string) => unknown, effort = 1): Cel
   };
 }
 
-/** A function that looks for one text in another: at worst, each character of the one is compared with the whole other. */
-function searching(work: (text: string, part: string, meter: Meter) => unknown): CelFunction {
+/** Wraps a substring search. The worst case compares the whole substring at every position of the string. */
+function searchFunction(work: (text: string, part: string, meter: Meter) => unknown): CelFunction {
   return (meter, args) => {
     const [text, part] = args;
     if (typeof text !== 'string' || typeof part !== 'string') return wrongArguments(args);
@@ -56,7 +56,7 @@ function searching(work: (text: string, part: string, meter: Meter) => unknown):
   };
 }
 
-/** Each part is paid for when it is found: a text of a million characters may have as many parts, and must not. */
+/** Charges for each part as it is found, because a string of a million characters could yield a million parts. */
 function split(text: string, separator: string, meter: Meter): readonly string[] {
   // Without a separator every character becomes an item of its own.
   if (separator === '') {
@@ -74,16 +74,16 @@ function split(text: string, separator: string, meter: Meter): readonly string[]
   return parts;
 }
 
-/** Between a large and a small letter of ASCII. */
+/** The bit that distinguishes upper and lower case in ASCII. */
 const CASE_BIT = 0x20;
 
 /**
- * On bytes, since a call for each letter or run of letters takes a hundred times as long.
- * @param first and `last`: the letters of ASCII that are changed
+ * Flips the case of the ASCII letters from `first` to `last`. It works on bytes, because a call per letter or run
+ * of letters is a hundred times slower.
  */
-function inOtherCase(text: string, first: string, last: string): string {
+function flipCase(text: string, first: string, last: string): string {
   const [from, to] = [first.charCodeAt(0), last.charCodeAt(0)];
-  // Two bytes for each character, the lower one first.
+  // UTF-16LE has two bytes per code unit, low byte first.
   const bytes = Buffer.from(text, 'utf16le');
   for (let index = 0; index < bytes.length; index += 2) {
     const low = bytes[index] ?? 0;
@@ -95,7 +95,7 @@ function inOtherCase(text: string, first: string, last: string): string {
 function size(value: unknown, meter: Meter): unknown {
   if (isList(value)) return BigInt(value.length);
   if (typeof value === 'string') {
-    // Looks at each character by itself, which is slower than copying them.
+    // Counting inspects every character, which is slower than copying.
     meter.spend(2 * stepsFor(value.length));
     return BigInt(codePointsOf(value));
   }
@@ -105,7 +105,7 @@ function size(value: unknown, meter: Meter): unknown {
   return BigInt(keys.length);
 }
 
-/** CEL counts code points, JavaScript halves of them. */
+/** CEL counts code points, whereas JavaScript counts UTF-16 code units. */
 function codePointsOf(text: string): number {
   let pairs = 0;
   for (let index = 1; index < text.length; index += 1) {
@@ -115,7 +115,7 @@ function codePointsOf(text: string): number {
   return text.length - pairs;
 }
 
-/** Of the halves: one of the 1024 codes from `first` on. */
+/** Whether a code unit is in the range of 1024 surrogates that starts at `first`. */
 const isWithin = (code: number, first: number): boolean => code >= first && code < first + 0x400;
 
 function asText(value: unknown): unknown {
@@ -126,10 +126,10 @@ function asText(value: unknown): unknown {
 function asInt(value: unknown): unknown {
   if (typeof value === 'bigint') return value;
   if (typeof value === 'number' && Number.isFinite(value)) return BigInt(Math.trunc(value));
-  // A long text is not even looked at.
+  // A long string is rejected without being scanned.
   return typeof value === 'string' && value.length < 20 && /^-?[0-9]{1,18}$/.test(value)
     ? BigInt(value)
-    : new Failure('int() was given something that is not a whole number');
+    : new Failure('int() was given a value that is not an integer');
 }
 
 function substring(meter: Meter, text: unknown, from: unknown, to?: unknown): unknown {
@@ -137,7 +137,8 @@ function substring(meter: Meter, text: unknown, from: unknown, to?: unknown): un
   if (typeof text !== 'string' || typeof from !== 'bigint' || typeof end !== 'bigint') {
     return wrongArguments([text, from, end]);
   }
-  if (from < 0 || end < from || end > text.length) return new Failure('substring() reaches beyond its text');
+  if (from < 0 || end < from || end > text.length)
+    return new Failure('the substring() range is out of bounds');
   meter.spend(stepsFor(Number(end - from)));
   return text.slice(Number(from), Number(end));
 }
@@ -146,7 +147,8 @@ function join(meter: Meter, list: unknown, separator: unknown): unknown {
   if (!isList(list) || typeof separator !== 'string') return wrongArguments([list, separator]);
   meter.spend(list.length);
   const texts = list.filter((item) => typeof item === 'string');
-  if (texts.length < list.length) return new Failure('join() was given a list that holds more than texts');
+  if (texts.length < list.length)
+    return new Failure('join() was given a list with items that are not strings');
   const characters = texts.reduce((sum, text) => sum + text.length + separator.length, 0);
   meter.spend(stepsFor(characters));
   return texts.join(separator);

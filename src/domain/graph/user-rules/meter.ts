@@ -1,26 +1,24 @@
 /**
- * What the evaluation of rules may cost. Steps are counted instead of time, so
- * that the same rules on the same objects end the same way on every machine,
- * and an expression that costs too much is stopped wherever it is. One step is
- * about one operator; work on texts and lists counts by their length.
+ * Limits the cost of evaluating user rules. It counts steps instead of time, so that the same rules and objects
+ * give the same result on every machine, and an expensive expression can be stopped at any point. One step is
+ * roughly one operator. Operations on strings and lists are charged by length.
  */
 
 export interface Budget {
-  /** Steps of one expression on one object, or one pair of objects. */
+  /** The maximum steps for one expression on one object or one pair of objects. */
   readonly evaluation: number;
-  /** Steps of one rule on all objects. */
+  /** The maximum steps for one rule on all objects. */
   readonly rule: number;
-  /** Steps of all rules together. */
+  /** The maximum steps for all rules together. */
   readonly total: number;
-  /** Dependencies that one rule may make. */
+  /** The maximum number of dependencies that one rule may create. */
   readonly edges: number;
 }
 
 /**
- * A step takes 0.1 to 0.2 microseconds, so all rules of a scenario together hold
- * up the operator for a second or two at the very worst: whatever takes longer
- * costs more steps (test: budget-laws.test.ts). A usual rule takes ten steps an
- * object: 5,000 objects are 50,000 steps.
+ * A step takes 0.1 to 0.2 microseconds, so the rules of one scenario block the operator for a second or two at
+ * worst. Slower operations are charged more steps (see budget-laws.test.ts). A typical rule takes ten steps per
+ * object, or 50,000 steps for 5,000 objects.
  */
 export const DEFAULT_BUDGET: Budget = {
   evaluation: 100_000,
@@ -33,9 +31,8 @@ export const DEFAULT_BUDGET: Budget = {
 export type Limit = 'evaluation' | 'rule' | 'total';
 
 /**
- * Thrown out of an evaluation, however deep it is, and caught by the caller of
- * the evaluation. Not a value like the failures of an expression: `||`, `exists`
- * and `all` go on after a failure, and would go on spending.
+ * Aborts an evaluation at any depth and is caught by its caller. Unlike an expression failure it is not a value,
+ * because `||`, `exists` and `all` continue after a failure and would keep spending.
  */
 export class OverBudgetError extends Error {
   readonly code = 'OverBudget';
@@ -49,7 +46,7 @@ export class OverBudgetError extends Error {
   }
 }
 
-/** Counts down. One per application of rules; `startRule` and `startEvaluation` set the inner limits. */
+/** Tracks the budget for one application of the rules. `startRule` and `startEvaluation` set the inner limits. */
 export class Meter {
   readonly #budget: Budget;
   #spent = 0;
@@ -81,8 +78,8 @@ export class Meter {
   }
 
   /**
-   * To be called before the work is done.
-   * @throws OverBudgetError when that is more than is left
+   * Call this before doing the work.
+   * @throws OverBudgetError if the steps exceed the remaining budget
    */
   spend(steps: number): void {
     this.#spent += steps;

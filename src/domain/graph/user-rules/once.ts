@@ -1,36 +1,38 @@
 /**
- * Evaluates an expression on one object, once however often it is asked: the
- * closure applies the same rules to the same objects again whenever it has
- * grown. The steps are spent each time as if it were done anew, so that what is
- * known already changes no budget and no result.
+ * Caches the result of an expression per object, because dependency discovery applies the same rules to the same
+ * objects in every round. A cache hit is charged the original steps, so caching affects neither budgets nor
+ * results.
  */
 import { evaluate, type Scope } from './evaluate.ts';
 import type { Expression } from './expression.ts';
 import type { Meter } from './meter.ts';
 
-interface Known {
+interface CachedResult {
   readonly value: unknown;
   readonly steps: number;
 }
 
-/** Objects are never changed, and rules are compiled anew for each capture: nothing here outlives one. */
-const known = new WeakMap<Expression, WeakMap<object, Known>>();
+/** Objects are immutable and rules are recompiled for each capture, so no entry outlives a capture. */
+const cache = new WeakMap<Expression, WeakMap<object, CachedResult>>();
 
-/** @param scope of one name only. @throws OverBudgetError */
+/**
+ * @param scope the result is cached only if it binds a single variable
+ * @throws OverBudgetError
+ */
 export function evaluateOnce(expression: Expression, scope: Scope, meter: Meter): unknown {
   const { value: object, outer } = scope;
   if (typeof object !== 'object' || object === null || outer !== undefined) {
     return evaluate(expression, scope, meter);
   }
-  const ofExpression = known.get(expression) ?? new WeakMap<object, Known>();
-  known.set(expression, ofExpression);
-  const before = ofExpression.get(object);
-  if (before !== undefined) {
-    meter.spend(before.steps);
-    return before.value;
+  const byObject = cache.get(expression) ?? new WeakMap<object, CachedResult>();
+  cache.set(expression, byObject);
+  const cached = byObject.get(object);
+  if (cached !== undefined) {
+    meter.spend(cached.steps);
+    return cached.value;
   }
   const start = meter.spent;
   const value = evaluate(expression, scope, meter);
-  ofExpression.set(object, { value, steps: meter.spent - start });
+  byObject.set(object, { value, steps: meter.spent - start });
   return value;
 }

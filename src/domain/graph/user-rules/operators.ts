@@ -1,4 +1,4 @@
-/** The operators of two operands that rules may use. They pay for their work on the meter before they do it. */
+/** The binary operators that user rules may use. Each charges the meter before doing its work. */
 import { isFields } from '../../../api/fields.ts';
 import type { Operator } from './expression.ts';
 import type { Meter } from './meter.ts';
@@ -11,7 +11,7 @@ const ordering =
     return order instanceof Failure ? order : holds(order);
   };
 
-/** Their operands are values, never failures. */
+/** The operands are always values, never failures. */
 export const OPERATORS: Readonly<Record<Operator, (a: unknown, b: unknown, meter: Meter) => unknown>> = {
   '==': (a, b, meter) => isEqual(a, b, meter),
   '!=': (a, b, meter) => !isEqual(a, b, meter),
@@ -42,7 +42,7 @@ export const OPERATORS: Readonly<Record<Operator, (a: unknown, b: unknown, meter
 function isIn(wanted: unknown, container: unknown, meter: Meter): unknown {
   if (isList(container)) return container.some((item) => isEqual(wanted, item, meter));
   if (isFields(container)) return typeof wanted === 'string' && Object.hasOwn(container, wanted);
-  return new Failure(`nothing is in ${describeType(container)}`);
+  return new Failure(`the in operator cannot be applied to ${describeType(container)}`);
 }
 
 const addNumbers = arithmetic(
@@ -62,17 +62,19 @@ function add(a: unknown, b: unknown, meter: Meter): unknown {
   return addNumbers(a, b);
 }
 
-/** Whole numbers of 64 bits with whole numbers, fractions with fractions, as CEL has it. */
+/** As in CEL, both operands must be 64-bit integers or both must be floating-point numbers. */
 function arithmetic(
-  whole: (a: bigint, b: bigint) => bigint | undefined,
-  fraction: (a: number, b: number) => number | undefined,
+  onIntegers: (a: bigint, b: bigint) => bigint | undefined,
+  onFloats: (a: number, b: number) => number | undefined,
 ): (a: unknown, b: unknown) => unknown {
   return (a, b) => {
-    const both = new Failure(`${describeType(a)} and ${describeType(b)} cannot be reckoned together`);
-    if (typeof a === 'number' && typeof b === 'number') return fraction(a, b) ?? both;
-    if (typeof a !== 'bigint' || typeof b !== 'bigint') return both;
-    const result = whole(a, b);
+    const mismatch = new Failure(
+      `${describeType(a)} and ${describeType(b)} cannot be combined in arithmetic`,
+    );
+    if (typeof a === 'number' && typeof b === 'number') return onFloats(a, b) ?? mismatch;
+    if (typeof a !== 'bigint' || typeof b !== 'bigint') return mismatch;
+    const result = onIntegers(a, b);
     const fits = result !== undefined && BigInt.asIntN(64, result) === result;
-    return fits ? result : new Failure('a number is divided by zero or grows too large');
+    return fits ? result : new Failure('a number is divided by zero or overflows');
   };
 }

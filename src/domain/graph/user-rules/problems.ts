@@ -1,4 +1,4 @@
-/** Reading a list of rules, and what is said of those that cannot be read: place, expression, mistake and remedy. */
+/** Compiles a list of rules and describes the invalid ones by location, expression, problem and remedy. */
 import { cut } from '../../../api/fitted.ts';
 import type { ExpressionProblem } from './cel.ts';
 
@@ -7,14 +7,14 @@ export type RuleList = 'rules' | 'readiness';
 
 export interface RuleProblem {
   readonly list: RuleList;
-  /** Its place in the list, from 0. */
+  /** The rule's index in the list, from 0. */
   readonly index: number;
   readonly rule: string;
   /** Within the rule: `match`, `needs`, `needs.object`, `needs.match`, `ready`, `failed` or `name`. */
   readonly field: string;
-  /** What is written there; empty when it is not an expression. */
+  /** The text of the expression, or empty if the field is not an expression. */
   readonly expression: string;
-  /** What is wrong with it and what to write instead; continues "the expression …". */
+  /** The problem and the remedy, worded to continue "the expression …". */
   readonly message: string;
   readonly column?: number;
 }
@@ -25,7 +25,7 @@ export type Compiled<Rule> =
   | { readonly kind: 'compiled'; readonly rules: readonly Rule[] }
   | { readonly kind: 'problems'; readonly problems: Problems };
 
-/** What one rule is compiled to, or what is wrong with it and where within the rule. */
+/** One compiled rule, or its problem and the field in which it occurs. */
 export type CompiledOne<Rule> =
   | { readonly kind: 'rule'; readonly rule: Rule }
   | {
@@ -35,7 +35,7 @@ export type CompiledOne<Rule> =
       readonly problem: ExpressionProblem;
     };
 
-/** Either all rules of a list can be applied, or there is everything that is wrong with them. */
+/** Returns either all compiled rules of a list or all their problems. */
 export function compileAll<Written extends { readonly name: string }, Rule>(
   list: RuleList,
   written: readonly Written[],
@@ -43,14 +43,14 @@ export function compileAll<Written extends { readonly name: string }, Rule>(
 ): Compiled<Rule> {
   const rules: Rule[] = [];
   const problems: RuleProblem[] = [];
-  for (const [index, one] of written.entries()) {
-    const place = { list, index, rule: one.name };
-    const result = compile(one);
+  for (const [index, entry] of written.entries()) {
+    const location = { list, index, rule: entry.name };
+    const result = compile(entry);
     if (result.kind === 'rule') rules.push(result.rule);
-    else problems.push({ ...place, field: result.field, expression: result.text, ...result.problem });
-    if (written.findIndex(({ name }) => name === one.name) < index) {
-      const message = 'is the name of an earlier rule: give it another';
-      problems.push({ ...place, field: 'name', expression: '', message });
+    else problems.push({ ...location, field: result.field, expression: result.text, ...result.problem });
+    if (written.findIndex(({ name }) => name === entry.name) < index) {
+      const message = 'is already used by an earlier rule: choose a unique name';
+      problems.push({ ...location, field: 'name', expression: '', message });
     }
   }
   const [first, ...others] = problems;
@@ -59,10 +59,10 @@ export function compileAll<Written extends { readonly name: string }, Rule>(
     : { kind: 'problems', problems: [first, ...others] };
 }
 
-/** As much of an expression as a message shows: a condition has room for several. */
-const SHOWN = 256;
+/** The maximum length of a quoted expression, so that several fit into one condition message. */
+const MAX_QUOTED_LENGTH = 256;
 
-/** A sentence for people: where the problem is, what was written, what is wrong and what to do. */
+/** Formats a problem with its location, the expression, the cause and the remedy. */
 export function describeProblem({
   list,
   index,
@@ -72,7 +72,7 @@ export function describeProblem({
   message,
   column,
 }: RuleProblem): string {
-  const place = `spec.dependencies.${list}[${index}] ("${rule}"), ${field}`;
-  if (expression === '') return `${place} ${message}`;
-  return `${place}: "${cut(expression, SHOWN)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
+  const location = `spec.dependencies.${list}[${index}] ("${rule}"), ${field}`;
+  if (expression === '') return `${location} ${message}`;
+  return `${location}: "${cut(expression, MAX_QUOTED_LENGTH)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
 }

@@ -23,35 +23,35 @@ const readiness = (object: KubeObject, rules: readonly UserReadiness[], budget?:
 const COSTLY = 'object.items.all(a, object.items.all(b, object.items.all(c, a + b != c)))';
 const items = Array.from({ length: 60 }, () => 'x');
 
-describe('a rule of readiness', () => {
-  it('decides about what it matches and says nothing of the rest', () => {
+describe('a readiness rule', () => {
+  it('decides for the objects that it matches and ignores the rest', () => {
     expect(readiness(database({ phase: 'Running' }), [rule()])).toEqual({ kind: 'ready' });
     expect(readiness(database({ phase: 'Starting' }), [rule()])).toEqual({
       kind: 'progressing',
-      message: `not ready by rule "mine": not object.status.phase == 'Running'`,
+      message: `not ready according to rule "mine": waiting for object.status.phase == 'Running'`,
     });
     expect(readiness(web, [rule()])).toBeUndefined();
     expect(readiness(web, [])).toBeUndefined();
   });
 
-  it('waits for a field that is not there yet, and names it', () => {
+  it('waits for a missing field, and names it', () => {
     expect(readiness(database(), [rule()])).toEqual({
       kind: 'progressing',
-      message: expect.stringMatching(/^not ready by rule "mine": .*status/),
+      message: expect.stringMatching(/^not ready according to rule "mine": .*status/),
     });
     expect(readiness(database(), [rule({ ready: 'object.kind' })])).toMatchObject({ kind: 'progressing' });
   });
 
-  it('gives up when it says that waiting is in vain, but not because that cannot be told', () => {
+  it('fails when its failed expression is true, but not when that cannot be evaluated', () => {
     const failing = rule({ failed: "object.status.phase == 'Broken'" });
     expect(readiness(database({ phase: 'Broken' }), [failing])).toEqual({
       kind: 'failed',
-      message: `has failed by rule "mine": object.status.phase == 'Broken'`,
+      message: `failed according to rule "mine": object.status.phase == 'Broken'`,
     });
     expect(readiness(database(), [failing])).toMatchObject({ kind: 'progressing' });
   });
 
-  it('is one of several that all must agree, in any order', () => {
+  it('must agree with every other matching rule, in any order', () => {
     const other = rule({ name: 'other', ready: 'object.status.replicas >= 2' });
     const third = rule({ name: 'third', ready: 'true', failed: 'object.status.replicas == 0' });
     for (const rules of [
@@ -67,7 +67,7 @@ describe('a rule of readiness', () => {
     }
   });
 
-  it('sees nothing of what is in a Secret', () => {
+  it('cannot read the contents of a Secret', () => {
     const secret = anObject('Secret', 'shop/pw', { data: { password: 'aHVudGVy' } });
     const peeking = rule({ match: 'true', ready: "object.data.password == 'aHVudGVy'" });
     expect(readiness(secret, [peeking])).toMatchObject({ kind: 'progressing' });
@@ -79,35 +79,37 @@ describe('a rule of readiness', () => {
       const greedy = anObject('Database', 'shop/db', { items });
       expect(readiness(greedy, [rule({ [field]: COSTLY })])).toEqual({
         kind: 'failed',
-        message: 'cannot be judged by rule "mine": it takes more than 100000 steps',
+        message: 'rule "mine" cannot be evaluated: it takes more than 100000 steps',
       });
     },
   );
 });
 
-describe('trying the rules of readiness on the source', () => {
+describe('a dry run of readiness rules on the source', () => {
   const attempt = (objects: readonly KubeObject[], rules: readonly UserReadiness[], budget?: Budget) =>
     tryReadiness(compiledReadiness(rules), objects, budget).map(
       ({ severity, message }) => `${severity}: ${message}`,
     );
 
-  it('finds nothing to say of rules that work, ready or not', () => {
+  it('has no findings for working rules, whether or not objects are ready', () => {
     const failing = rule({ failed: "object.status.phase == 'Broken'" });
     expect(attempt([web, database({ phase: 'Starting' }), database(undefined, 'new')], [failing])).toEqual(
       [],
     );
   });
 
-  it('warns of a rule that is about nothing, and of one that could never be true', () => {
+  it('warns about a rule that matches nothing, and one that can never be true', () => {
     expect(attempt([web], [rule()])).toEqual([
-      'warning: spec.dependencies.readiness: rule "mine" is about no object: correct match, or remove the rule',
+      'warning: spec.dependencies.readiness: rule "mine" matches no object: correct match, or remove the rule',
     ]);
     const misspelt = rule({ ready: "object.status.fase == 'Running'", failed: 'object.status.broken' });
     expect(attempt([database({ phase: 'Running' })], [misspelt])).toEqual([
       expect.stringMatching(
-        /"mine" has no effect: failed fails on every object .*Database\.db\.example\/shop\/db/,
+        /"mine" has no effect: failed fails on every object, .*Database\.db\.example\/shop\/db/,
       ),
-      expect.stringMatching(/"mine" calls nothing ready: ready fails on every object .* because .*fase/),
+      expect.stringMatching(
+        /"mine" never reports an object as ready: ready fails on every matching object .* because .*fase/,
+      ),
     ]);
   });
 
@@ -120,7 +122,7 @@ describe('trying the rules of readiness on the source', () => {
     ]);
   });
 
-  it('refuses one that costs too much on all objects together, and lets the others be', () => {
+  it('rejects one that costs too much across all objects, without affecting the others', () => {
     const databases = Array.from({ length: 50 }, (_, index) => database({ phase: 'Running' }, `db-${index}`));
     const budget = { ...DEFAULT_BUDGET, rule: 500 };
     const cheap = rule({ name: 'cheap', match: "object.metadata.name == 'db-7'" });

@@ -1,8 +1,7 @@
 /**
- * This file applies the user's rules of readiness. It does so twice: at a capture all rules are
- * tried on the objects of the source, so that one that costs too much or names
- * a field that nothing has is known before it is needed; at a restore the live
- * object decides.
+ * Applies the user's readiness rules. During a capture, all rules are dry-run on the source objects, so that a
+ * rule that is too expensive or names a nonexistent field is reported before it is needed. During a restore, they
+ * are evaluated on the live object.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { failed as hasFailed, ready as isReady, progressing } from '../readiness/verdict.ts';
@@ -17,8 +16,9 @@ import { Failure } from './values.ts';
 import { type Seen, seenIn, visibleTo } from './visible.ts';
 
 /**
- * @param object as read from its cluster, status included
- * @returns undefined when no rule is about it; else it is ready when every rule that is says so
+ * @param object the live object, including its status
+ * @returns undefined if no rule matches; otherwise the object is ready only if every matching rule reports it
+ *   ready
  */
 export function readinessByRules(
   rules: readonly CompiledReadiness[],
@@ -45,22 +45,22 @@ function verdictOf(rule: CompiledReadiness, scope: Scope, meter: Meter): Readine
   try {
     if (run(rule.match) !== true) return undefined;
     if (rule.failed !== undefined && run(rule.failed) === true) {
-      return hasFailed(`has failed by rule "${rule.name}": ${rule.failed.text}`);
+      return hasFailed(`failed according to rule "${rule.name}": ${rule.failed.text}`);
     }
     const value = run(rule.ready);
     if (value === true) return isReady;
-    const why = value instanceof Failure ? value.message : `not ${rule.ready.text}`;
-    return progressing(`not ready by rule "${rule.name}": ${why}`);
+    const why = value instanceof Failure ? value.message : `waiting for ${rule.ready.text}`;
+    return progressing(`not ready according to rule "${rule.name}": ${why}`);
   } catch (error) {
     if (!(error instanceof OverBudgetError)) throw error;
-    // The rule was tried at the capture, so the object has grown since; waiting makes it no cheaper.
-    return hasFailed(`cannot be judged by rule "${rule.name}": it takes ${error.message}`);
+    // The rule passed its dry run during the capture, so the object has grown since. Waiting would not help.
+    return hasFailed(`rule "${rule.name}" cannot be evaluated: it takes ${error.message}`);
   }
 }
 
 /**
- * Returns the keys of the objects that a rule is about, whether they are ready or not. One that
- * costs too much to tell counts: no other rule can decide about it either.
+ * Returns the keys of the objects that any rule matches, whether or not they are ready. An object for which
+ * `match` exceeds the budget is included, because no other rule can decide its readiness either.
  */
 export function keysWithReadinessRule(
   rules: readonly CompiledReadiness[],
@@ -69,7 +69,7 @@ export function keysWithReadinessRule(
 ): ReadonlySet<string> {
   if (rules.length === 0) return new Set();
   const meter = new Meter(budget);
-  const isAbout =
+  const matchesObject =
     (object: KubeObject) =>
     ({ match }: CompiledReadiness): boolean => {
       meter.startRule();
@@ -80,37 +80,38 @@ export function keysWithReadinessRule(
         return true;
       }
     };
-  return new Set([...objects].flatMap(([key, object]) => (rules.some(isAbout(object)) ? key : [])));
+  return new Set([...objects].flatMap(([key, object]) => (rules.some(matchesObject(object)) ? key : [])));
 }
 
 const scopeOf = (object: KubeObject): Scope => ({ name: 'object', value: object });
 
-/**
- * Finds what the rules would do to these objects, in the order of the rules. The work is
- * bounded by `budget`.
- */
+/** Dry-runs the rules on the objects and returns the findings in rule order. `budget` bounds the work. */
 export function tryReadiness(
   rules: readonly CompiledReadiness[],
   objects: readonly KubeObject[],
   budget: Budget = DEFAULT_BUDGET,
 ): readonly RuleFinding[] {
   if (rules.length === 0) return [];
-  const seen = seenIn(objects);
+  const visibleObjects = seenIn(objects);
   const meter = new Meter(budget);
-  return rules.flatMap((rule) => tryRule(rule, seen, meter));
+  return rules.flatMap((rule) => dryRunRule(rule, visibleObjects, meter));
 }
 
-function tryRule(rule: CompiledReadiness, seen: readonly Seen[], meter: Meter): readonly RuleFinding[] {
+function dryRunRule(
+  rule: CompiledReadiness,
+  visibleObjects: readonly Seen[],
+  meter: Meter,
+): readonly RuleFinding[] {
   const trialsOf = ({ expression }: CompiledText) => new Trials(expression, meter);
   const match = trialsOf(rule.match);
   const ready = trialsOf(rule.ready);
   const failed = rule.failed === undefined ? undefined : trialsOf(rule.failed);
-  const place = { list: 'readiness' as const, rule: rule.name };
+  const location = { list: 'readiness' as const, rule: rule.name };
   let at = '';
   let matched = 0;
   meter.startRule();
   try {
-    for (const { key, object } of seen) {
+    for (const { key, object } of visibleObjects) {
       at = key;
       const scope = scopeOf(object);
       if (!match.isTrue(key, scope)) continue;
@@ -120,14 +121,14 @@ function tryRule(rule: CompiledReadiness, seen: readonly Seen[], meter: Meter): 
     }
   } catch (error) {
     if (!(error instanceof OverBudgetError)) throw error;
-    return [overBudget({ ...place, object: at }, error)];
+    return [overBudget({ ...location, object: at }, error)];
   }
   const failing = { match: match.alwaysFailed, failed: failed?.alwaysFailed };
   const findings = Object.entries(failing).flatMap(([field, failure]) =>
-    failure === undefined ? [] : [alwaysFails({ ...place, object: failure.key }, field, failure.message)],
+    failure === undefined ? [] : [alwaysFails({ ...location, object: failure.key }, field, failure.message)],
   );
   const never = ready.alwaysFailed;
-  if (never !== undefined) findings.push(neverReady({ ...place, object: never.key }, never.message));
-  const isIdle = matched === 0 && findings.length === 0;
-  return isIdle ? [matchesNothing({ ...place, object: '' })] : findings;
+  if (never !== undefined) findings.push(neverReady({ ...location, object: never.key }, never.message));
+  const matchedNothing = matched === 0 && findings.length === 0;
+  return matchedNothing ? [matchesNothing({ ...location, object: '' })] : findings;
 }

@@ -1,7 +1,6 @@
 /**
- * Evaluates one expression of a rule on many objects and keeps count of how
- * often it had no result. One object without a field is no mistake; an
- * expression that has a result for none is one.
+ * Evaluates one rule expression on many objects and counts the failures. It is normal for one object to lack a
+ * field, but an expression that fails on every object is a mistake.
  */
 import type { Scope } from './evaluate.ts';
 import type { Expression } from './expression.ts';
@@ -21,14 +20,14 @@ export class Trials {
     this.#meter = meter;
   }
 
-  /** The first failure, when there was nothing else; undefined when something worked or nothing was tried. */
+  /** The first failure if every evaluation failed. Undefined if any succeeded or none ran. */
   get alwaysFailed(): { readonly key: string; readonly message: string } | undefined {
     return this.#tried === this.#failed ? this.#first : undefined;
   }
 
   /**
-   * @param key of the object it is about, for the message
-   * @returns whether it is true; a failure is not
+   * @param key the key of the object, for the message
+   * @returns whether the result is true; a failure counts as false
    * @throws OverBudgetError
    */
   isTrue(key: string, scope: Scope): boolean {
@@ -38,13 +37,16 @@ export class Trials {
     return false;
   }
 
-  /** The texts it gives, one or many; none when it fails. @throws OverBudgetError */
+  /**
+   * Returns the string or strings that the expression yields, or none if it fails.
+   * @throws OverBudgetError
+   */
   texts(key: string, scope: Scope): readonly string[] {
     const value = this.#run(scope);
     const values: readonly unknown[] = Array.isArray(value) ? value : [value];
     const texts = values.filter((item) => typeof item === 'string');
     if (texts.length === values.length) return texts;
-    this.#fail(key, value, 'a text or a list of texts');
+    this.#fail(key, value, 'a string or a list of strings');
     return [];
   }
 
@@ -57,7 +59,7 @@ export class Trials {
   #fail(key: string, value: unknown, wanted: string): void {
     this.#failed += 1;
     const message =
-      value instanceof Failure ? value.message : `it gives ${describeType(value)}, not ${wanted}`;
+      value instanceof Failure ? value.message : `it returns ${describeType(value)}, not ${wanted}`;
     this.#first ??= { key, message };
   }
 }

@@ -1,14 +1,13 @@
 /**
- * What expressions compute with: plain JSON, with whole numbers as `bigint`
- * as CEL has them. Comparing values is here too, since operators and functions
- * both do it. All work is paid for on the meter before it is done.
+ * The values of rule expressions: plain JSON, with integers as `bigint` to match CEL. Comparison is here too,
+ * because both operators and functions need it. All work is charged to the meter before it is done.
  */
 import { isFields } from '../../../api/fields.ts';
 import type { Meter } from './meter.ts';
 
 /**
- * The result of an expression that has none, e.g. of reading a field that is
- * not there. A value, not an exception: it is common, and `||` goes on after it.
+ * The result of an expression that has no value, for example because a field is missing. It is a value rather than
+ * an exception, because it is common and `||` continues after it.
  */
 export class Failure {
   readonly message: string;
@@ -18,18 +17,19 @@ export class Failure {
   }
 }
 
-/** As much of a name as a message shows: an expression may make one of any length. */
-const SHOWN = 80;
+/** The maximum length of a name in a message. An expression can build a name of any length. */
+const MAX_QUOTED_LENGTH = 80;
 
-/** What is read from an object, as a value of an expression; a {@link Failure} when there is nothing. */
+/** Converts a JSON value to an expression value. Returns a {@link Failure} for undefined. */
 export function valueOf(read: unknown, name: string): unknown {
   if (typeof read === 'number' && Number.isSafeInteger(read)) return BigInt(read);
-  return read === undefined ? new Failure(`there is no ${name.slice(0, SHOWN)}`) : read;
+  return read === undefined ? new Failure(`there is no ${name.slice(0, MAX_QUOTED_LENGTH)}`) : read;
 }
 
-/** Of an own property only: `constructor` and the like are no fields. */
+/** Reads own properties only, so that `constructor` and similar names are not treated as fields. */
 export function fieldOf(value: unknown, name: string): unknown {
-  if (!isFields(value)) return new Failure(`there is no ${name.slice(0, SHOWN)} in ${describeType(value)}`);
+  if (!isFields(value))
+    return new Failure(`there is no ${name.slice(0, MAX_QUOTED_LENGTH)} in ${describeType(value)}`);
   return valueOf(Object.hasOwn(value, name) ? value[name] : undefined, name);
 }
 
@@ -40,11 +40,11 @@ export function isList(value: unknown): value is readonly unknown[] {
 export const isNumber = (value: unknown): value is number | bigint =>
   typeof value === 'number' || typeof value === 'bigint';
 
-/** The type of a value, for messages. Never the value: it may be nobody's business. */
+/** Describes the type of a value for messages. It never includes the value, which may be confidential. */
 export function describeType(value: unknown): string {
   if (value === null) return 'null';
   if (isList(value)) return 'a list';
-  if (typeof value === 'string') return 'a text';
+  if (typeof value === 'string') return 'a string';
   if (typeof value === 'boolean') return 'a bool';
   return isNumber(value) ? 'a number' : 'a map';
 }
@@ -55,9 +55,10 @@ const CHARACTERS_PER_STEP = 64;
 export const stepsFor = (characters: number): number => Math.ceil(characters / CHARACTERS_PER_STEP);
 
 /**
- * Deep equality; numbers by value, whatever their type. Different types are different.
- * @param depth how deep `a` and `b` lie in what is compared. Costs extra, so that
- *   the budget ends before the stack does: an API server takes 10,000 levels.
+ * Tests deep equality. Numbers are compared by value, whatever their type. Other values of different types are
+ * unequal.
+ * @param depth the nesting depth of `a` and `b`. Depth costs extra, so that the budget runs out before the stack
+ *   does: an API server accepts 10,000 levels.
  */
 export function isEqual(a: unknown, b: unknown, meter: Meter, depth = 0): boolean {
   meter.spend(1 + depth);
@@ -80,7 +81,10 @@ export function isEqual(a: unknown, b: unknown, meter: Meter, depth = 0): boolea
   return a === b;
 }
 
-/** Negative, zero or positive as `a` is smaller than, equal to or larger than `b`; a Failure when they have no order. */
+/**
+ * Returns a negative, zero or positive number for `a` less than, equal to or greater than `b`, or a Failure if
+ * they cannot be ordered.
+ */
 export function compare(a: unknown, b: unknown, meter: Meter): number | Failure {
   if (typeof a === 'string' && typeof b === 'string') {
     meter.spend(2 * stepsFor(Math.min(a.length, b.length)));
@@ -90,13 +94,13 @@ export function compare(a: unknown, b: unknown, meter: Meter): number | Failure 
   return new Failure(`${describeType(a)} cannot be compared with ${describeType(b)}`);
 }
 
-/** The items that macros go over: of a list, or the keys of a map. Paid for here, all at once. */
+/** Returns what a macro iterates over: the items of a list or the keys of a map. All are charged up front. */
 export function itemsOf(value: unknown, meter: Meter): readonly unknown[] | Failure {
   if (isList(value)) {
     meter.spend(value.length);
     return value;
   }
-  if (!isFields(value)) return new Failure(`${describeType(value)} has no items`);
+  if (!isFields(value)) return new Failure(`${describeType(value)} is not a list or a map`);
   const keys = Object.keys(value);
   meter.spend(keys.length);
   return keys;

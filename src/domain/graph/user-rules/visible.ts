@@ -1,8 +1,7 @@
 /**
- * What rules may see of objects. The content of Secrets is not part of it:
- * whoever may write a scenario is not thereby allowed to read the Secrets of
- * the source, and a rule could spell them out, bit by bit, in the dependencies
- * and messages that it causes.
+ * Hides the contents of Secrets from user rules. Permission to write a scenario does not imply permission to read
+ * the source's Secrets, and a rule could leak them bit by bit through the dependencies and messages that it
+ * produces.
  */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { kindOf } from '../kinds.ts';
@@ -14,24 +13,24 @@ export interface Seen {
   readonly object: KubeObject;
 }
 
-/** Sorted, so that the first object of a finding is the same for the same objects. */
+/** The result is sorted, so that the first object in a finding is deterministic. */
 export function seenIn(objects: readonly KubeObject[]): readonly Seen[] {
   return objects
     .map((object) => ({ key: objectKey(object), object: visibleTo(object) }))
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
-/** kubectl keeps a copy of the whole object, data included, in it. */
+/** kubectl stores a copy of the whole object, including its data, in this annotation. */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
-/** The same for the same object, so that what was found out about it is found again. */
+/** Keeps the identity of each redacted Secret stable, so that cached evaluations of it are reused. */
 const secrets = new WeakMap<KubeObject, KubeObject>();
 
 export function visibleTo(object: KubeObject): KubeObject {
   if (kindOf(object) !== 'Secret') return object;
-  const known = secrets.get(object) ?? withoutContent(object);
-  secrets.set(object, known);
-  return known;
+  const redacted = secrets.get(object) ?? withoutContent(object);
+  secrets.set(object, redacted);
+  return redacted;
 }
 
 function withoutContent(object: KubeObject): KubeObject {

@@ -1,4 +1,4 @@
-/** What a row of the tables of rules is, and the objects that more than one table is about. */
+/** The test case type for the inference rule tables, and the objects that several tables share. */
 import type { KubeObject } from '../../../../src/api/object.ts';
 import { anObject, aWorkload } from '../../objects.ts';
 
@@ -6,19 +6,19 @@ import { anObject, aWorkload } from '../../objects.ts';
 export interface Row {
   readonly rule: string;
   readonly from: KubeObject;
-  /** Other objects there are; what is referred to need not be among them. */
-  readonly besides?: readonly KubeObject[];
+  /** Other objects that exist. They need not include the target. */
+  readonly otherObjects?: readonly KubeObject[];
   readonly to: string;
   readonly field: string;
   readonly optional?: boolean;
 }
 
-/** Part of a pod: these fields are of its second container, `CONTAINER`. */
+/** Returns a partial pod spec with these fields in its second container, at `CONTAINER`. */
 export const container = (fields: object) => ({
   containers: [{ name: 'sidecar' }, { name: 'main', ...fields }],
 });
 
-/** Part of a pod: these fields are of its second volume, `VOLUME`. */
+/** Returns a partial pod spec with these fields in its second volume, at `VOLUME`. */
 export const volume = (fields: object) => ({
   volumes: [
     { name: 'tmp', emptyDir: {} },
@@ -26,13 +26,13 @@ export const volume = (fields: object) => ({
   ],
 });
 
-/** The path of what `container` has. */
+/** The path of the fields passed to `container`. */
 export const CONTAINER = 'spec.template.spec.containers[1]';
 
-/** The path of what `volume` has. */
+/** The path of the fields passed to `volume`. */
 export const VOLUME = 'spec.template.spec.volumes[1]';
 
-/** A Deployment `shop/web` with this in its pods. */
+/** A Deployment `shop/web` with this pod spec. */
 export const web = (pod: Record<string, unknown>) => aWorkload('Deployment', 'shop/web', pod);
 
 /** A NetworkPolicy for these pods. */

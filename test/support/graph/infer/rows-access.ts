@@ -1,4 +1,4 @@
-/** Rows of who may do what: roles, bindings and accounts. */
+/** Test cases for the RBAC rules: roles, bindings and ServiceAccounts. */
 import { anObject } from '../../objects.ts';
 import { type Row, web } from './row.ts';
 
@@ -10,7 +10,6 @@ const accountToken = (account: string) =>
     metadata: { annotations: { 'kubernetes.io/service-account.name': account } },
   });
 
-/** What grants rights, and what needs them. */
 export const inAccess: readonly Row[] = [
   {
     rule: 'aggregated-role',
@@ -19,7 +18,7 @@ export const inAccess: readonly Row[] = [
         clusterRoleSelectors: [{ matchLabels: { x: 'y' } }, { matchLabels: { part: 'm' } }],
       },
     }),
-    besides: [
+    otherObjects: [
       anObject('ClusterRole', 'monitoring-pods', { metadata: { labels: { part: 'm' } } }),
       anObject('ClusterRole', 'other', { metadata: { labels: { part: 'o' } } }),
     ],
@@ -120,7 +119,7 @@ export const inAccess: readonly Row[] = [
   ].map((granting) => ({
     rule: 'granted-by',
     from: web({ serviceAccountName: 'web' }),
-    besides: [granting],
+    otherObjects: [granting],
     to: `${granting.kind}.rbac.authorization.k8s.io/${granting.kind === 'RoleBinding' ? 'shop/' : ''}${granting.metadata.name}`,
     field: 'spec.template.spec.serviceAccountName',
   })),

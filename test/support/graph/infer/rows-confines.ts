@@ -1,13 +1,12 @@
-/** Rows of what confines pods: policies, limits and quotas that are to be there before them. */
+/** Test cases for the NetworkPolicies, LimitRanges and ResourceQuotas that must exist before pods start. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { policy, type Row, web } from './row.ts';
 
-/** What a workload meets in its namespace. */
 export const inConfines: readonly Row[] = [
   {
     rule: 'network-policy',
     from: web({}),
-    besides: [
+    otherObjects: [
       policy('shop/deny', {}),
       policy('shop/web', { matchLabels: { app: 'web' } }),
       policy('shop/db', { matchLabels: { app: 'db' } }),
@@ -19,14 +18,16 @@ export const inConfines: readonly Row[] = [
   {
     rule: 'network-policy',
     from: web({}),
-    besides: [policy('shop/web', { matchExpressions: [{ key: 'app', operator: 'In', values: ['web'] }] })],
+    otherObjects: [
+      policy('shop/web', { matchExpressions: [{ key: 'app', operator: 'In', values: ['web'] }] }),
+    ],
     to: 'NetworkPolicy.networking.k8s.io/shop/web',
     field: 'spec.podSelector of NetworkPolicy.networking.k8s.io/shop/web',
   },
   {
     rule: 'limit-range',
     from: aWorkload('Job', 'shop/migrate'),
-    besides: [
+    otherObjects: [
       anObject('LimitRange', 'shop/l', { spec: { limits: [{ type: 'Container' }] } }),
       anObject('LimitRange', 'shop/volumes', { spec: { limits: [{ type: 'PersistentVolumeClaim' }] } }),
       anObject('LimitRange', 'other/l', { spec: { limits: [{ type: 'Container' }] } }),
@@ -37,7 +38,7 @@ export const inConfines: readonly Row[] = [
   {
     rule: 'resource-quota',
     from: web({}),
-    besides: [
+    otherObjects: [
       anObject('ResourceQuota', 'shop/q', { spec: { hard: { 'limits.cpu': '4', services: '9' } } }),
       anObject('ResourceQuota', 'shop/volumes', {
         spec: { hard: { 'requests.storage': '1Ti', 'count/secrets': '9' } },

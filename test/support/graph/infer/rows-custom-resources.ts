@@ -1,4 +1,4 @@
-/** Rows of what the pods of custom resources refer to. */
+/** Test cases for references in the pod templates of custom resources. */
 import { anObject } from '../../objects.ts';
 import { container, type Row, volume } from './row.ts';
 
@@ -25,7 +25,6 @@ const elastic = (spec: object) =>
     spec: { nodeSets: [{ name: 'all', podTemplate: { spec } }] },
   });
 
-/** What pod templates in custom resources name. */
 export const inCustomResources: readonly Row[] = [
   {
     rule: 'volume-secret',

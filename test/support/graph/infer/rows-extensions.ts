@@ -1,13 +1,13 @@
-/** Rows of what extends the API server: webhooks, aggregated APIs, converters and policies. */
+/** Test cases for API server extensions: webhooks, aggregated APIs, conversion webhooks and admission policies. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { type Row } from './row.ts';
 
 const guarded = { namespace: 'shop', name: 'guard' };
 /** The Service of all webhooks here. */
 export const guard = anObject('Service', 'shop/guard', { spec: { selector: { app: 'guard' } } });
-/** What answers for that Service. */
+/** The workload behind that Service. */
 export const backend = aWorkload('Deployment', 'shop/guard');
-/** A definition whose converter is that Service. */
+/** A CRD that uses that Service as its conversion webhook. */
 export const crd = anObject('CustomResourceDefinition', 'promotions.shop.example', {
   spec: {
     group: 'shop.example',
@@ -16,19 +16,18 @@ export const crd = anObject('CustomResourceDefinition', 'promotions.shop.example
   },
 });
 
-/** What must answer before others can be written. */
 export const inExtensions: readonly Row[] = [
   ...['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'].flatMap((kind) =>
     [
       ['Service/shop/guard', undefined] as const,
       ['Deployment.apps/shop/guard', [guard, backend]] as const,
-    ].map(([to, besides]) => ({
+    ].map(([to, otherObjects]) => ({
       rule: 'webhook-backend',
       from: anObject(kind, 'guard', {
         apiVersion: 'admissionregistration.k8s.io/v1',
         webhooks: [{ clientConfig: { url: 'https://x' } }, { clientConfig: { service: guarded } }],
       }),
-      besides: besides ?? [],
+      otherObjects: otherObjects ?? [],
       to,
       field: 'webhooks[1].clientConfig.service.name',
     })),
@@ -48,7 +47,7 @@ export const inExtensions: readonly Row[] = [
   {
     rule: 'conversion-webhook',
     from: anObject('Promotion', 'shop/spring', { apiVersion: 'shop.example/v1' }),
-    besides: [crd, guard, backend],
+    otherObjects: [crd, guard, backend],
     to: 'Deployment.apps/shop/guard',
     field:
       'spec.conversion.webhook.clientConfig.service.name of CustomResourceDefinition.apiextensions.k8s.io/promotions.shop.example',

@@ -1,10 +1,9 @@
-/** Rows of what Services, Ingresses and their classes refer to. */
+/** Test cases for references in Services, Ingresses and IngressClasses. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { outside, type Row } from './row.ts';
 
 const ingress = (spec: object) => anObject('Ingress', 'shop/front', { spec });
 
-/** What leads traffic, and to where. */
 export const inNetwork: readonly Row[] = [
   {
     rule: 'external-name',
@@ -22,7 +21,7 @@ export const inNetwork: readonly Row[] = [
   {
     rule: 'service-endpoints',
     from: outside({}),
-    besides: [
+    otherObjects: [
       anObject('EndpointSlice', 'shop/db-1', {
         metadata: { labels: { 'kubernetes.io/service-name': 'db' } },
       }),

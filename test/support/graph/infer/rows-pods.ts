@@ -1,8 +1,7 @@
-/** Rows of what pods refer to, whatever runs them. */
+/** Test cases for references in the pod spec of any workload. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { CONTAINER, container, type Row, VOLUME, volume, web } from './row.ts';
 
-/** What the spec of a pod names. */
 export const inPods: readonly Row[] = [
   {
     rule: 'env-config-map',

@@ -1,8 +1,7 @@
-/** Rows of what scales workloads and of what keeps enough of them. */
+/** Test cases for autoscalers and PodDisruptionBudgets. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { type Row, web } from './row.ts';
 
-/** What autoscalers and budgets are for. */
 export const inScaling: readonly Row[] = [
   {
     rule: 'scale-target',
@@ -17,7 +16,7 @@ export const inScaling: readonly Row[] = [
     from: anObject('PodDisruptionBudget', 'shop/web', {
       spec: { selector: { matchExpressions: [{ key: 'app', operator: 'In', values: ['web', 'x'] }] } },
     }),
-    besides: [web({}), aWorkload('Deployment', 'shop/other')],
+    otherObjects: [web({}), aWorkload('Deployment', 'shop/other')],
     to: 'Deployment.apps/shop/web',
     field: 'spec.selector',
     optional: true,

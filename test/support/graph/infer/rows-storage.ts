@@ -1,8 +1,7 @@
-/** Rows of what volumes, claims and their classes refer to. */
+/** Test cases for references in PVCs, PVC templates and StorageClasses. */
 import { anObject, aWorkload } from '../../objects.ts';
 import { type Row, VOLUME, volume, web } from './row.ts';
 
-/** What claims, templates of claims and classes name. */
 export const inStorage: readonly Row[] = [
   {
     rule: 'claim-attributes-class',

@@ -1,10 +1,9 @@
-/** Rows of what every object has: its namespace, its kind and its owners. */
+/** Test cases for the rules that apply even without inference: namespace, CRD and owners. */
 import { anObject, ownedBy } from '../../objects.ts';
 import { promotion, type Row, web } from './row.ts';
 
 const campaign = anObject('Campaign', 'summer', { apiVersion: 'shop.example/v1' });
 
-/** What holds without inference too. */
 export const inStructure: readonly Row[] = [
   {
     rule: 'namespace',
@@ -21,7 +20,7 @@ export const inStructure: readonly Row[] = [
   {
     rule: 'definition',
     from: promotion(),
-    besides: [
+    otherObjects: [
       anObject('CustomResourceDefinition', 'promos.shop.example', {
         spec: { group: 'shop.example', names: { kind: 'Promotion' } },
       }),
@@ -32,7 +31,7 @@ export const inStructure: readonly Row[] = [
   {
     rule: 'aggregated-api',
     from: promotion(),
-    besides: [
+    otherObjects: [
       anObject('APIService', 'v1.shop.example', {
         spec: { group: 'shop.example', version: 'v1', service: { namespace: 'shop', name: 'api' } },
       }),
@@ -46,12 +45,12 @@ export const inStructure: readonly Row[] = [
     to: 'Deployment.apps/shop/web',
     field: 'metadata.ownerReferences[0]',
   },
-  ...[[], [campaign]].map((besides) => ({
+  ...[[], [campaign]].map((otherObjects) => ({
     rule: 'owner',
     from: anObject('ConfigMap', 'shop/cfg', {
       metadata: { ownerReferences: [ownedBy(anObject('ConfigMap', 'shop/first')), ownedBy(campaign)] },
     }),
-    besides,
+    otherObjects,
     to: 'Campaign.shop.example/summer',
     field: 'metadata.ownerReferences[1]',
   })),

@@ -1,4 +1,4 @@
-/** The graph of a small shop, as a recovery point of it has it, for tests of what is shown. */
+/** The graph record of a small shop application, for rendering tests. */
 import type { Evidence, GraphRecord } from '../../../../src/domain/graph/render/record.ts';
 
 const evidence = (from: string, to: string, rule: string, field: string): Evidence => ({
