@@ -5,7 +5,7 @@ import type { Evidence } from './evidence.ts';
 const copied = { strategy: 'SnapshotHandle' as const, reason: 'read', instant: '2026-01-01T00:00:00Z' };
 const excluded = { strategy: 'Exclude' as const, reason: 'no snapshot' };
 
-test('each claim is told in plain words, those that need somebody first', () => {
+test('describes each PVC, listing those that need attention first', () => {
   const volumes = [
     { claim: 'db', ...copied },
     { claim: 'cache', ...excluded },
@@ -14,19 +14,19 @@ test('each claim is told in plain words, those that need somebody first', () => 
     { claim: 'shared', strategy: 'Shared' as const, reason: 'same storage' },
     { claim: 'late', ...excluded },
   ];
-  const seen = new Map<string, Evidence>([
+  const dataStates = new Map<string, Evidence>([
     ['db', { kind: 'proven' }],
     ['cache', { kind: 'empty', message: 'no snapshot' }],
     ['letters', { kind: 'pending', message: 'it waits for PersistentVolume letters' }],
     ['post', { kind: 'refuted', message: 'it was given trash' }],
     ['shared', { kind: 'kept', message: 'it has its own volume', isShared: true }],
   ]);
-  expect(claimStates({ volumes }, seen)).toEqual([
+  expect(claimStates({ volumes }, dataStates)).toEqual([
     { claim: 'post', state: 'Wrong', message: 'it was given trash' },
     { claim: 'letters', state: 'Waiting', message: 'it waits for PersistentVolume letters' },
-    { claim: 'cache', state: 'Empty', message: 'it is empty: no snapshot' },
-    { claim: 'late', state: 'Empty', message: 'it is made empty: no snapshot' },
-    { claim: 'db', state: 'HasData', message: 'it has its data as of 2026-01-01T00:00:00Z' },
+    { claim: 'cache', state: 'Empty', message: 'the PVC is empty: no snapshot' },
+    { claim: 'late', state: 'Empty', message: 'the PVC is created empty: no snapshot' },
+    { claim: 'db', state: 'HasData', message: 'restored with data as of 2026-01-01T00:00:00Z' },
     {
       claim: 'shared',
       state: 'HasData',

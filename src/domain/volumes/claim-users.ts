@@ -6,13 +6,13 @@ import { hasEnded } from '../feasibility/capacity-owner.ts';
 import { matches } from '../graph/labels.ts';
 import { claimNamesOf } from '../mover/scheduling.ts';
 
-/** @param pods of the PVC's namespace */
-export const usersOf = (claim: string, pods: readonly KubeObject[]): readonly KubeObject[] =>
+/** @param pods the Pods in the PVC's namespace */
+export const usersOf = (pvcName: string, pods: readonly KubeObject[]): readonly KubeObject[] =>
   pods.filter(
     (pod) =>
       textAt(pod, 'spec', 'nodeName') !== undefined &&
       !hasEnded(pod) &&
-      claimNamesOf(at(pod, 'spec')).includes(claim),
+      claimNamesOf(at(pod, 'spec')).includes(pvcName),
   );
 
 /** Whether a hook runs before the capture in every Pod that uses the PVC. A hook that may fail does not count. */

@@ -1,13 +1,13 @@
-/** What people must know of the data of claims before they rely on a recovery, in a few sentences. Pure. */
+/** Builds the report's warnings about PVC data, which an administrator must read before relying on a recovery. Pure. */
 import type { ClaimState } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import type { PointManifest } from '../protection/point.ts';
 import type { Evidence } from './evidence.ts';
 
-const NAMED = 20;
+const MAX_LISTED_PVCS = 20;
 
-/** Claims whose data exists in the source, and that came back without it. */
+/** Returns the PVCs that have data in the source region but were restored empty. */
 export function emptyClaims(
   { volumesWithoutData }: Pick<PointManifest, 'volumesWithoutData'>,
   states: readonly ClaimState[],
@@ -19,29 +19,29 @@ export function emptyClaims(
 export function claimWarnings(
   manifest: Pick<PointManifest, 'volumesWithoutData' | 'sourceRegion'>,
   states: readonly ClaimState[],
-  seen: ReadonlyMap<string, Evidence>,
+  dataStates: ReadonlyMap<string, Evidence>,
 ): readonly string[] {
   const { sourceRegion } = manifest;
   const empty = emptyClaims(manifest, states);
-  const shared = [...seen].flatMap(([claim, found]) =>
-    found.kind === 'kept' && found.isShared ? [claim] : [],
+  const shared = [...dataStates].flatMap(([claim, dataState]) =>
+    dataState.kind === 'kept' && dataState.isShared ? [claim] : [],
   );
-  const unseen = states.filter(
-    ({ claim, state }) => state !== 'Empty' && state !== 'HasData' && seen.has(claim),
+  const unverified = states.filter(
+    ({ claim, state }) => state !== 'Empty' && state !== 'HasData' && dataStates.has(claim),
   );
   return [
     ...(empty.length === 0
       ? []
       : [
-          `The data of ${counted(empty.length, 'volume claim')} was NOT restored; empty now: ${firstFew(empty, NAMED)}. Restore it by other means before relying on these workloads.`,
+          `The data of ${counted(empty.length, 'PVC')} was NOT restored. Now empty: ${firstFew(empty, MAX_LISTED_PVCS)}. Restore the data by other means before relying on these workloads.`,
         ]),
     ...(shared.length === 0
       ? []
       : [
-          `${counted(shared.length, 'volume claim')} on the same storage as in ${sourceRegion}: ${firstFew(shared, NAMED)}. Nothing keeps both regions from writing to it at once: see that ${sourceRegion} does not.`,
+          `${counted(shared.length, 'PVC')} restored on the same storage as in ${sourceRegion}: ${firstFew(shared, MAX_LISTED_PVCS)}. Nothing prevents both regions from writing to it at once. Make sure that ${sourceRegion} has stopped writing.`,
         ]),
-    ...unseen
-      .slice(0, NAMED)
-      .map(({ claim, message }) => `The data of ${claim} is not seen to be there: ${message}.`),
+    ...unverified
+      .slice(0, MAX_LISTED_PVCS)
+      .map(({ claim, message }) => `The data of ${claim} could not be verified: ${message}.`),
   ];
 }

@@ -1,14 +1,14 @@
 /**
- * Of which claims the newest point has the data. A point that leaves it out
- * would push those that have it out of retention, so none is made quietly. Pure.
+ * Finds the PVCs whose data is in the newest recovery point. A capture must not silently omit that data, because
+ * new recovery points without it would push the ones that have it out of retention. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { isCopied } from './shared.ts';
 
 /**
- * @param newest undefined when there is no point
- * @returns refKeys; none when it is of other regions, where the data is of no use
+ * @param newest undefined if there is no recovery point
+ * @returns refKeys; none if the recovery point belongs to another pair of regions, where its data is unusable
  */
 export function copiedBefore(
   newest: PointManifest | undefined,

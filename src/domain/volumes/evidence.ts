@@ -1,91 +1,93 @@
 /**
- * Whether a claim in the recovery region has the data of a recovery point. A
- * claim that is Bound proves nothing: it may have been there before, empty. Only
- * the whole chain does: the claim is made from our snapshot object, that is
- * bound to our content, that stands for the handle of the point, and it is ready.
+ * Decides whether a PVC in the recovery region has the data of a recovery point. A Bound PVC is not enough: it may
+ * have existed before, empty. The whole chain must hold: the PVC's data source is our VolumeSnapshot, which is ready
+ * and bound to our VolumeSnapshotContent, which refers to the snapshot handle in the recovery point.
  */
 import { at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { PointVolume } from '../protection/point.ts';
 
-/** On a claim once its data was proven: the handle it was made from. The objects that prove it are then removed. */
+/** Set on a verified PVC to the handle it was restored from. The snapshot objects are deleted afterwards. */
 export const DATA_ANNOTATION = 'antipode.dev/data-of';
-/** On a claim that a data mover was to fill and did not: why. */
+/** Set on a PVC that a data mover failed to fill. The value is the cause. */
 export const NOT_MOVED_ANNOTATION = 'antipode.dev/data-not-moved';
-/** In the selector of a claim that is to have a certain volume or none: the name of that in the source. */
+/** Selector label of a PVC that must get one specific volume or none. The value is that volume's name in the source. */
 export const WAITED_FOR_LABEL = 'antipode.dev/volume';
 
 export type Evidence =
   | { readonly kind: 'proven' }
-  /** It has its own volume, of which the point has no copy; `isShared`: the source has the same. */
+  /** The PVC has its own volume, which the recovery point has no copy of. `isShared`: the source uses it too. */
   | { readonly kind: 'kept'; readonly message: string; readonly isShared: boolean }
-  /** It has a new volume; `message` says why nothing was copied. */
+  /** The PVC has a new volume. `message` explains why no data was copied. */
   | { readonly kind: 'empty'; readonly message: string }
-  /** Not yet; `message` says what is waited for. */
+  /** The data is not restored yet. `message` describes what is pending. */
   | { readonly kind: 'pending'; readonly message: string }
-  /** Its class makes the volume once a pod uses the claim; everything is prepared for that. */
+  /** Everything is prepared, and the StorageClass provisions the volume once a Pod uses the PVC. */
   | { readonly kind: 'waits-for-pod'; readonly message: string }
-  /** Waiting will not help. */
+  /** The PVC has the wrong data or none, and waiting will not help. */
   | { readonly kind: 'refuted'; readonly message: string };
 
 export interface Chain {
-  /** As it is in the recovery region. */
+  /** The PVC in the recovery region. */
   readonly claim: KubeObject;
-  /** The VolumeSnapshot it is to be made from; undefined when there is none. */
+  /** The VolumeSnapshot to restore it from; undefined if that does not exist. */
   readonly snapshot: KubeObject | undefined;
   /** Its VolumeSnapshotContent. */
   readonly content: KubeObject | undefined;
-  /** Whether its class waits for the first consumer. */
+  /** Whether its StorageClass has `volumeBindingMode: WaitForFirstConsumer`. */
   readonly waitsForConsumer: boolean;
-  /** The last thing that the cluster said about the claim. */
+  /** The message of the latest Warning Event about the PVC. */
   readonly said: string | undefined;
 }
 
 export interface Expected {
-  /** Name of the VolumeSnapshot, in the claim's namespace. */
+  /** Name of the VolumeSnapshot, in the PVC's namespace. */
   readonly snapshot: string;
   /** Name of its VolumeSnapshotContent. */
   readonly content: string;
   readonly handle: string;
-  /** What {@link DATA_ANNOTATION} says once it is proven. */
+  /** The value of {@link DATA_ANNOTATION} once the data is verified. */
   readonly note: string;
 }
 
 export function classifyEvidence(chain: Chain, expected: Expected): Evidence {
-  const { claim } = chain;
-  const noted = claim.metadata.annotations?.[DATA_ANNOTATION];
-  const isBound = textAt(claim, 'status', 'phase') === 'Bound';
-  if (noted === expected.note && isBound) return { kind: 'proven' };
-  if (textAt(claim, 'status', 'phase') === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
-  if (!isMadeFrom(claim, expected.snapshot))
+  const { claim: pvc } = chain;
+  const annotated = pvc.metadata.annotations?.[DATA_ANNOTATION];
+  const isBound = textAt(pvc, 'status', 'phase') === 'Bound';
+  if (annotated === expected.note && isBound) return { kind: 'proven' };
+  if (textAt(pvc, 'status', 'phase') === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
+  if (!hasDataSource(pvc, expected.snapshot))
     return {
       kind: 'refuted',
       message:
-        'the claim was there before, and was not made from the snapshot of this recovery point: its data is not that of the point. Delete it, with what uses it, and start again',
+        "the PVC already existed and was not restored from this recovery point's snapshot, so it has different data. Delete the PVC and the workloads that use it, then start again",
     };
   const problem = chainProblem(chain, expected);
   if (problem !== undefined) return problem;
   if (isBound) return { kind: 'proven' };
-  return unbound(chain);
+  return unboundState(chain);
 }
 
-/** Of its two fields the API server keeps one equal to the other. */
-function isMadeFrom(claim: KubeObject, snapshot: string): boolean {
-  const source = fieldsAt(claim, 'spec', 'dataSource') ?? fieldsAt(claim, 'spec', 'dataSourceRef');
+/** The API server keeps `dataSource` and `dataSourceRef` equal, so either will do. */
+function hasDataSource(pvc: KubeObject, snapshot: string): boolean {
+  const source = fieldsAt(pvc, 'spec', 'dataSource') ?? fieldsAt(pvc, 'spec', 'dataSourceRef');
   return at(source, 'kind') === 'VolumeSnapshot' && at(source, 'name') === snapshot;
 }
 
-function chainProblem({ snapshot, content, said }: Chain, expected: Expected): Evidence | undefined {
+function chainProblem(
+  { snapshot, content, said: lastWarning }: Chain,
+  expected: Expected,
+): Evidence | undefined {
   if (snapshot === undefined)
     return {
       kind: 'refuted',
-      message: `VolumeSnapshot ${expected.snapshot}, from which it is made, was deleted`,
+      message: `its data source, VolumeSnapshot ${expected.snapshot}, was deleted`,
     };
   const bound = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
   if (bound !== undefined && bound !== expected.content)
     return {
       kind: 'refuted',
-      message: `VolumeSnapshot ${expected.snapshot} stands for ${bound} instead of ${expected.content}`,
+      message: `VolumeSnapshot ${expected.snapshot} is bound to ${bound} instead of ${expected.content}`,
     };
   const handle =
     textAt(content, 'spec', 'source', 'snapshotHandle') ?? textAt(content, 'status', 'snapshotHandle');
@@ -94,18 +96,21 @@ function chainProblem({ snapshot, content, said }: Chain, expected: Expected): E
   const error =
     textAt(content, 'status', 'error', 'message') ?? textAt(snapshot, 'status', 'error', 'message');
   if (at(snapshot, 'status', 'readyToUse') === true && bound !== undefined) return undefined;
-  const why = error ?? said;
+  const why = error ?? lastWarning;
   return { kind: 'pending', message: `its snapshot is not ready${why === undefined ? '' : `: ${why}`}` };
 }
 
-function unbound({ claim, waitsForConsumer, said }: Chain): Evidence {
-  const chosen = claim.metadata.annotations?.['volume.kubernetes.io/selected-node'];
-  if (waitsForConsumer && chosen === undefined)
-    return { kind: 'waits-for-pod', message: 'its volume is made from the snapshot once a pod uses it' };
-  const why = said === undefined ? '' : `: ${said}`;
-  return { kind: 'pending', message: `waiting for its volume to be made from the snapshot${why}` };
+function unboundState({ claim: pvc, waitsForConsumer, said: lastWarning }: Chain): Evidence {
+  const selectedNode = pvc.metadata.annotations?.['volume.kubernetes.io/selected-node'];
+  if (waitsForConsumer && selectedNode === undefined)
+    return {
+      kind: 'waits-for-pod',
+      message: 'its volume will be provisioned from the snapshot once a Pod uses the PVC',
+    };
+  const why = lastWarning === undefined ? '' : `: ${lastWarning}`;
+  return { kind: 'pending', message: `waiting for its volume to be provisioned from the snapshot${why}` };
 }
 
-/** How the snapshot of a volume is noted on its claim. */
+/** Returns the value of {@link DATA_ANNOTATION} for a PVC that was restored from this snapshot. */
 export const noteOf = ({ driver, handle }: NonNullable<PointVolume['snapshot']>): string =>
   `${driver}/${handle}`;

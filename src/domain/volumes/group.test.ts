@@ -2,24 +2,24 @@ import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { groupLabels } from './group.ts';
 
-const claim = (name: string, labels: Readonly<Record<string, string>>) =>
+const pvc = (name: string, labels: Readonly<Record<string, string>>) =>
   anObject('PersistentVolumeClaim', `shop/${name}`, { metadata: { labels } });
 
-test('labels that all members have, and no other claim has as a whole, choose the group', () => {
-  const members = [claim('log', { app: 'db', part: 'log' }), claim('table', { app: 'db', part: 'table' })];
+test('selects the group by labels that all members share and no other PVC matches', () => {
+  const members = [pvc('log', { app: 'db', part: 'log' }), pvc('table', { app: 'db', part: 'table' })];
 
-  expect(groupLabels(members, [claim('cache', { app: 'web' })])).toEqual({ app: 'db' });
+  expect(groupLabels(members, [pvc('cache', { app: 'web' })])).toEqual({ app: 'db' });
 });
 
-test('another claim with the same labels would be cut along, so there is no group', () => {
-  const members = [claim('log', { app: 'db' }), claim('table', { app: 'db' })];
+test('forms no group if the labels would also select another PVC', () => {
+  const members = [pvc('log', { app: 'db' }), pvc('table', { app: 'db' })];
 
-  expect(groupLabels(members, [claim('old', { app: 'db', state: 'unused' })])).toBeUndefined();
+  expect(groupLabels(members, [pvc('old', { app: 'db', state: 'unused' })])).toBeUndefined();
 });
 
-test('claims without a label in common, and a single claim, are no group', () => {
-  expect(groupLabels([claim('log', { a: '1' }), claim('table', { a: '2' })], [])).toBeUndefined();
-  expect(groupLabels([claim('log', {}), claim('table', {})], [])).toBeUndefined();
-  expect(groupLabels([claim('log', { app: 'db' })], [])).toBeUndefined();
+test('forms no group for PVCs without a common label, or for a single PVC', () => {
+  expect(groupLabels([pvc('log', { a: '1' }), pvc('table', { a: '2' })], [])).toBeUndefined();
+  expect(groupLabels([pvc('log', {}), pvc('table', {})], [])).toBeUndefined();
+  expect(groupLabels([pvc('log', { app: 'db' })], [])).toBeUndefined();
   expect(groupLabels([], [])).toBeUndefined();
 });

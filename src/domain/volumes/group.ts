@@ -1,16 +1,15 @@
 /**
- * Whether claims can be cut as one group. The group API chooses claims by their
- * labels, and a user's claims are not labelled for it: a group is possible only
- * when labels that are there already choose exactly these.
+ * Decides whether PVCs can be snapshotted as one group. A VolumeGroupSnapshot selects PVCs by label, and Antipode
+ * does not label the user's PVCs, so a group is possible only if existing labels select exactly these PVCs.
  */
 import type { KubeObject } from '../../api/object.ts';
 
 export type Labels = Readonly<Record<string, string>>;
 
 /**
- * Labels that all of `members` have and no other claim of the namespace has as
- * a whole; undefined when there are none, or a single claim needs no group.
- * @param others all other claims of the namespace
+ * Returns the labels that all `members` share, if they select no other PVC. Returns undefined otherwise, and for a
+ * single PVC, which needs no group.
+ * @param others all other PVCs in the namespace
  */
 export function groupLabels(
   members: readonly KubeObject[],

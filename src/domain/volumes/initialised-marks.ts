@@ -1,18 +1,21 @@
 /**
- * What operators write on a claim to remember that its volume is initialised. On a
- * claim that comes back empty it is not true: the operator would start its database
- * on nothing, or never fill the volume again. Without the mark it begins anew. Pure.
+ * Removes the annotations with which operators record that a PVC's volume is initialised. They are false on a PVC
+ * that is restored empty: the operator would start its database without data, or never populate the volume.
+ * Without the annotation, it initialises the volume again. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 
-interface Mark {
+interface InitAnnotation {
   readonly annotation: string;
-  /** The value that says so. Default: any. */
+  /** The value that means "initialised". Default: any. */
   readonly value?: string;
 }
 
-/** The first two: CloudNativePG and what EDB makes of it; no mark counts as "initializing". The others: KubeVirt's importer. */
-const MARKS: readonly Mark[] = [
+/**
+ * The first two belong to CloudNativePG and its EDB derivative, which read a missing annotation as "initializing".
+ * The others belong to KubeVirt's importer.
+ */
+const INIT_ANNOTATIONS: readonly InitAnnotation[] = [
   { annotation: 'cnpg.io/pvcStatus', value: 'ready' },
   { annotation: 'k8s.enterprisedb.io/pvcStatus', value: 'ready' },
   { annotation: 'cdi.kubevirt.io/storage.populatedFor' },
@@ -22,29 +25,31 @@ const MARKS: readonly Mark[] = [
 
 export interface Unmarked {
   readonly claim: KubeObject;
-  /** As `name: value`. */
+  /** The removed annotations, each as `name: value`. */
   readonly removed: readonly string[];
 }
 
 /**
- * @param claim that is empty, or is going to be
- * @param existing the claim where it is there already: its operator has initialised it since, or not, and says so
+ * @param claim a PVC that is empty or will be created empty
+ * @param existing the PVC, if it already exists. Its annotations show whether the operator has initialised it since.
  */
 export function withoutMarks(claim: KubeObject, existing?: KubeObject): Unmarked {
   const { annotations = {}, ...metadata } = claim.metadata;
-  const untrue = MARKS.filter(({ annotation, value }) => {
-    const found = annotations[annotation];
-    return found !== undefined && (value ?? found) === found;
+  const stale = INIT_ANNOTATIONS.filter(({ annotation, value }) => {
+    const actual = annotations[annotation];
+    return actual !== undefined && (value ?? actual) === actual;
   }).map(({ annotation }) => annotation);
-  if (untrue.length === 0) return { claim, removed: [] };
-  const said = existing?.metadata.annotations ?? {};
+  if (stale.length === 0) return { claim, removed: [] };
+  const current = existing?.metadata.annotations ?? {};
   const kept = Object.entries(annotations).flatMap(([name, value]) => {
-    const now = untrue.includes(name) ? said[name] : value;
-    return now === undefined ? [] : [[name, now] as const];
+    const keptValue = stale.includes(name) ? current[name] : value;
+    return keptValue === undefined ? [] : [[name, keptValue] as const];
   });
-  const left = kept.length === 0 ? {} : { annotations: Object.fromEntries(kept) };
+  const remaining = kept.length === 0 ? {} : { annotations: Object.fromEntries(kept) };
   return {
-    claim: { ...claim, metadata: { ...metadata, ...left } },
-    removed: untrue.filter((name) => said[name] === undefined).map((name) => `${name}: ${annotations[name]}`),
+    claim: { ...claim, metadata: { ...metadata, ...remaining } },
+    removed: stale
+      .filter((name) => current[name] === undefined)
+      .map((name) => `${name}: ${annotations[name]}`),
   };
 }

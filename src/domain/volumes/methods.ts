@@ -1,4 +1,4 @@
-/** The properties by which shared code tells replication methods apart, so that it never tests their names. Pure. */
+/** Properties of the replication methods. Shared code tests these instead of method names. Pure. */
 import type { MethodName } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume } from '../protection/point.ts';
 

@@ -1,37 +1,41 @@
-/** What is said of a claim that waits because the region does not have its volume. Pure. */
+/** Builds the message for a PVC that stays Pending because the region does not have its volume. Pure. */
 import type { SourceVolume } from '../protection/point.ts';
 import { storageOf } from './storage.ts';
 
 export interface MissingVolume {
   readonly had: SourceVolume | undefined;
-  /** What the claim called it in the source, where more is not known. */
+  /** The PVC's `volumeName` in the source region, used if nothing else is known. */
   readonly name: string | undefined;
-  /** What is wrong with the volume that the region has; undefined when it has none. */
+  /** Why the region's matching volume is unusable; undefined if the region has none. */
   readonly why: string | undefined;
 }
 
-/** @param region that lacks the volume */
+/** @param region the region that is missing the volume */
 export function describeMissing(
-  { had, name, why }: MissingVolume,
+  { had: sourceVolume, name, why }: MissingVolume,
   source: string,
   region: string,
 ): { readonly cause: string; readonly remedy: string } {
-  const storage = storageOf(had?.spec);
-  const place = storage?.places.at(1) ?? storage?.places.at(0);
-  const reserve = `reserve a PersistentVolume of ${region} for it by spec.claimRef`;
+  const storage = storageOf(sourceVolume?.spec);
+  const location = storage?.places.at(1) ?? storage?.places.at(0);
+  const reserve = `reserve a PersistentVolume in ${region} for the PVC with spec.claimRef`;
   const isReachable = storage?.isServed === true && why === undefined;
   return {
-    cause: `it waits for ${volumeWords(had, name, source)}: ${why ?? `${region} has none on the same storage, and it is given no other`}`,
+    cause: `the PVC is waiting for ${describeVolume(sourceVolume, name, source)}: ${why ?? `${region} has no volume on the same storage, and no other volume is substituted`}`,
     remedy: isReachable
-      ? `name ${place} in spec.replication.volumes.sharedStorage if ${region} reaches it too, or ${reserve}`
+      ? `add ${location} to spec.replication.volumes.sharedStorage if ${region} can reach it too, or ${reserve}`
       : reserve,
   };
 }
 
-function volumeWords(had: SourceVolume | undefined, name: string | undefined, source: string): string {
-  if (had !== undefined)
-    return `PersistentVolume ${had.name} of ${source} (${storageOf(had.spec)?.words ?? 'of an unknown kind'})`;
+function describeVolume(
+  sourceVolume: SourceVolume | undefined,
+  name: string | undefined,
+  source: string,
+): string {
+  if (sourceVolume !== undefined)
+    return `PersistentVolume ${sourceVolume.name} from ${source} (${storageOf(sourceVolume.spec)?.words ?? 'unknown type'})`;
   return name === undefined
-    ? `a PersistentVolume, as it did in ${source}`
-    : `PersistentVolume ${name} of ${source}`;
+    ? `a PersistentVolume, as it was in ${source}`
+    : `PersistentVolume ${name} from ${source}`;
 }

@@ -1,40 +1,40 @@
-/** Whether Velero's data mover has filled a PVC, judged by the annotations that were set when its Restore ended. Pure. */
+/** Decides whether Velero's data mover has filled a PVC, from the annotations set when its Restore ended. Pure. */
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { DATA_ANNOTATION, type Evidence, NOT_MOVED_ANNOTATION } from './evidence.ts';
 
-/** By it a claim asks for the one volume that a data mover makes for it, and for no other. */
+/** With this selector label, a PVC binds only to the volume that the data mover creates for it. */
 const VOLUME_LABEL = 'velero.io/dynamic-pv-restore';
 const REMEDY = 'Delete the PVC and the Pods that use it, so that it is recreated';
 
-/** What {@link DATA_ANNOTATION} says of a claim with the data of a point. */
+/** Returns the value of {@link DATA_ANNOTATION} for a PVC that has the data of this recovery point. */
 export const movedNote = (point: string): string => `velero/${point}`;
 
 /** Whether a data mover is to fill a PVC, and its result is not recorded yet. */
-export const isOpen = (claim: KubeObject): boolean =>
-  fieldsAt(claim, 'spec', 'selector', 'matchLabels')?.[VOLUME_LABEL] !== undefined &&
-  claim.metadata.annotations?.[DATA_ANNOTATION] === undefined &&
-  notFilled(claim) === undefined;
+export const isOpen = (pvc: KubeObject): boolean =>
+  fieldsAt(pvc, 'spec', 'selector', 'matchLabels')?.[VOLUME_LABEL] !== undefined &&
+  pvc.metadata.annotations?.[DATA_ANNOTATION] === undefined &&
+  notFilled(pvc) === undefined;
 
-/** Why a claim has no data, with the remedy; undefined when nothing is known against it. */
+/** Returns why a PVC has no data, and the fix; undefined if no failure is recorded. */
 export function notFilled({ metadata }: KubeObject): string | undefined {
   const why = metadata.annotations?.[NOT_MOVED_ANNOTATION];
-  return why === undefined ? undefined : `its data was not brought back: ${why}. ${REMEDY}`;
+  return why === undefined ? undefined : `its data was not restored: ${why}. ${REMEDY}`;
 }
 
-/** @param claim as it is in the recovery region; undefined when it is not there */
-export function classifyMoved(claim: KubeObject | undefined, point: string): Evidence {
-  if (claim === undefined)
-    return { kind: 'pending', message: 'was applied and is gone: something deletes it' };
-  const against = notFilled(claim);
-  if (against !== undefined) return { kind: 'refuted', message: against };
-  const phase = textAt(claim, 'status', 'phase');
+/** @param pvc the PVC in the recovery region; undefined if it does not exist */
+export function classifyMoved(pvc: KubeObject | undefined, point: string): Evidence {
+  if (pvc === undefined)
+    return { kind: 'pending', message: 'the PVC was applied but no longer exists: something is deleting it' };
+  const failure = notFilled(pvc);
+  if (failure !== undefined) return { kind: 'refuted', message: failure };
+  const phase = textAt(pvc, 'status', 'phase');
   if (phase === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };
-  if (isOpen(claim)) return { kind: 'pending', message: 'waiting for its volume to be filled' };
-  if (claim.metadata.annotations?.[DATA_ANNOTATION] !== movedNote(point))
+  if (isOpen(pvc)) return { kind: 'pending', message: 'waiting for its volume to be filled' };
+  if (pvc.metadata.annotations?.[DATA_ANNOTATION] !== movedNote(point))
     return {
       kind: 'refuted',
-      message: `it was there before, and its data is not that of the point. ${REMEDY}`,
+      message: `the PVC already existed and does not have the recovery point's data. ${REMEDY}`,
     };
   return phase === 'Bound' ? { kind: 'proven' } : { kind: 'pending', message: 'waiting for its volume' };
 }

@@ -24,12 +24,12 @@ const aPod = (name: string, { claim = 'data', pod = {}, container = {}, annotati
 
 test.each([
   [
-    'the Pod says it',
+    'the Pod sets the user',
     [aPod('db-0', { pod: { runAsUser: 999, fsGroup: 999 } })],
     { runAsUser: 999, fsGroup: 999 },
   ],
   [
-    'its container says it',
+    'the container sets the user',
     [
       aPod('db-0', {
         pod: { runAsUser: 1, runAsNonRoot: true },
@@ -38,19 +38,19 @@ test.each([
     ],
     { runAsUser: 26 },
   ],
-  ['only another Pod uses the claim', [aPod('web', { claim: 'cache', pod: { runAsUser: 1 } })], undefined],
-  ['its image says it', [aPod('db-0', {})], undefined],
+  ['the only Pod uses another PVC', [aPod('web', { claim: 'cache', pod: { runAsUser: 1 } })], undefined],
+  ['only the image sets the user', [aPod('db-0', {})], undefined],
   [
-    'OpenShift gives it',
+    'OpenShift assigns the user',
     [aPod('db-0', { pod: { runAsUser: 1000680000 }, annotations: { 'openshift.io/scc': 'restricted-v2' } })],
     undefined,
   ],
   [
-    'a Pod of no user uses it too',
+    'a Pod without a security context also uses the PVC',
     [aPod('backup', {}), aPod('db-0', { pod: { fsGroup: 70 } })],
     { fsGroup: 70 },
   ],
-])('movers run as the application where %s', (_where, pods, context) => {
+])('chooses the mover user when %s', (_where, pods, context) => {
   expect(userOf('data', pods)).toEqual(context);
 });
 

@@ -1,19 +1,18 @@
 /**
- * As whom the movers of VolSync read and write the files of a claim. Without a
- * privilege they see only what their user may, which for the folder of a database
- * is nothing: so they run as the application does.
+ * Chooses the user that VolSync's movers run as. An unprivileged mover can read only the files that its user can,
+ * which for a database directory is usually none, so movers run as the application's user.
  */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
-/** On a namespace whose movers are root. */
+/** Annotation on a namespace whose movers run as root. */
 export const PRIVILEGED_MOVERS = 'volsync.backube/privileged-movers';
 
 export const hasPrivilegedMovers = (namespace: KubeObject | undefined): boolean =>
   namespace?.metadata.annotations?.[PRIVILEGED_MOVERS]?.toLowerCase() === 'true';
 
-/** Fields of a Pod's security context that say which files it may use. */
-const OF_FILES = [
+/** The fields of a Pod's security context that determine file access. */
+const FILE_ACCESS_FIELDS = [
   'runAsUser',
   'runAsGroup',
   'fsGroup',
@@ -23,36 +22,36 @@ const OF_FILES = [
 ];
 
 /**
- * The security context of the Pods that use a claim.
- * @param claim its name
- * @param pods of its namespace
- * @returns undefined when none tells: the user may be the one of their image
+ * Returns the security context of the Pods that use a PVC.
+ * @param pvcName the name of the PVC
+ * @param pods the Pods in its namespace
+ * @returns undefined if no Pod specifies one; the user may then come from the image
  */
-export function userOf(claim: string, pods: readonly KubeObject[]): Fields | undefined {
-  const using = pods
-    .filter((pod) => volumesOf(claim, pod).length > 0)
+export function userOf(pvcName: string, pods: readonly KubeObject[]): Fields | undefined {
+  const consumers = pods
+    .filter((pod) => volumesOf(pvcName, pod).length > 0)
     .toSorted((a, b) => (a.metadata.name < b.metadata.name ? -1 : 1));
-  for (const pod of using) {
-    // OpenShift gives each namespace users of its own, to movers as to Pods, and refuses others.
+  for (const pod of consumers) {
+    // OpenShift assigns each namespace a UID range, for movers and other Pods alike, and rejects other UIDs.
     if (pod.metadata.annotations?.['openshift.io/scc'] !== undefined) return undefined;
-    const context = contextOf(claim, pod);
+    const context = contextOf(pvcName, pod);
     if (context['runAsUser'] !== undefined || context['fsGroup'] !== undefined) return context;
   }
   return undefined;
 }
 
-/** Names of a Pod's volumes that are the claim. */
-const volumesOf = (claim: string, pod: KubeObject): readonly (string | undefined)[] =>
+/** Returns the names of the Pod's volumes that refer to the PVC. */
+const volumesOf = (pvcName: string, pod: KubeObject): readonly (string | undefined)[] =>
   arrayAt(pod, 'spec', 'volumes')
-    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === claim)
+    .filter((volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === pvcName)
     .map((volume) => textAt(volume, 'name'));
 
-/** What the container that mounts the claim says stands before what its Pod says. */
-function contextOf(claim: string, pod: KubeObject): Fields {
-  const volumes = volumesOf(claim, pod);
-  const container = arrayAt(pod, 'spec', 'containers').find((one) =>
-    arrayAt(one, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
+/** The security context of the container that mounts the PVC overrides the Pod's. */
+function contextOf(pvcName: string, pod: KubeObject): Fields {
+  const volumes = volumesOf(pvcName, pod);
+  const container = arrayAt(pod, 'spec', 'containers').find((candidate) =>
+    arrayAt(candidate, 'volumeMounts').some((mount) => volumes.includes(textAt(mount, 'name'))),
   );
-  const said = { ...fieldsAt(pod, 'spec', 'securityContext'), ...fieldsAt(container, 'securityContext') };
-  return Object.fromEntries(Object.entries(said).filter(([field]) => OF_FILES.includes(field)));
+  const merged = { ...fieldsAt(pod, 'spec', 'securityContext'), ...fieldsAt(container, 'securityContext') };
+  return Object.fromEntries(Object.entries(merged).filter(([field]) => FILE_ACCESS_FIELDS.includes(field)));
 }

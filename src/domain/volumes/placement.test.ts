@@ -11,7 +11,7 @@ const disk = {
   spec: { csi: { driver: 'ebs', volumeHandle: 'vol-1' } },
 };
 
-const aClaim = (spec: object = {}) =>
+const aPvc = (spec: object = {}) =>
   anObject('PersistentVolumeClaim', 'archive/letters', {
     metadata: { uid: 'now' },
     spec: {
@@ -31,7 +31,7 @@ const claimedBy = (name: string, uid?: string) => ({ claimRef: { namespace: 'arc
 
 const place = (facts: Partial<PlacementFacts>) =>
   placementOf({
-    claim: aClaim(),
+    claim: aPvc(),
     had,
     isCopied: false,
     isShared: false,
@@ -41,42 +41,42 @@ const place = (facts: Partial<PlacementFacts>) =>
     ...facts,
   });
 
-describe('a claim that was on a file server', () => {
-  test('gets the volume of the same storage, whatever that is called', () => {
+describe('a PVC that was on a file server', () => {
+  test('gets the volume on the same storage, regardless of its name', () => {
     const volumes = [aVolume('letters', trash), aVolume('post', letters)];
     expect(place({ volumes })).toMatchObject({ kind: 'own', volume: { metadata: { name: 'post' } } });
   });
 
-  test('waits where the volume of its name is another, and others are free', () => {
+  test('waits if the available volume with that name is on other storage', () => {
     expect(place({ volumes: [aVolume('letters', trash)] })).toEqual({ kind: 'waits', why: undefined });
   });
 
-  test('waits rather than be given a new volume by its class', () => {
+  test('waits instead of getting a new volume from its StorageClass', () => {
     const classes = [aClass('share', 'nfs.example')];
     expect(place({ classes })).toEqual({ kind: 'waits', why: undefined });
     expect(place({ classes, isGivenUp: true })).toEqual({ kind: 'new' });
   });
 
-  test('has its volume restored where the region reaches the server', () => {
+  test('has its volume recreated if the region can reach the server', () => {
     expect(place({ isShared: true })).toEqual({ kind: 'restored' });
   });
 
   test.each([
-    ['another claim has it', claimedBy('copy', 'x'), /belongs to the claim archive\/copy/],
-    ['it belongs to an earlier claim of the name', claimedBy('letters', 'old'), /spec\.claimRef\.uid/],
-    ['it is of another class', { storageClassName: 'nfs' }, /class "nfs".*"share"/],
-  ])('is told what is wrong with its volume there: %s', (_, spec, why) => {
+    ['another PVC has it', claimedBy('copy', 'x'), /belongs to PVC archive\/copy/],
+    ['it belongs to an earlier PVC with the same name', claimedBy('letters', 'old'), /spec\.claimRef\.uid/],
+    ['it has another class', { storageClassName: 'nfs' }, /StorageClass "nfs".*"share"/],
+  ])('reports why its volume is unusable: %s', (_, spec, why) => {
     const volumes = [aVolume('post', { ...letters, ...spec })];
     expect(place({ volumes, isShared: true })).toEqual({ kind: 'waits', why: expect.stringMatching(why) });
   });
 });
 
-test('a volume that somebody has reserved for a claim is its own', () => {
+test('a PVC gets the volume that is reserved for it', () => {
   const volumes = [aVolume('replica', { ...trash, ...claimedBy('letters') })];
   expect(place({ volumes })).toMatchObject({ kind: 'own', volume: { metadata: { name: 'replica' } } });
 });
 
-describe('a claim whose volume was made for it', () => {
+describe('a dynamically provisioned PVC', () => {
   const classes = [aClass('share', 'ebs'), aClass('local', 'kubernetes.io/no-provisioner')];
 
   test('gets a new one', () => {
@@ -88,21 +88,21 @@ describe('a claim whose volume was made for it', () => {
     ['is free and large enough', {}, {}, true],
     ['is reserved for it, though its data is copied', claimedBy('letters'), {}, true],
     ['is too small', { capacity: { storage: '1Gi' } }, {}, false],
-    ['is of another class', { storageClassName: 'other' }, {}, false],
-    ['is for blocks', { volumeMode: 'Block' }, {}, false],
-    ['one node may mount', { accessModes: ['ReadWriteOnce'] }, {}, false],
+    ['has another class', { storageClassName: 'other' }, {}, false],
+    ['is a block volume', { volumeMode: 'Block' }, {}, false],
+    ['is ReadWriteOnce', { accessModes: ['ReadWriteOnce'] }, {}, false],
     ['was released', { claimRef: { namespace: 'other', name: 'x', uid: 'y' } }, { phase: 'Released' }, false],
-  ])('is not made where it would be given one that %s', (_, spec, status, isGiven) => {
+  ])('detects whether it would be bound to an existing volume that %s', (_, spec, status, wouldBind) => {
     const volumes = [aVolume('old', { ...trash, ...spec }, { phase: 'Available', ...status })];
-    const expected = isGiven ? { kind: 'given-another', volume: 'old' } : { kind: 'new' };
+    const expected = wouldBind ? { kind: 'given-another', volume: 'old' } : { kind: 'new' };
     expect(place({ had: disk, classes, volumes, isCopied: true })).toEqual(expected);
   });
 
   test.each([
-    ['asks for no class', { storageClassName: '' }],
-    ['asks for a class that makes none', { storageClassName: 'local' }],
-    ['chooses by labels, for which none are made', { selector: { matchLabels: { disk: 'fast' } } }],
+    ['requests no class', { storageClassName: '' }],
+    ['requests a class without a provisioner', { storageClassName: 'local' }],
+    ['has a selector, which prevents provisioning', { selector: { matchLabels: { disk: 'fast' } } }],
   ])('waits when it %s', (_, spec) => {
-    expect(place({ had: disk, classes, claim: aClaim(spec) })).toEqual({ kind: 'waits', why: undefined });
+    expect(place({ had: disk, classes, claim: aPvc(spec) })).toEqual({ kind: 'waits', why: undefined });
   });
 });

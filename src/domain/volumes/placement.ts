@@ -1,8 +1,7 @@
 /**
- * Which volume a restored claim gets. Kubernetes gives a claim that names none any
- * free one that is large enough, with whatever is in it, before it has a new one
- * made. So a claim names its own volume where the region has it; otherwise it gets a
- * new one, or waits, and never another that is there. Pure.
+ * Decides which volume a restored PVC gets. Kubernetes binds a PVC without `volumeName` to any available volume that
+ * is large enough, whatever data it holds, before it provisions a new one. A restored PVC therefore names its own
+ * volume if the region has it. Otherwise it gets a new volume or waits; it never gets an unrelated one. Pure.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -14,15 +13,15 @@ import { standardClass } from './sample-place.ts';
 import { storageOf } from './storage.ts';
 
 export interface PlacementFacts {
-  /** As it is to be in the region, without the volume that it had. */
+  /** The PVC to create in the region, without its previous `volumeName`. */
   readonly claim: KubeObject;
-  /** What it had in the source; undefined when nothing, or when that is not known. */
+  /** Its volume in the source region; undefined if it had none or the volume is unknown. */
   readonly had: SourceVolume | undefined;
-  /** Its data is put back into a new volume. */
+  /** Its data is restored into a new volume. */
   readonly isCopied: boolean;
-  /** The region reaches the storage of `had`. */
+  /** The region can reach the source volume's storage. */
   readonly isShared: boolean;
-  /** The user wants it without its data. */
+  /** The user has excluded its data. */
   readonly isGivenUp: boolean;
   /** StorageClasses and PersistentVolumes of the region. */
   readonly classes: readonly KubeObject[];
@@ -30,36 +29,36 @@ export interface PlacementFacts {
 }
 
 export type Placement =
-  /** The region has its own volume, or one that somebody has reserved for it. */
+  /** The region has the PVC's own volume, or one that an administrator has reserved for it. */
   | { readonly kind: 'own'; readonly volume: KubeObject }
-  /** Its own volume is to be made there, for the same storage. */
+  /** Its PersistentVolume must be recreated in the region, pointing at the same storage. */
   | { readonly kind: 'restored' }
-  /** Its class makes it a new one. */
+  /** Its StorageClass provisions a new volume. */
   | { readonly kind: 'new' }
-  /** It would be given this one, which nobody has meant for it. */
+  /** Kubernetes would bind it to this unrelated volume. */
   | { readonly kind: 'given-another'; readonly volume: string }
-  /** `why`: what is wrong with its own volume there; undefined when the region has none. */
+  /** `why` explains why its own volume is unusable; undefined if the region does not have that volume. */
   | { readonly kind: 'waits'; readonly why: string | undefined };
 
 export function placementOf(facts: PlacementFacts): Placement {
-  const { claim, had, volumes, isShared } = facts;
-  if (facts.isCopied) return newUnlessGiven(facts);
-  const reserved = volumes.find((volume) => isReservedFor(volume, claim));
+  const { claim: pvc, had: sourceVolume, volumes, isShared } = facts;
+  if (facts.isCopied) return newUnlessBoundToOther(facts);
+  const reserved = volumes.find((volume) => isReservedFor(volume, pvc));
   if (reserved !== undefined) return { kind: 'own', volume: reserved };
-  const id = storageOf(had?.spec)?.id;
+  const id = storageOf(sourceVolume?.spec)?.id;
   const same =
     id === undefined ? [] : volumes.filter((volume) => storageOf(fieldsAt(volume, 'spec'))?.id === id);
-  const usable = same.find((volume) => problemOf(volume, claim) === undefined);
+  const usable = same.find((volume) => whyUnusable(volume, pvc) === undefined);
   if (usable !== undefined) return { kind: 'own', volume: usable };
   const [other] = same;
-  if (other !== undefined) return { kind: 'waits', why: problemOf(other, claim) };
+  if (other !== undefined) return { kind: 'waits', why: whyUnusable(other, pvc) };
   if (isShared) return { kind: 'restored' };
-  return isMade(facts) ? newUnlessGiven(facts) : { kind: 'waits', why: undefined };
+  return willBeProvisioned(facts) ? newUnlessBoundToOther(facts) : { kind: 'waits', why: undefined };
 }
 
 const claimRefOf = (volume: KubeObject) => fieldsAt(volume, 'spec', 'claimRef');
 
-/** By the word of whoever wrote its claimRef: the uid is filled in once it is bound. */
+/** Whether the volume's claimRef names this PVC. The uid is filled in only when the volume is bound. */
 export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boolean {
   const ref = claimRefOf(volume);
   const uid = textAt(ref, 'uid') ?? '';
@@ -71,66 +70,65 @@ export function isReservedFor(volume: KubeObject, { metadata }: KubeObject): boo
   );
 }
 
-/** Why the claim cannot have a volume of its own storage; undefined when it can. */
-function problemOf(volume: KubeObject, claim: KubeObject): string | undefined {
+/** Returns why the PVC cannot use a volume on its own storage; undefined if it can. */
+function whyUnusable(volume: KubeObject, pvc: KubeObject): string | undefined {
   const { name, deletionTimestamp } = volume.metadata;
   const ref = claimRefOf(volume);
   if (deletionTimestamp !== undefined) return `PersistentVolume ${name} is being deleted`;
   if (ref !== undefined) {
     const owner = `${textAt(ref, 'namespace')}/${textAt(ref, 'name')}`;
-    return owner === `${claim.metadata.namespace}/${claim.metadata.name}`
-      ? `PersistentVolume ${name} still belongs to an earlier claim of this name: remove its spec.claimRef.uid`
-      : `PersistentVolume ${name} belongs to the claim ${owner}`;
+    return owner === `${pvc.metadata.namespace}/${pvc.metadata.name}`
+      ? `PersistentVolume ${name} is still bound to an earlier PVC with this name: remove its spec.claimRef.uid`
+      : `PersistentVolume ${name} belongs to PVC ${owner}`;
   }
-  const asked = storageClassOf(claim)?.name;
-  const has = classNameOf(volume, []);
-  if (asked === undefined || asked === has) return undefined;
-  return `PersistentVolume ${name} is of the class "${has}", and the claim asks for "${asked}"`;
+  const requestedClass = storageClassOf(pvc)?.name;
+  const actualClass = classNameOf(volume, []);
+  if (requestedClass === undefined || requestedClass === actualClass) return undefined;
+  return `PersistentVolume ${name} has StorageClass "${actualClass}", but the PVC requests "${requestedClass}"`;
 }
 
-/** The class of a volume, or of a claim, which gets the default one when it names none. */
+/** Returns the StorageClass of a volume or PVC. A PVC that names none gets the default class. */
 const classNameOf = (object: KubeObject, classes: readonly KubeObject[]): string =>
   storageClassOf(object)?.name ?? standardClass(classes)?.metadata.name ?? '';
 
 export const NO_PROVISIONER = 'kubernetes.io/no-provisioner';
 
 /**
- * Whether a new volume is made for the claim, now or once its class is there. Not for
- * one that was on a file server, unless the user has said that it may be empty: its
- * data exists, and a new volume would hide that.
+ * Whether a new volume is provisioned for the PVC, now or once its StorageClass exists. A PVC that was on a file
+ * server gets none unless the user has excluded its data: the data still exists, and a new volume would hide that.
  */
-function isMade({ claim, had, classes, isGivenUp }: PlacementFacts): boolean {
-  const byHand = had !== undefined && had.provisioned === undefined;
-  if (at(claim, 'spec', 'selector') !== undefined) return false;
-  if (byHand && !isGivenUp && storageOf(had.spec)?.isServed === true) return false;
-  const asked = storageClassOf(claim)?.name;
-  if (asked === '') return false;
-  const name = classNameOf(claim, classes);
+function willBeProvisioned({ claim: pvc, had: sourceVolume, classes, isGivenUp }: PlacementFacts): boolean {
+  const isStatic = sourceVolume !== undefined && sourceVolume.provisioned === undefined;
+  if (at(pvc, 'spec', 'selector') !== undefined) return false;
+  if (isStatic && !isGivenUp && storageOf(sourceVolume.spec)?.isServed === true) return false;
+  const requestedClass = storageClassOf(pvc)?.name;
+  if (requestedClass === '') return false;
+  const name = classNameOf(pvc, classes);
   const storageClass = classes.find(({ metadata }) => metadata.name === name);
-  return storageClass === undefined ? !byHand : textAt(storageClass, 'provisioner') !== NO_PROVISIONER;
+  return storageClass === undefined ? !isStatic : textAt(storageClass, 'provisioner') !== NO_PROVISIONER;
 }
 
-function newUnlessGiven(facts: PlacementFacts): Placement {
-  const given = facts.volumes.find((volume) => wouldBeGiven(volume, facts));
-  return given === undefined ? { kind: 'new' } : { kind: 'given-another', volume: given.metadata.name };
+function newUnlessBoundToOther(facts: PlacementFacts): Placement {
+  const match = facts.volumes.find((volume) => wouldBind(volume, facts));
+  return match === undefined ? { kind: 'new' } : { kind: 'given-another', volume: match.metadata.name };
 }
 
-/** As the volume controller and the scheduler choose (k8s.io/component-helpers, FindMatchingVolume). */
-function wouldBeGiven(volume: KubeObject, { claim, classes }: PlacementFacts): boolean {
-  const isReserved = isReservedFor(volume, claim);
+/** Mirrors the volume controller and the scheduler (k8s.io/component-helpers, FindMatchingVolume). */
+function wouldBind(volume: KubeObject, { claim: pvc, classes }: PlacementFacts): boolean {
+  const isReserved = isReservedFor(volume, pvc);
   if (volume.metadata.deletionTimestamp !== undefined) return false;
   if (claimRefOf(volume) !== undefined && !isReserved) return false;
   const capacity = parseQuantity(at(volume, 'spec', 'capacity', 'storage')) ?? 0;
-  const wanted = parseQuantity(at(claim, 'spec', 'resources', 'requests', 'storage')) ?? 0;
+  const requested = parseQuantity(at(pvc, 'spec', 'resources', 'requests', 'storage')) ?? 0;
   const modeOf = (object: KubeObject): string => textAt(object, 'spec', 'volumeMode') ?? 'Filesystem';
-  if (capacity < wanted || modeOf(volume) !== modeOf(claim)) return false;
+  if (capacity < requested || modeOf(volume) !== modeOf(pvc)) return false;
   if (isReserved) return true;
   const modes = arrayAt(volume, 'spec', 'accessModes');
-  const selector = selectorAt(claim, 'spec', 'selector');
+  const selector = selectorAt(pvc, 'spec', 'selector');
   return (
     !['Released', 'Failed', 'Bound'].includes(textAt(volume, 'status', 'phase') ?? '') &&
-    classNameOf(volume, []) === classNameOf(claim, classes) &&
-    arrayAt(claim, 'spec', 'accessModes').every((mode) => modes.includes(mode)) &&
+    classNameOf(volume, []) === classNameOf(pvc, classes) &&
+    arrayAt(pvc, 'spec', 'accessModes').every((mode) => modes.includes(mode)) &&
     (selector === undefined || matches(selector, volume.metadata.labels ?? {}))
   );
 }

@@ -11,7 +11,7 @@ test.each([
   'rpc error: code = InvalidArgument desc = the key of the snapshot is not known here',
   'rpc error: code = AlreadyExists desc = a volume of this name already exists with another size',
   'rpc error: code = ResourceExhausted desc = no room in the pool',
-])('no volume can be made after: %s', (why) => {
+])('provisioning has failed after: %s', (why) => {
   expect(refusalAmong([warning(failed(why))])).toBe(failed(why));
 });
 
@@ -23,18 +23,18 @@ test.each([
   'rpc error: code = Unavailable desc = error reading from server: EOF',
   'error getting handle for DataSource Type VolumeSnapshot by Name db: snapshot db is not Ready',
   'error getting handle for DataSource Type VolumeSnapshot by Name db: snapshot db not bound',
-])('a volume may still be made after: %s', (why) => {
+])('provisioning may still succeed after: %s', (why) => {
   expect(refusalAmong([warning(failed(why))])).toBeUndefined();
 });
 
-test('the last thing that is said by who makes the volume counts, whatever others warn of', () => {
-  const [refused, goesOn] = [
+test('the latest Event from the provisioner decides, and other Warnings are ignored', () => {
+  const [refused, retryable] = [
     warning(failed('no such snapshot')),
     warning(failed('context deadline exceeded')),
   ];
   const policy = warning('it has no owner label', 'PolicyViolation');
-  expect(refusalAmong([goesOn, refused, policy])).toBe(failed('no such snapshot'));
-  expect(refusalAmong([refused, goesOn])).toBeUndefined();
+  expect(refusalAmong([retryable, refused, policy])).toBe(failed('no such snapshot'));
+  expect(refusalAmong([refused, retryable])).toBeUndefined();
   expect(refusalAmong([policy])).toBeUndefined();
   expect(refusalAmong([])).toBeUndefined();
 });

@@ -1,26 +1,25 @@
-/** What a Warning about a claim shows: that no volume can be made, or nothing of the kind. Pure. */
+/** Decides from a PVC's Warning Events whether provisioning has failed or may still be in progress. Pure. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
-/** Of whoever makes volumes; others warn of claims too, e.g. policies. */
-const REASON = 'ProvisioningFailed';
+/** The provisioner's Event reason. Others, such as policy engines, also emit Warnings about PVCs. */
+const PROVISIONING_FAILED = 'ProvisioningFailed';
 
 /**
- * What does not end the making of a volume: a call that took longer than a sidecar
- * gives it goes on in the driver, and is asked for again. The codes are those that
- * external-provisioner takes for "may be in progress still"; only that there is no
- * room counts, as there may be none in a recovery either. The last is of before the
- * snapshot was ready, which the claim does not wait for.
+ * Errors after which provisioning may still succeed. A call that exceeds the sidecar's timeout continues in the
+ * driver and is retried. The codes are those that external-provisioner treats as "may still be in progress", except
+ * ResourceExhausted: a real recovery could run out of space too. The last pattern is reported before the snapshot is
+ * ready, because the PVC does not wait for that.
  */
-const GOES_ON =
+const RETRYABLE_ERROR =
   /code = (Canceled|DeadlineExceeded|Aborted|Unavailable)\b|deadline exceeded|already in progress|\boperation\b.*\balready exists|\bsnapshot \S+ (is not ready|not bound)/i;
 
 /**
- * @param warnings Events about the claim, oldest first: the last one of whoever makes its volume counts
- * @returns why no volume can be made; undefined when they do not show that
+ * @param warnings Events about the PVC, oldest first. The provisioner's latest one decides.
+ * @returns why provisioning failed; undefined if the Events show no final failure
  */
 export function refusalAmong(warnings: readonly KubeObject[]): string | undefined {
-  const last = warnings.filter((event) => textAt(event, 'reason') === REASON).at(-1);
+  const last = warnings.filter((event) => textAt(event, 'reason') === PROVISIONING_FAILED).at(-1);
   const message = textAt(last, 'message');
-  return message === undefined || GOES_ON.test(message) ? undefined : message;
+  return message === undefined || RETRYABLE_ERROR.test(message) ? undefined : message;
 }

@@ -8,7 +8,7 @@ const spec = (...claims: VolumesSpec['claims']): VolumesSpec => ({
   snapshotTimeout: '5m',
 });
 
-test('the first exception that fits decides, else the strategy of the scenario', () => {
+test('uses the first matching entry, or else the default strategy', () => {
   const request = spec(
     { claim: 'shop/data-db-0', strategy: 'VolSync' },
     { claim: 'shop/data-db-*', strategy: 'SnapshotHandle' },
@@ -24,7 +24,7 @@ test('the first exception that fits decides, else the strategy of the scenario',
   expect(requestedStrategy('other/data-db-0', request)).toBe('Auto');
 });
 
-test('a claim named in full fits only itself', () => {
+test('a name without a wildcard matches only that PVC', () => {
   const request = spec({ claim: 'shop/data', strategy: 'Exclude' });
 
   expect(requestedStrategy('shop/data', request)).toBe('Exclude');

@@ -1,11 +1,11 @@
-/** This file tells which strategy a scenario requests for a claim. */
+/** Looks up the strategy that a scenario requests for a PVC. */
 import type { VolumeStrategy, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { fits } from '../wildcard.ts';
 
 /**
- * Returns that of the first exception that fits the claim, else the scenario's strategy.
- * @param claim `namespace/name`, as in the source
+ * Returns the strategy of the first matching entry in `claims`, or else the scenario's default.
+ * @param pvcName `namespace/name` in the source region
  */
-export function requestedStrategy(claim: string, spec: VolumesSpec): VolumeStrategy {
-  return spec.claims.find((exception) => fits(exception.claim, claim))?.strategy ?? spec.strategy;
+export function requestedStrategy(pvcName: string, spec: VolumesSpec): VolumeStrategy {
+  return spec.claims.find((exception) => fits(exception.claim, pvcName))?.strategy ?? spec.strategy;
 }

@@ -21,40 +21,40 @@ const withDrivers = (name: string, ...drivers: readonly string[]) =>
     apiVersion: 'storage.k8s.io/v1',
     spec: { drivers: drivers.map((driver) => ({ name: driver })) },
   });
-const claimOf = (spec: object) => anObject('PersistentVolumeClaim', 'shop/db', { spec });
+const pvcWith = (spec: object) => anObject('PersistentVolumeClaim', 'shop/db', { spec });
 const isDefault = (creationTimestamp: string) => ({
   metadata: { creationTimestamp, annotations: { 'storageclass.kubernetes.io/is-default-class': 'true' } },
 });
 
-test('a volume is made by the class that the claim names, or the newest default one', () => {
+test('uses the StorageClass that the PVC names, or the newest default', () => {
   const [fast, old, young] = [
     aClass('fast'),
     aClass('old', isDefault('2025-01-01T00:00:00Z')),
     aClass('young', isDefault('2026-01-01T00:00:00Z')),
   ];
   const all = [fast, old, young];
-  expect(classFor(claimOf({ storageClassName: 'fast' }), all, 'eu-north')).toEqual({
+  expect(classFor(pvcWith({ storageClassName: 'fast' }), all, 'eu-north')).toEqual({
     kind: 'class',
     object: fast,
   });
-  expect(classFor(claimOf({}), all, 'eu-north')).toEqual({ kind: 'class', object: young });
+  expect(classFor(pvcWith({}), all, 'eu-north')).toEqual({ kind: 'class', object: young });
   const annotations = { 'volume.beta.kubernetes.io/storage-class': 'fast' };
   const annotated = anObject('PersistentVolumeClaim', 'shop/db', { metadata: { annotations }, spec: {} });
   expect(classFor(annotated, all, 'eu-north')).toEqual({ kind: 'class', object: fast });
 });
 
 test.each([
-  ['of the point is not there yet', { storageClassName: 'fast' }, 'eu-north has no StorageClass fast yet'],
-  ['is the default one, and there is none', {}, 'eu-north has no default StorageClass'],
-  ['is none', { storageClassName: '' }, 'it asks for no StorageClass'],
-])('that a class %s is said', (_, spec, message) => {
-  expect(classFor(claimOf(spec), [aClass('slow')], 'eu-north')).toEqual({
+  ['is not restored yet', { storageClassName: 'fast' }, 'eu-north has no StorageClass fast yet'],
+  ['defaults but has no default', {}, 'eu-north has no default StorageClass'],
+  ['is empty', { storageClassName: '' }, 'the PVC requests no StorageClass'],
+])('reports a StorageClass that %s', (_, spec, message) => {
+  expect(classFor(pvcWith(spec), [aClass('slow')], 'eu-north')).toEqual({
     kind: 'missing',
     message: expect.stringContaining(message),
   });
 });
 
-test('the node is one that is ready, takes Pods and has the driver', () => {
+test('picks a node that is ready, schedulable and runs the driver', () => {
   const nodes = [
     aNode('control-plane', {
       taints: [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }],
@@ -72,12 +72,12 @@ test('the node is one that is ready, takes Pods and has the driver', () => {
   expect(nodeFor(aClass('lazy'), nodes.slice(0, -1), csiNodes, 'eu-north')).toEqual({
     kind: 'missing',
     message: expect.stringContaining(
-      `eu-north has no node for it that is ready, without taints, has the CSI driver ${DRIVER}`,
+      `eu-north has no ready, untainted node that runs the CSI driver ${DRIVER}`,
     ),
   });
 });
 
-test('the node is one that the class allows: by any of its terms, and by all that a term says', () => {
+test('picks a node that matches all expressions of any allowedTopologies term', () => {
   const nodes = [aNode('a', {}, 'a'), aNode('b', {}, 'b')];
   const csiNodes = nodes.map(({ metadata: { name } }) => withDrivers(name, DRIVER));
   const term = (...values: readonly string[]) => ({ key: ZONE, values });

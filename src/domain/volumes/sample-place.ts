@@ -1,7 +1,6 @@
 /**
- * By which class, and on which node, the volume of a claim can be made that no Pod
- * uses. Where a class waits for its first consumer the scheduler would choose the
- * node; here it is chosen in its place, so that the driver can be there. Pure.
+ * Chooses the StorageClass and node for a PVC that no Pod uses, as in a sample restore. With WaitForFirstConsumer
+ * the scheduler would normally pick the node. Without a Pod, this module picks one that runs the CSI driver. Pure.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -9,47 +8,49 @@ import { taintsOf, takesPods } from '../feasibility/capacity-nodes.ts';
 import { isDefaultStorageClass } from '../feasibility/feasibility-classes.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
 
-/** `message`: a clause that names the region, with the remedy. */
+/** `message` is a clause that names the region and gives the fix. */
 export interface NotThere {
   readonly kind: 'missing';
   readonly message: string;
 }
 
-/** The class that claims get which name none: the newest, as the API server chooses. */
+/** Returns the default StorageClass. If there are several, the newest wins, as in the API server. */
 export function standardClass(classes: readonly KubeObject[]): KubeObject | undefined {
-  const made = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
+  const createdAt = ({ metadata }: KubeObject): string => metadata.creationTimestamp ?? '';
   return classes
     .filter(isDefaultStorageClass)
-    .toSorted((a, b) => made(b).localeCompare(made(a)) || a.metadata.name.localeCompare(b.metadata.name))
+    .toSorted(
+      (a, b) => createdAt(b).localeCompare(createdAt(a)) || a.metadata.name.localeCompare(b.metadata.name),
+    )
     .at(0);
 }
 
 /**
- * @param claim as it is to be in the region
- * @param classes of the region
+ * @param pvc the PVC to create in the region
+ * @param classes the region's StorageClasses
  */
 export function classFor(
-  claim: KubeObject,
+  pvc: KubeObject,
   classes: readonly KubeObject[],
   region: string,
 ): { readonly kind: 'class'; readonly object: KubeObject } | NotThere {
-  const name = storageClassOf(claim)?.name;
+  const name = storageClassOf(pvc)?.name;
   const missing = (message: string): NotThere => ({ kind: 'missing', message });
-  if (name === '') return missing('it asks for no StorageClass, by which a volume could be made');
+  if (name === '') return missing('the PVC requests no StorageClass, so no volume can be provisioned');
   const object =
     name === undefined ? standardClass(classes) : classes.find(({ metadata }) => metadata.name === name);
   if (object !== undefined) return { kind: 'class', object };
   return name === undefined
-    ? missing(`${region} has no default StorageClass, and it names none`)
+    ? missing(`${region} has no default StorageClass, and the PVC does not name one`)
     : missing(
-        `${region} has no StorageClass ${name} yet: it comes with a recovery, unless you make it there or map it by spec.replication.transforms`,
+        `${region} has no StorageClass ${name} yet: a recovery will restore it, or you can create it there or map it in spec.replication.transforms`,
       );
 }
 
 export const waitsForConsumer = (storageClass: KubeObject | undefined): boolean =>
   textAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer';
 
-/** @param csiNodes tell which drivers are on which node */
+/** @param csiNodes the CSINode objects, which list the drivers on each node */
 export function nodeFor(
   storageClass: KubeObject,
   nodes: readonly KubeObject[],
@@ -59,23 +60,23 @@ export function nodeFor(
   const driver = textAt(storageClass, 'provisioner') ?? '';
   const withDriver = new Set(
     csiNodes
-      .filter((node) => arrayAt(node, 'spec', 'drivers').some((one) => textAt(one, 'name') === driver))
+      .filter((node) => arrayAt(node, 'spec', 'drivers').some((entry) => textAt(entry, 'name') === driver))
       .map(({ metadata }) => metadata.name),
   );
-  const fitting = nodes.find(
-    (node) => takesAnyPod(node) && withDriver.has(node.metadata.name) && isAllowed(node, storageClass),
+  const eligible = nodes.find(
+    (node) => acceptsAnyPod(node) && withDriver.has(node.metadata.name) && isAllowed(node, storageClass),
   );
-  if (fitting !== undefined) return { kind: 'node', name: fitting.metadata.name };
+  if (eligible !== undefined) return { kind: 'node', name: eligible.metadata.name };
   return {
     kind: 'missing',
-    message: `${region} has no node for it that is ready, without taints, has the CSI driver ${driver} and fits the allowedTopologies of StorageClass ${storageClass.metadata.name}`,
+    message: `${region} has no ready, untainted node that runs the CSI driver ${driver} and matches the allowedTopologies of StorageClass ${storageClass.metadata.name}`,
   };
 }
 
-/** Which taints a Pod of the application tolerates is not known here. */
-const takesAnyPod = (node: KubeObject): boolean => takesPods(node) && taintsOf(node).length === 0;
+/** The application's tolerations are unknown here, so only untainted nodes qualify. */
+const acceptsAnyPod = (node: KubeObject): boolean => takesPods(node) && taintsOf(node).length === 0;
 
-/** One of the terms must hold, and of that all expressions. */
+/** At least one `allowedTopologies` term must match, with all of its expressions. */
 function isAllowed({ metadata: { labels = {} } }: KubeObject, storageClass: KubeObject): boolean {
   const terms = arrayAt(storageClass, 'allowedTopologies');
   return (

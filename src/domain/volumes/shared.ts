@@ -1,4 +1,4 @@
-/** Whether the user has said that the recovery region reaches the storage of a volume. Pure. */
+/** Decides whether a volume is on storage that the user has declared reachable from the recovery region. Pure. */
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume, SourceVolume } from '../protection/point.ts';
 import { fits } from '../wildcard.ts';
@@ -9,14 +9,16 @@ export function isShared(
   volume: SourceVolume | undefined,
   { sharedStorage = [] }: Pick<VolumesSpec, 'sharedStorage'>,
 ): boolean {
-  const places = storageOf(volume?.spec)?.places ?? [];
-  return sharedStorage.some((one) => places.some((place) => fits(one.toLowerCase(), place.toLowerCase())));
+  const providers = storageOf(volume?.spec)?.places ?? [];
+  return sharedStorage.some((pattern) =>
+    providers.some((provider) => fits(pattern.toLowerCase(), provider.toLowerCase())),
+  );
 }
 
-/** Whether the point has the data itself, not merely the way to it. */
+/** Whether the recovery point has a copy of the data, not just a reference to shared storage. */
 export const isCopied = (volume: Pick<PointVolume, 'strategy'>): boolean =>
   methodNameOf(volume) !== undefined;
 
-/** Why the data of a volume is not copied that both regions reach, and what that asks of people. */
+/** Explains why a volume on shared storage is not copied, and what an administrator must do about it. */
 export const sharedReason = (volume: SourceVolume, source: string, recovery: string): string =>
-  `${recovery} uses the same storage (${storageOf(volume.spec)?.words ?? volume.name}): stop what writes to it in ${source} before a recovery`;
+  `${recovery} uses the same storage (${storageOf(volume.spec)?.words ?? volume.name}): stop all writers in ${source} before a recovery`;

@@ -1,4 +1,4 @@
-/** How long a scenario waits for its storage. Pure. */
+/** How long a capture waits for volume snapshots. Pure. */
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type Millis, minutes, parseDuration } from '../time.ts';
 

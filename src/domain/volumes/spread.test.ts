@@ -15,15 +15,15 @@ const own = {
   edges: [],
 };
 
-test('orchestrators case 11: claims of one unit at different instants are told with how far they are apart', () => {
+test('reports how far apart the PVCs of one unit were captured', () => {
   const volumes = [volume('log', '2026-11-23T12:00:00.100Z'), volume('table', '2026-11-23T12:00:00.350Z')];
 
   expect(spreadWarnings(volumes, own)).toEqual([
-    `the claims of ${DB} were captured 250 ms apart (log, table): what it writes to several of them may not fit together`,
+    `the PVCs of ${DB} were captured 250 ms apart (log, table): data written across them may be inconsistent`,
   ]);
 });
 
-test('claims of one instant, a single claim, and claims without data are no matter', () => {
+test('does not warn about simultaneous snapshots, a single PVC, or PVCs without data', () => {
   const at = '2026-11-23T12:00:00.100Z';
 
   expect(spreadWarnings([volume('log', at), volume('table', at)], own)).toEqual([]);
@@ -31,7 +31,7 @@ test('claims of one instant, a single claim, and claims without data are no matt
   expect(spreadWarnings([volume('log', at), volume('table')], own)).toEqual([]);
 });
 
-test('a claim that several units share counts for each that uses it', () => {
+test('a shared PVC counts for every unit that uses it', () => {
   const shared = 'PersistentVolumeClaim/shop/table';
   const units = [
     { id: shared, objects: [shared] },

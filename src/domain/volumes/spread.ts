@@ -1,21 +1,17 @@
-/**
- * What the instants of a point's volumes say: which claims that belong together
- * are not of one instant.
- */
+/** Warns about PVCs of one unit that were captured at different times, and so may be inconsistent. */
 import { parseRefKey } from '../../api/object.ts';
 import type { PointManifest, PointVolume } from '../protection/point.ts';
 import { fromRfc3339, type Instant } from '../time.ts';
 
-/** Cut by one group snapshot, or without anybody writing meanwhile, instants may differ by the clock's grain. */
+/** Timestamps may differ by the clock's resolution even within one group snapshot. */
 const SAME_INSTANT_MS = 1;
 
 const instantsOf = (volumes: readonly PointVolume[]): readonly Instant[] =>
   volumes.flatMap(({ instant: text }) => (text === undefined ? [] : (fromRfc3339(text) ?? [])));
 
 /**
- * A sentence for each unit whose claims were captured at different instants:
- * an application that writes to several of them may find them inconsistent.
- * Claims that several units share count for each unit that uses them.
+ * Returns a warning for each unit whose PVCs were captured at different times, because an application that writes
+ * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it.
  */
 export function spreadWarnings(
   volumes: readonly PointVolume[],
@@ -25,8 +21,8 @@ export function spreadWarnings(
   const objectsOf = new Map(units.map(({ id, objects }) => [id, objects]));
   return units.flatMap(({ id, objects }) => {
     const needed = edges.filter(({ from }) => from === id).flatMap(({ to }) => objectsOf.get(to) ?? []);
-    const claims = new Set([...objects, ...needed].filter((key) => byClaim.has(key)));
-    const used = [...claims].flatMap((key) => byClaim.get(key) ?? []);
+    const pvcs = new Set([...objects, ...needed].filter((key) => byClaim.has(key)));
+    const used = [...pvcs].flatMap((key) => byClaim.get(key) ?? []);
     return describe(id, used) ?? [];
   });
 }
@@ -34,8 +30,8 @@ export function spreadWarnings(
 function describe(unit: string, used: readonly PointVolume[]): string | undefined {
   const instants = instantsOf(used);
   if (instants.length < 2) return undefined;
-  const apart = Math.max(...instants) - Math.min(...instants);
-  if (apart <= SAME_INSTANT_MS) return undefined;
+  const skew = Math.max(...instants) - Math.min(...instants);
+  if (skew <= SAME_INSTANT_MS) return undefined;
   const names = used.map(({ claim }) => parseRefKey(claim)?.name ?? claim).join(', ');
-  return `the claims of ${unit} were captured ${Math.round(apart)} ms apart (${names}): what it writes to several of them may not fit together`;
+  return `the PVCs of ${unit} were captured ${Math.round(skew)} ms apart (${names}): data written across them may be inconsistent`;
 }

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { storageOf } from './storage.ts';
+import { type Storage, storageOf } from './storage.ts';
 
 const nfs = (server: string, path: string) => ({ nfs: { server, path } });
 const csi = (
@@ -31,7 +31,7 @@ describe('two volumes are the same storage', () => {
     ],
     ['not for another handle', csi('efs', 'fs-1'), csi('efs', 'fs-2'), false],
     [
-      'whatever the handle is where the server is named',
+      'regardless of the handle if the server is named',
       csi('nfs.csi.k8s.io', 'one', { server: 'files', share: '/a' }),
       csi('nfs.csi.k8s.io', 'two', { server: 'files', share: '/a' }),
       true,
@@ -47,7 +47,8 @@ describe('two volumes are the same storage', () => {
   });
 
   test('never on a node, as another region has other nodes', () => {
-    expect(storageOf({ hostPath: { path: '/data' } })).toMatchObject({ id: undefined, isServed: false });
+    const expected: Partial<Storage> = { id: undefined, isServed: false };
+    expect(storageOf({ hostPath: { path: '/data' } })).toMatchObject(expected);
     expect(storageOf({ local: { path: '/disk' } })?.id).toBeUndefined();
   });
 });
@@ -70,15 +71,16 @@ test.each([
     ['smb.csi.k8s.io', 'files'],
     'smb.csi.k8s.io files:/share',
   ],
-])('who serves a volume is read of it, and told in a few words: %o', (spec, places, words) => {
-  expect(storageOf({ ...spec })).toMatchObject({ places, words, isServed: true });
+])('extracts the servers and a short description: %o', (spec, places, words) => {
+  const expected: Partial<Storage> = { places, words, isServed: true };
+  expect(storageOf({ ...spec })).toMatchObject(expected);
 });
 
-test('a disk that one node mounts is of its region', () => {
+test('a ReadWriteOnce disk is not network storage', () => {
   expect(storageOf(csi('ebs.csi.aws.com', 'vol-1', {}, 'ReadWriteOnce'))?.isServed).toBe(false);
 });
 
-test('what is no volume that is known is no storage', () => {
+test('returns undefined for an unknown volume type', () => {
   expect(storageOf({ capacity: { storage: '1Gi' } })).toBeUndefined();
   expect(storageOf(undefined)).toBeUndefined();
 });

@@ -1,45 +1,48 @@
 /**
- * Which storage a PersistentVolume stands for: whether two of them are the same
- * one, who serves it, and its name for people. A volume's own name says nothing of
- * that: in another cluster it may be anybody's. Pure.
+ * Identifies the storage behind a PersistentVolume: whether two volumes are the same storage, which server provides
+ * it, and how to describe it in messages. The volume's name does not help, because in another cluster the same name
+ * may refer to anything. Pure.
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { compareText } from '../graph/sorting.ts';
 
 export interface Storage {
-  /** Equal for volumes of the same storage; undefined for what is on a node, and where the volume does not say whose it is. */
+  /** Equal for volumes on the same storage. Undefined for node-local volumes and if the spec does not identify it. */
   readonly id: string | undefined;
-  /** The CSI driver, or the kind of volume (`nfs`), and then the servers, as far as the volume names them. */
+  /** The CSI driver or volume type (`nfs`), followed by any servers that the volume names. */
   readonly places: readonly string[];
   /** E.g. `nfs files.example:/letters`. */
   readonly words: string;
-  /** Whether many nodes may mount it at once, as those of file servers: it need not be in the region. */
+  /** Whether many nodes can mount it at once, as with a file server. Such storage may be outside the region. */
   readonly isServed: boolean;
 }
 
-/** @param spec of a PersistentVolume; undefined for what is none that is known */
+/** @param spec a PersistentVolume's spec. @returns undefined for an unknown volume type */
 export function storageOf(spec: Fields | undefined): Storage | undefined {
   const csi = fieldsAt(spec, 'csi');
-  if (csi !== undefined) return ofDriver(csi, arrayAt(spec, 'accessModes'));
-  const kind = Object.keys(spec ?? {}).find((field) => KINDS.has(field));
+  if (csi !== undefined) return csiStorage(csi, arrayAt(spec, 'accessModes'));
+  const kind = Object.keys(spec ?? {}).find((field) => VOLUME_TYPES.has(field));
   const source = kind === undefined ? undefined : fieldsAt(spec, kind);
   if (kind === undefined || source === undefined) return undefined;
-  const isServed = KINDS.get(kind) === 'served';
+  const isServed = VOLUME_TYPES.get(kind) === 'served';
   const servers = serversOf(source);
-  const place = placeWords(source);
+  const serverPath = describePath(source);
   return {
-    id: KINDS.get(kind) === 'node' || UNSAID.has(kind) ? undefined : `${kind} ${textOf(source, HOW)}`,
+    id:
+      VOLUME_TYPES.get(kind) === 'node' || UNIDENTIFIABLE_TYPES.has(kind)
+        ? undefined
+        : `${kind} ${canonicalText(source, MOUNT_FIELDS)}`,
     places: [kind, ...servers],
     words:
-      servers.length === 0 && place === ''
+      servers.length === 0 && serverPath === ''
         ? kind
-        : `${kind} ${[servers[0], place].filter(Boolean).join(':')}`,
+        : `${kind} ${[servers[0], serverPath].filter(Boolean).join(':')}`,
     isServed,
   };
 }
 
-/** The volume sources of a PersistentVolume but CSI: on a node, a disk of the region, or served over a network. */
-const KINDS: ReadonlyMap<string, 'node' | 'disk' | 'served'> = new Map([
+/** The non-CSI volume sources: node-local, a regional disk, or served over the network. */
+const VOLUME_TYPES: ReadonlyMap<string, 'node' | 'disk' | 'served'> = new Map([
   ['awsElasticBlockStore', 'disk'],
   ['azureDisk', 'disk'],
   ['azureFile', 'served'],
@@ -58,11 +61,11 @@ const KINDS: ReadonlyMap<string, 'node' | 'disk' | 'served'> = new Map([
   ['vsphereVolume', 'disk'],
 ]);
 
-/** Their account or their servers are in another object, which may be another one in each cluster. */
-const UNSAID: ReadonlySet<string> = new Set(['azureFile', 'flexVolume', 'glusterfs']);
+/** These types keep their account or servers in another object, which may differ between clusters. */
+const UNIDENTIFIABLE_TYPES: ReadonlySet<string> = new Set(['azureFile', 'flexVolume', 'glusterfs']);
 
-/** How storage is mounted, and by whom: the same may be mounted otherwise elsewhere. */
-const HOW: ReadonlySet<string> = new Set(
+/** Mount options and credentials. They can differ between clusters for the same storage. */
+const MOUNT_FIELDS: ReadonlySet<string> = new Set(
   ['chapAuthDiscovery', 'chapAuthSession', 'fsType', 'initiatorName', 'iscsiInterface', 'keyring'].concat([
     'readOnly',
     'secretFile',
@@ -73,8 +76,8 @@ const HOW: ReadonlySet<string> = new Set(
   ]),
 );
 
-/** Attributes of CSI volumes that say where the data is, in lower case: those of drivers for NFS, SMB, Ceph, Azure Files and Lustre. */
-const WHERE: ReadonlySet<string> = new Set(
+/** Lower-cased CSI attributes that locate the data, as used by the NFS, SMB, Ceph, Azure Files and Lustre drivers. */
+const LOCATION_ATTRIBUTES: ReadonlySet<string> = new Set(
   ['server', 'share', 'subdir', 'source', 'sharename', 'storageaccount', 'containername'].concat([
     'clusterid',
     'fsname',
@@ -87,24 +90,24 @@ const WHERE: ReadonlySet<string> = new Set(
 );
 
 /**
- * Drivers whose volumes name their server take any text for a handle, and manuals
- * have examples: there the handle tells nothing.
+ * The handle is ignored if the volume names its server. Such drivers accept any text as a handle, and users copy
+ * the examples from manuals.
  */
-function ofDriver(csi: Fields, accessModes: readonly unknown[]): Storage {
+function csiStorage(csi: Fields, accessModes: readonly unknown[]): Storage {
   const driver = textAt(csi, 'driver') ?? '';
   const handle = textAt(csi, 'volumeHandle') ?? '';
   const attributes = Object.entries(fieldsAt(csi, 'volumeAttributes') ?? {});
-  const where = Object.fromEntries(
+  const locationAttributes = Object.fromEntries(
     attributes.flatMap(([name, value]) =>
-      WHERE.has(name.toLowerCase()) ? [[name.toLowerCase(), value]] : [],
+      LOCATION_ATTRIBUTES.has(name.toLowerCase()) ? [[name.toLowerCase(), value]] : [],
     ),
   );
-  const servers = serversOf(where);
-  const place = placeWords(where);
+  const servers = serversOf(locationAttributes);
+  const serverPath = describePath(locationAttributes);
   return {
-    id: `csi ${driver} ${servers.length === 0 ? handle : ''} ${textOf(where, new Set())}`,
+    id: `csi ${driver} ${servers.length === 0 ? handle : ''} ${canonicalText(locationAttributes, new Set())}`,
     places: [driver, ...servers],
-    words: `${driver} ${servers.length === 0 ? handle : [servers[0], place].filter(Boolean).join(':')}`,
+    words: `${driver} ${servers.length === 0 ? handle : [servers[0], serverPath].filter(Boolean).join(':')}`,
     isServed:
       servers.length > 0 ||
       accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod'),
@@ -121,7 +124,7 @@ function serversOf(source: Fields): readonly string[] {
   return [...new Set(names.map(hostIn).filter((name) => name !== ''))];
 }
 
-/** Of `//files.example/share`, `10.0.0.1:3260`, `[2001:db8::1]:6789` and the like. */
+/** Extracts the host from `//files.example/share`, `10.0.0.1:3260`, `[2001:db8::1]:6789` and similar. */
 function hostIn(text: string): string {
   const host =
     text
@@ -134,22 +137,22 @@ function hostIn(text: string): string {
   return (isIpv6 ? host : host.replace(/:\d+$/, '')).toLowerCase();
 }
 
-/** The place on a server, for people. */
-function placeWords(source: Fields): string {
+/** Describes the path on the server, for messages. */
+function describePath(source: Fields): string {
   const { path, share, subdir, shareName, sharename, iqn, image, source: unc } = source;
   const inUnc = typeof unc === 'string' ? unc.replace(/^[\\/]+[^\\/]+/, '') : undefined;
   const texts = [path, share, inUnc, shareName, sharename, iqn, image, subdir];
   return texts.filter((text) => typeof text === 'string' && text !== '').join('/');
 }
 
-/** The same text for the same fields in whatever order; a slash at the end of a path means nothing. */
-function textOf(value: unknown, without: ReadonlySet<string>): string {
-  if (Array.isArray(value)) return `[${value.map((one) => textOf(one, without)).join()}]`;
+/** Serialises a value independently of field order, ignoring trailing slashes in paths. */
+function canonicalText(value: unknown, ignored: ReadonlySet<string>): string {
+  if (Array.isArray(value)) return `[${value.map((item) => canonicalText(item, ignored)).join()}]`;
   if (!isFields(value))
     return typeof value === 'string'
       ? JSON.stringify(value.replace(/(?<=.)\/+$/, ''))
       : JSON.stringify(value);
-  const entries = Object.entries(value).filter(([name, one]) => !without.has(name) && one !== undefined);
+  const entries = Object.entries(value).filter(([name, item]) => !ignored.has(name) && item !== undefined);
   const sorted = entries.toSorted(([a], [b]) => compareText(a, b));
-  return `{${sorted.map(([name, one]) => `${name}:${textOf(one, without)}`).join()}}`;
+  return `{${sorted.map(([name, item]) => `${name}:${canonicalText(item, ignored)}`).join()}}`;
 }

@@ -4,7 +4,7 @@ import { type Abilities, type ClaimFacts, chooseStrategy, type DriverFacts } fro
 const DRIVER = 'csi.example.com';
 const CLAIM = 'PersistentVolumeClaim/shop/data';
 
-const able: DriverFacts = {
+const capableDriver: DriverFacts = {
   snapshotClass: { kind: 'found', name: 'fast' },
   inRecovery: true,
   takesSnapshotsInRecovery: true,
@@ -20,7 +20,7 @@ function abilities(driver: Partial<DriverFacts> = {}, more: Partial<Abilities> =
     snapshotProblem: undefined,
     moverProblem: 'the mover is not enabled in eu-west',
     volSyncProblem: 'eu-west and eu-north do not have it',
-    driver: () => ({ ...able, ...driver }),
+    driver: () => ({ ...capableDriver, ...driver }),
     ...more,
   };
 }
@@ -42,10 +42,10 @@ describe('Auto', () => {
     });
   });
 
-  test('tries a driver of which nothing is known', () => {
+  test('tries an untested driver', () => {
     expect(chooseStrategy(bound, 'Auto', abilities({ handles: { kind: 'untried' } }))).toMatchObject({
       kind: 'snapshot',
-      reason: 'whether eu-north reads snapshots of csi.example.com is tried with this one',
+      reason: 'this snapshot tests whether eu-north can read snapshots of csi.example.com',
     });
   });
 
@@ -54,7 +54,7 @@ describe('Auto', () => {
       'the recovery region does not see the snapshot',
       bound,
       abilities({ handles: { kind: 'no', message: 'can not find snapshot' } }),
-      'eu-north does not read snapshots of eu-west (can not find snapshot)',
+      'eu-north cannot read snapshots from eu-west (can not find snapshot)',
     ],
     [
       'the recovery region lacks the driver',
@@ -71,10 +71,10 @@ describe('Auto', () => {
       'eu-west has no VolumeSnapshotClass: create one',
     ],
     [
-      'the class of the recovery region is of another driver',
+      'the class of the recovery region uses another driver',
       { ...bound, recoveryClass: { name: 'standard', driver: 'other.example.com' } },
       abilities(),
-      'StorageClass standard in eu-north is of other.example.com',
+      'StorageClass standard in eu-north uses other.example.com',
     ],
     [
       'the volume is not a CSI one',
@@ -89,49 +89,49 @@ describe('Auto', () => {
       "Antipode's user may not create VolumeSnapshots in eu-west",
     ],
   ] satisfies readonly (readonly [string, ClaimFacts, Abilities, string])[])(
-    'leaves the data out and says so with all that is missing when %s, but never data that the newest point has',
-    (_, facts, world, why) => {
-      const choice = chooseStrategy(facts, 'Auto', world);
+    'when %s, omits the data and lists every cause, but fails if the newest recovery point has the data',
+    (_, facts, capabilities, why) => {
+      const choice = chooseStrategy(facts, 'Auto', capabilities);
       expect(choice).toMatchObject({ kind: 'exclude', hasData: true });
       const reason = choice.kind === 'exclude' ? choice.reason : '';
       expect(reason).toContain(`no snapshot: ${why}`);
       expect(reason).toContain('no VolSync: eu-west and eu-north do not have it');
       expect(reason).toContain('no data mover');
 
-      const refused = chooseStrategy({ ...facts, wasCopied: true }, 'Auto', world);
+      const refused = chooseStrategy({ ...facts, wasCopied: true }, 'Auto', capabilities);
       expect(refused.kind).toBe('impossible');
       const message = refused.kind === 'impossible' ? refused.message : '';
       expect(message).toContain(`${CLAIM}: the newest recovery point has its data`);
       expect(message).toContain(reason);
-      expect(message).toContain('or exclude the claim in spec.replication.volumes.claims');
+      expect(message).toContain('or exclude the PVC in spec.replication.volumes.claims');
     },
   );
 
-  test('takes VolSync when snapshots cannot be read, and says why not snapshots', () => {
-    const world = abilities({ inRecovery: false }, { volSyncProblem: undefined });
-    expect(chooseStrategy(bound, 'Auto', world)).toEqual({
+  test('takes VolSync when snapshots cannot be read, and explains why', () => {
+    const capabilities = abilities({ inRecovery: false }, { volSyncProblem: undefined });
+    expect(chooseStrategy(bound, 'Auto', capabilities)).toEqual({
       kind: 'volsync',
       reason:
         'VolSync copies it to eu-north; no snapshot: eu-north does not have the CSI driver csi.example.com; no mover: the mover is not enabled in eu-west',
     });
   });
 
-  test('takes another way for data that was copied before, and has none to copy of a claim made anew', () => {
+  test('switches method for previously copied data, and has nothing to copy for a recreated PVC', () => {
     const copied = { ...bound, wasCopied: true };
-    const world = abilities({ inRecovery: false }, { volSyncProblem: undefined });
-    expect(chooseStrategy(copied, 'Auto', world)).toMatchObject({ kind: 'volsync' });
-    expect(chooseStrategy({ ...copied, volume: { kind: 'none' } }, 'Auto', world)).toMatchObject({
+    const capabilities = abilities({ inRecovery: false }, { volSyncProblem: undefined });
+    expect(chooseStrategy(copied, 'Auto', capabilities)).toMatchObject({ kind: 'volsync' });
+    expect(chooseStrategy({ ...copied, volume: { kind: 'none' } }, 'Auto', capabilities)).toMatchObject({
       kind: 'exclude',
       hasData: false,
     });
   });
 
   test("takes Velero's data mover with the engine velero", () => {
-    const world = abilities({ inRecovery: false }, { engine: 'velero' });
-    expect(chooseStrategy(bound, 'Auto', world)).toMatchObject({ kind: 'data-mover' });
+    const capabilities = abilities({ inRecovery: false }, { engine: 'velero' });
+    expect(chooseStrategy(bound, 'Auto', capabilities)).toMatchObject({ kind: 'data-mover' });
   });
 
-  test('a class that comes with the point is no obstacle', () => {
+  test('accepts a StorageClass that is restored with the recovery point', () => {
     expect(chooseStrategy({ ...bound, recoveryClass: undefined }, 'Auto', abilities())).toMatchObject({
       kind: 'snapshot',
     });
@@ -144,18 +144,18 @@ describe('a request', () => {
     ['VolSync', abilities(), 'eu-west and eu-north do not have it'],
     ['VeleroDataMover', abilities(), 'spec.replication.engine: velero'],
   ] as const)(
-    'for %s that cannot be had is refused, with the claim and what is missing',
-    (request, world, why) => {
-      const choice = chooseStrategy(bound, request, world);
+    'for %s that cannot be met is refused, naming the PVC and the cause',
+    (request, capabilities, why) => {
+      const choice = chooseStrategy(bound, request, capabilities);
       expect(choice.kind).toBe('impossible');
       const message = choice.kind === 'impossible' ? choice.message : '';
       expect(message).toContain(CLAIM);
-      expect(message).toContain(`asks for ${request}`);
+      expect(message).toContain(`requests ${request}`);
       expect(message).toContain(why);
     },
   );
 
-  test('to exclude is followed whatever could be done, and the data counts as missing', () => {
+  test('to exclude is always followed, and the data counts as missing', () => {
     for (const wasCopied of [false, true])
       expect(chooseStrategy({ ...bound, wasCopied }, 'Exclude', abilities())).toEqual({
         kind: 'exclude',
@@ -166,7 +166,7 @@ describe('a request', () => {
   });
 
   test.each(['Auto', 'SnapshotHandle', 'VolSync', 'Exclude'] as const)(
-    'of %s finds no data missing of a claim without a volume',
+    'for %s reports no missing data for a PVC without a volume',
     (request) => {
       const choice = chooseStrategy({ ...bound, volume: { kind: 'none' } }, request, abilities());
       expect(choice).toMatchObject({ kind: 'exclude', hasData: false });

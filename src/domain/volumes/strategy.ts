@@ -1,14 +1,14 @@
 /**
- * This file decides how the data of one claim gets into a recovery point, and says why. What
- * the user asks for by name is done or refused, never replaced by another way; Auto takes the
- * first way that works and says what the others lack. Where none does, the data is left out
- * only if it was so before: a point without it would push those that have it out of retention.
+ * Chooses the replication method for one PVC and explains the choice. A method that the user names is used or
+ * refused, never replaced by another. Auto takes the first method that works and reports why the earlier ones do
+ * not. If none works, the data is omitted only if the newest recovery point omits it too: otherwise new recovery
+ * points would push the ones that have the data out of retention.
  */
 import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../protection/point.ts';
 import { sharedReason } from './shared.ts';
 
-/** This is behind a claim in the source. */
+/** The volume behind a PVC in the source region. */
 export type ClaimVolume =
   /** There is no volume yet, and so no data. */
   | { readonly kind: 'none' }
@@ -17,38 +17,38 @@ export type ClaimVolume =
   | { readonly kind: 'other'; readonly what: string };
 
 export interface ClaimFacts {
-  /** This is the refKey, as in the source. */
+  /** The PVC's refKey in the source region. */
   readonly claim: string;
   readonly volume: ClaimVolume;
-  /** The recovery region would make its volume by this class, which has this driver. */
+  /** The StorageClass that would provision its volume in the recovery region, and that class's driver. */
   readonly recoveryClass: { readonly name: string; readonly driver: string } | undefined;
-  /** This is its volume, where the user has said that the recovery region reaches the storage as well. */
+  /** Its volume, if the user has declared that the recovery region can reach the same storage. */
   readonly shared?: SourceVolume | undefined;
-  /** The newest point of these regions has its data. */
+  /** The newest recovery point for these regions has its data. */
   readonly wasCopied: boolean;
   /** The method that copied it last. Auto tries it first. */
   readonly previous?: MethodName | undefined;
-  /** Why the mover cannot copy this PVC in any way, with the fix. */
+  /** Why the mover cannot copy this PVC at all, with the fix. */
   readonly moverObstacle?: string | undefined;
   /** It is ReadWriteOncePod, and a Pod uses it. */
   readonly isHeldExclusively?: boolean;
 }
 
-/** This says whether the recovery region can make volumes of snapshots that the source took. */
+/** Whether the recovery region can provision volumes from the source region's snapshots. */
 export type HandlesRead =
   | { readonly kind: 'yes' }
-  /** It is found out with the snapshots of this capture. */
+  /** The snapshots of this capture will be used to test it. */
   | { readonly kind: 'untried' }
   /** The snapshot was imported, which some drivers accept for any handle, but no volume could be tried. */
   | { readonly kind: 'unconfirmed' }
-  /** `message` is what the recovery region said. */
+  /** `message` is the recovery region's error. */
   | { readonly kind: 'no'; readonly message: string };
 
-/** This is known of one driver in both regions. */
+/** What is known about one CSI driver in both regions. */
 export interface DriverFacts {
   readonly snapshotClass:
     | { readonly kind: 'found'; readonly name: string; readonly location?: string }
-    /** `message` is a whole sentence without full stop, with the remedy. */
+    /** `message` is a full sentence with the fix, without a full stop. */
     | { readonly kind: 'missing'; readonly message: string };
   readonly inRecovery: boolean;
   /** False if the recovery region is known to have no VolumeSnapshotClass for it. */
@@ -58,14 +58,14 @@ export interface DriverFacts {
 
 export interface Abilities {
   readonly engine: 'native' | 'velero';
-  /** Messages name the two regions by these. */
+  /** The names of the two regions, for messages. */
   readonly source: string;
   readonly recovery: string;
   /** Why snapshots cannot be taken in the source; undefined when they can. */
   readonly sourceSnapshotProblem: string | undefined;
   /** The same, or why they cannot be imported in the recovery region. */
   readonly snapshotProblem: string | undefined;
-  /** This says why VolSync cannot be used; undefined when it can. */
+  /** Why VolSync cannot be used; undefined when it can. */
   readonly volSyncProblem: string | undefined;
   /** Why the mover cannot be used; undefined when it can. */
   readonly moverProblem: string | undefined;
@@ -95,10 +95,10 @@ export type Choice =
       readonly kind: 'exclude';
       readonly reason: string;
       readonly hasData: boolean;
-      /** The user asked for it. */
+      /** The user excluded it explicitly. */
       readonly onPurpose?: true;
     }
-  /** What was asked for cannot be done; the message names the claim and the remedy. */
+  /** The request cannot be met. The message names the PVC and gives the fix. */
   | { readonly kind: 'impossible'; readonly message: string };
 
 export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abilities: Abilities): Choice {
@@ -110,8 +110,8 @@ export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abili
       onPurpose: true,
     };
   if (facts.volume.kind === 'none')
-    return { kind: 'exclude', reason: 'the claim has no volume yet, so no data', hasData: false };
-  if (request !== 'Auto') return orImpossible(OFFERS[request](facts, abilities, ''), facts, request);
+    return { kind: 'exclude', reason: 'the PVC has no volume yet, so it has no data', hasData: false };
+  if (request !== 'Auto') return orImpossible(METHOD_CHECKS[request](facts, abilities, ''), facts, request);
   if (facts.shared !== undefined)
     return {
       kind: 'shared',
@@ -122,18 +122,18 @@ export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abili
 
 const hasData = ({ volume }: ClaimFacts): boolean => volume.kind !== 'none';
 
-type Way =
+type MethodResult =
   | Exclude<Choice, { kind: 'exclude' | 'impossible' | 'shared' }>
   | { readonly kind: 'no'; readonly why: string };
 
-/** @param before what stands against the methods that were tried first */
-type Offer = (facts: ClaimFacts, abilities: Abilities, before: string) => Way;
+/** @param before why the methods that were tried first are unavailable, as a suffix for the reason */
+type MethodCheck = (facts: ClaimFacts, abilities: Abilities, rejections: string) => MethodResult;
 
-const OFFERS: Readonly<Record<MethodName, Offer>> = {
-  SnapshotHandle: bySnapshot,
-  Mover: byMover,
-  VolSync: byVolSync,
-  VeleroDataMover: byDataMover,
+const METHOD_CHECKS: Readonly<Record<MethodName, MethodCheck>> = {
+  SnapshotHandle: checkSnapshotHandle,
+  Mover: checkMover,
+  VolSync: checkVolSync,
+  VeleroDataMover: checkDataMover,
 };
 const AUTO_ORDER: readonly MethodName[] = ['SnapshotHandle', 'Mover', 'VolSync', 'VeleroDataMover'];
 
@@ -159,65 +159,70 @@ export function snapshotFor(
 
 /** A PVC keeps its method while that works. Snapshots that cannot be confirmed are the last resort. */
 function orderFor({ previous, volume }: ClaimFacts, abilities: Abilities): ReadonlySet<MethodName> {
-  const isDoubtful = volume.kind === 'csi' && abilities.driver(volume.driver).handles.kind === 'unconfirmed';
-  const order = isDoubtful ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
+  const isUnconfirmed =
+    volume.kind === 'csi' && abilities.driver(volume.driver).handles.kind === 'unconfirmed';
+  const order = isUnconfirmed ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
   return new Set(previous === undefined ? order : [previous, ...order]);
 }
 
 function firstThatWorks(facts: ClaimFacts, abilities: Abilities): Choice {
-  const whyNot: string[] = [];
+  const rejected: string[] = [];
   for (const method of orderFor(facts, abilities)) {
-    const before = whyNot.length === 0 ? '' : `; ${whyNot.join('; ')}`;
-    const found = OFFERS[method](facts, abilities, before);
-    if (found.kind !== 'no') return found;
-    whyNot.push(found.why);
+    const rejections = rejected.length === 0 ? '' : `; ${rejected.join('; ')}`;
+    const result = METHOD_CHECKS[method](facts, abilities, rejections);
+    if (result.kind !== 'no') return result;
+    rejected.push(result.why);
   }
-  const reason = whyNot.join('; ');
+  const reason = rejected.join('; ');
   if (!facts.wasCopied) return { kind: 'exclude', reason, hasData: true };
-  const message = `${facts.claim}: the newest recovery point has its data, and now there is no way to copy it: ${reason}; mend one of them, or exclude the claim in spec.replication.volumes.claims`;
+  const message = `${facts.claim}: the newest recovery point has its data, but no replication method can copy it now: ${reason}. Fix one of these, or exclude the PVC in spec.replication.volumes.claims`;
   return { kind: 'impossible', message };
 }
 
-function orImpossible(way: Way, { claim }: ClaimFacts, request: VolumeStrategy): Choice {
-  if (way.kind !== 'no') return way;
-  const message = `${claim}: spec.replication.volumes asks for ${request}, but ${way.why}; mend that, or choose another strategy for it`;
+function orImpossible(result: MethodResult, { claim }: ClaimFacts, request: VolumeStrategy): Choice {
+  if (result.kind !== 'no') return result;
+  const message = `${claim}: spec.replication.volumes requests ${request}, which is unavailable (${result.why}). Fix that, or choose another strategy for the PVC`;
   return { kind: 'impossible', message };
 }
 
-function bySnapshot({ volume, recoveryClass }: ClaimFacts, abilities: Abilities, before: string): Way {
+function checkSnapshotHandle(
+  { volume, recoveryClass }: ClaimFacts,
+  abilities: Abilities,
+  rejections: string,
+): MethodResult {
   const { source, recovery, snapshotProblem } = abilities;
-  const no = (why: string): Way => ({ kind: 'no', why: `no snapshot: ${why}` });
+  const unavailable = (why: string): MethodResult => ({ kind: 'no', why: `no snapshot: ${why}` });
   if (volume.kind !== 'csi')
-    return no(
-      `its volume is ${volume.kind === 'other' ? volume.what : 'not there'}, which has no CSI driver`,
+    return unavailable(
+      `its volume is ${volume.kind === 'other' ? volume.what : 'missing'}, which has no CSI driver`,
     );
-  if (snapshotProblem !== undefined) return no(snapshotProblem);
+  if (snapshotProblem !== undefined) return unavailable(snapshotProblem);
   const { driver } = volume;
   const { snapshotClass, inRecovery, handles } = abilities.driver(driver);
-  if (snapshotClass.kind === 'missing') return no(snapshotClass.message);
-  if (!inRecovery) return no(`${recovery} does not have the CSI driver ${driver}`);
+  if (snapshotClass.kind === 'missing') return unavailable(snapshotClass.message);
+  if (!inRecovery) return unavailable(`${recovery} does not have the CSI driver ${driver}`);
   if (recoveryClass !== undefined && recoveryClass.driver !== driver)
-    return no(
-      `StorageClass ${recoveryClass.name} in ${recovery} is of ${recoveryClass.driver}, and only ${driver} can read its snapshots: map the class by spec.replication.transforms`,
+    return unavailable(
+      `StorageClass ${recoveryClass.name} in ${recovery} uses ${recoveryClass.driver}, but only ${driver} can read the snapshots: map the class in spec.replication.transforms`,
     );
   if (handles.kind === 'no')
-    return no(`${recovery} does not read snapshots of ${source} (${handles.message})`);
+    return unavailable(`${recovery} cannot read snapshots from ${source} (${handles.message})`);
   const reason = {
     yes: `${recovery} reads snapshots of ${driver} by their handle`,
-    untried: `whether ${recovery} reads snapshots of ${driver} is tried with this one`,
+    untried: `this snapshot tests whether ${recovery} can read snapshots of ${driver}`,
     unconfirmed: `${recovery} imports snapshots of ${driver}, but has not provisioned a volume from one`,
   }[handles.kind];
   const { name, location } = snapshotClass;
   return {
     kind: 'snapshot',
-    reason: reason + before,
+    reason: reason + rejections,
     driver,
     snapshotClass: name,
     ...(location !== undefined && { location }),
   };
 }
 
-function byMover(facts: ClaimFacts, abilities: Abilities, before: string): Way {
+function checkMover(facts: ClaimFacts, abilities: Abilities, rejections: string): MethodResult {
   const { volume } = facts;
   const problem = abilities.moverProblem ?? facts.moverObstacle;
   if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
@@ -225,7 +230,7 @@ function byMover(facts: ClaimFacts, abilities: Abilities, before: string): Way {
     const { snapshotClass } = abilities.driver(volume.driver);
     if (snapshotClass.kind === 'found') {
       const snapshot = { driver: volume.driver, snapshotClass: snapshotClass.name };
-      return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${before}`, snapshot };
+      return { kind: 'mover', reason: `the mover copies a snapshot to the bucket${rejections}`, snapshot };
     }
   }
   if (facts.isHeldExclusively === true)
@@ -233,27 +238,34 @@ function byMover(facts: ClaimFacts, abilities: Abilities, before: string): Way {
       kind: 'no',
       why: 'no mover: a ReadWriteOncePod volume cannot be read while its Pod runs, so create a VolumeSnapshotClass for it or use ReadWriteOnce',
     };
-  return { kind: 'mover', reason: `the mover copies the volume to the bucket, without a snapshot${before}` };
+  return {
+    kind: 'mover',
+    reason: `the mover copies the volume to the bucket, without a snapshot${rejections}`,
+  };
 }
 
 /** VolSync takes a CSI snapshot at both ends. */
-function byVolSync({ volume, recoveryClass }: ClaimFacts, abilities: Abilities, before: string): Way {
+function checkVolSync(
+  { volume, recoveryClass }: ClaimFacts,
+  abilities: Abilities,
+  rejections: string,
+): MethodResult {
   const { recovery, volSyncProblem } = abilities;
-  const no = (why: string): Way => ({ kind: 'no', why: `no VolSync: ${why}` });
-  if (volSyncProblem !== undefined) return no(volSyncProblem);
-  if (volume.kind !== 'csi') return no('it needs a CSI snapshot of the volume');
+  const unavailable = (why: string): MethodResult => ({ kind: 'no', why: `no VolSync: ${why}` });
+  if (volSyncProblem !== undefined) return unavailable(volSyncProblem);
+  if (volume.kind !== 'csi') return unavailable('it needs a CSI snapshot of the volume');
   const { snapshotClass } = abilities.driver(volume.driver);
-  if (snapshotClass.kind === 'missing') return no(snapshotClass.message);
+  if (snapshotClass.kind === 'missing') return unavailable(snapshotClass.message);
   if (recoveryClass !== undefined && !abilities.driver(recoveryClass.driver).takesSnapshotsInRecovery)
-    return no(`${recovery} has no VolumeSnapshotClass of ${recoveryClass.driver}`);
-  return { kind: 'volsync', reason: `VolSync copies it to ${recovery}${before}` };
+    return unavailable(`${recovery} has no VolumeSnapshotClass for ${recoveryClass.driver}`);
+  return { kind: 'volsync', reason: `VolSync copies it to ${recovery}${rejections}` };
 }
 
-function byDataMover(_facts: ClaimFacts, { engine }: Abilities, before: string): Way {
+function checkDataMover(_facts: ClaimFacts, { engine }: Abilities, rejections: string): MethodResult {
   if (engine !== 'velero')
     return {
       kind: 'no',
-      why: "no data mover: Velero's is used with spec.replication.engine: velero only",
+      why: "no data mover: Velero's data mover requires spec.replication.engine: velero",
     };
-  return { kind: 'data-mover', reason: `Velero's data mover copies it into the store${before}` };
+  return { kind: 'data-mover', reason: `Velero's data mover copies it into the store${rejections}` };
 }

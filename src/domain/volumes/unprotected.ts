@@ -48,7 +48,7 @@ export function whyUnprotected(
     ? 'The first restore is running; see status.transfers'
     : traits.restoredBy === 'velero'
       ? 'Run kubectl dr test'
-      : 'See status.graph.warnings for why it could not be tried';
+      : 'See status.graph.warnings for why the sample restore could not run';
   const message = `${recovery.region} has not yet restored data that was copied by ${strategy}. ${next}`;
   return { claim, reason: 'RestoreNotVerified', message };
 }

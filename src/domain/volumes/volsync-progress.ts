@@ -1,21 +1,20 @@
 /**
- * How long a sync of VolSync is waited for. A copy takes as long as it takes, so
- * what is measured is for how long nothing has come on: VolSync was not at it, or
- * was and no mover ran. Pure.
+ * Decides when to give up on a VolSync sync. A copy can take any amount of time, so the timeouts measure time without
+ * progress: either VolSync is not working on the sync, or it is but no mover has run. Pure.
  */
 import { between, type Millis, minutes, type Tick } from '../time.ts';
 import type { SyncState } from './volsync.ts';
 
-/** Of storage that copies whole volumes, before a mover can run and after it has. */
-const AT_LEAST_WITHOUT_MOVER = minutes(30);
+/** Allows for storage that copies whole volumes before the mover starts and after it ends. */
+const MIN_STUCK_TIMEOUT = minutes(30);
 
 type Waiting = Extract<SyncState, { kind: 'waiting' }>;
 
 export interface SyncProgress {
   readonly turn: Waiting['turn'];
-  /** When VolSync was last seen to be at it. */
+  /** When VolSync last reported the sync as in progress. */
   readonly goingAt: Tick;
-  /** When a mover was last seen to run, or the end whose turn it is has got it. */
+  /** When a mover was last seen running, or the sync passed from one end to the other. */
   readonly movedAt: Tick;
 }
 
@@ -31,28 +30,28 @@ export function syncGoesOn(
   moverRuns: boolean,
   now: Tick,
 ): SyncProgress {
-  const hasTurned = turn !== progress.turn;
+  const hasSwitchedEnd = turn !== progress.turn;
   return {
     turn,
-    goingAt: moving || hasTurned ? now : progress.goingAt,
-    movedAt: moverRuns || hasTurned ? now : progress.movedAt,
+    goingAt: moving || hasSwitchedEnd ? now : progress.goingAt,
+    movedAt: moverRuns || hasSwitchedEnd ? now : progress.movedAt,
   };
 }
 
 export type Overdue =
-  /** VolSync is not at it. */
+  /** VolSync is not working on the sync. */
   | { readonly kind: 'idle' }
-  /** It is, and nothing comes of it. */
+  /** VolSync reports the sync as in progress, but no mover has run. */
   | { readonly kind: 'stuck'; readonly after: Millis };
 
-/** @param patience how long VolSync may take to begin. @returns undefined while it is to be waited for */
+/** @param timeout how long VolSync may take to start. @returns undefined while the caller should keep waiting */
 export function syncOverdue(
   { goingAt, movedAt }: SyncProgress,
   { moving }: Waiting,
-  patience: Millis,
+  timeout: Millis,
   now: Tick,
 ): Overdue | undefined {
-  if (!moving) return between(goingAt, now) >= patience ? { kind: 'idle' } : undefined;
-  const after = patience > AT_LEAST_WITHOUT_MOVER ? patience : AT_LEAST_WITHOUT_MOVER;
+  if (!moving) return between(goingAt, now) >= timeout ? { kind: 'idle' } : undefined;
+  const after = timeout > MIN_STUCK_TIMEOUT ? timeout : MIN_STUCK_TIMEOUT;
   return between(movedAt, now) >= after ? { kind: 'stuck', after } : undefined;
 }

@@ -18,9 +18,9 @@ const destination = (status: object) =>
   anObject('ReplicationDestination', 'shop/antipode-data', { apiVersion: API, status });
 const image = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'image-2' };
 
-const GOING = { conditions: [{ type: 'Synchronizing', status: 'True', reason: 'SyncInProgress' }] };
+const SYNCING = { conditions: [{ type: 'Synchronizing', status: 'True', reason: 'SyncInProgress' }] };
 
-test('a destination is as large as the volume, not as what was asked for once', () => {
+test('a destination has the actual capacity of the volume, not the requested one', () => {
   const object = destinationOf({
     namespace: 'shop',
     name: 'antipode-data',
@@ -40,7 +40,7 @@ test('a destination is as large as the volume, not as what was asked for once', 
   });
 });
 
-test('a raw device is copied to a raw device, as the user and with the class that are given', () => {
+test('a raw device is copied to a raw device, with the given user and snapshot class', () => {
   const block = { ...claim, spec: { accessModes: ['ReadWriteOnce'], volumeMode: 'Block' } };
   const options = { user: { runAsUser: 999 }, snapshotClass: 'fast' };
   const to = { namespace: 'shop', name: 'antipode-data', claim: block, trigger: 'p2', metadata: {}, options };
@@ -51,7 +51,7 @@ test('a raw device is copied to a raw device, as the user and with the class tha
   });
 });
 
-test('a mover that may not use all files is told with the remedy', () => {
+test('reports a permission error of the mover with the fix', () => {
   const logs = 'rsync: opendir "/data/pgdata" failed: Permission denied (13)\nrsync completed in 2s';
   const state = syncState(origin({ latestMoverStatus: { result: 'Failed', logs } }), destination({}), 'p2');
   expect(state).toMatchObject({
@@ -60,7 +60,7 @@ test('a mover that may not use all files is told with the remedy', () => {
   });
 });
 
-test('a destination has the class that the claim asks for by the annotation of old', () => {
+test('a destination uses the StorageClass from the legacy PVC annotation', () => {
   const annotations = { 'volume.beta.kubernetes.io/storage-class': 'slow' };
   const annotated = { ...claim, metadata: { ...claim.metadata, annotations } };
   const object = destinationOf({
@@ -73,7 +73,7 @@ test('a destination has the class that the claim asks for by the annotation of o
   expect(at(object, 'spec', 'rsyncTLS', 'storageClassName')).toBe('slow');
 });
 
-test('a source sends a snapshot of the claim to where the destination listens', () => {
+test('a source sends a snapshot of the PVC to the address of the destination', () => {
   const connection = connectionOf(destination({ rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } }));
   expect(connection).toEqual({ address: '192.0.2.1', keySecret: 'key' });
   if (connection === undefined) return;
@@ -93,7 +93,7 @@ test('a source sends a snapshot of the claim to where the destination listens', 
   });
 });
 
-test('a destination that has no address yet listens nowhere', () => {
+test('a destination without an address has no connection', () => {
   expect(connectionOf(destination({ rsyncTLS: { keySecret: 'key' } }))).toBeUndefined();
   expect(connectionOf(undefined)).toBeUndefined();
 });
@@ -113,21 +113,21 @@ test('a sync is done when both ends echo its trigger, and not before', () => {
   });
 });
 
-test('a sync that its source has taken up is waited for, one that nobody takes up is not for ever', () => {
-  expect(syncState(origin(GOING), destination({}), 'p2')).toMatchObject({ turn: 'origin', moving: true });
+test('a sync is moving only once its source reports it in progress', () => {
+  expect(syncState(origin(SYNCING), destination({}), 'p2')).toMatchObject({ turn: 'origin', moving: true });
   expect(syncState(origin({}), destination({}), 'p2')).toMatchObject({ turn: 'origin', moving: false });
   expect(syncState(undefined, undefined, 'p2')).toMatchObject({ turn: 'origin', moving: false });
 });
 
-test('a destination is in progress from when it listens, which moves nothing before the source is done', () => {
-  expect(syncState(undefined, destination(GOING), 'p2')).toMatchObject({ turn: 'origin', moving: false });
-  expect(syncState(origin({ lastManualSync: 'p2' }), destination(GOING), 'p2')).toMatchObject({
+test('a listening destination does not count as progress until the source is done', () => {
+  expect(syncState(undefined, destination(SYNCING), 'p2')).toMatchObject({ turn: 'origin', moving: false });
+  expect(syncState(origin({ lastManualSync: 'p2' }), destination(SYNCING), 'p2')).toMatchObject({
     turn: 'destination',
     moving: true,
   });
 });
 
-test('a sync that failed says why', () => {
+test('a failed sync reports the cause', () => {
   const error = {
     conditions: [{ type: 'Synchronizing', status: 'False', reason: 'Error', message: 'no such class' }],
   };
@@ -142,7 +142,7 @@ test('a sync that failed says why', () => {
   });
 });
 
-test('two writes of VolSync that have met are no failure', () => {
+test('an update conflict within VolSync is not a failure', () => {
   const message =
     'Operation cannot be fulfilled on jobs.batch "volsync-dst": the object has been modified; please apply your changes to the latest version and try again';
   const conditions = [{ type: 'Synchronizing', status: 'False', reason: 'Error', message }];
@@ -152,7 +152,7 @@ test('two writes of VolSync that have met are no failure', () => {
   });
 });
 
-test('a copy that failed is waited for while VolSync tries it again, but not for ever', () => {
+test('a failed copy stays waiting while VolSync retries it, but does not count as progress', () => {
   const failed = { latestMoverStatus: { result: 'Failed', logs: 'connection refused' } };
   const waiting = {
     kind: 'waiting',
@@ -160,40 +160,40 @@ test('a copy that failed is waited for while VolSync tries it again, but not for
     moving: false,
     problem: 'ReplicationSource: the copy failed: connection refused',
   };
-  expect(syncState(origin({ ...GOING, ...failed }), destination({}), 'p2')).toEqual(waiting);
-  expect(syncState(origin(failed), destination(GOING), 'p2')).toEqual(waiting);
+  expect(syncState(origin({ ...SYNCING, ...failed }), destination({}), 'p2')).toEqual(waiting);
+  expect(syncState(origin(failed), destination(SYNCING), 'p2')).toEqual(waiting);
 });
 
-describe('a sync may be asked for', () => {
-  const asked = (status: object) => ({ ...origin(status), spec: { trigger: { manual: 'p1' } } });
-  const done = asked({ lastManualSync: 'p1' });
-  const began = { lastSyncStartTime: '2026-11-23T12:00:00Z' };
+describe('a sync can be requested', () => {
+  const triggered = (status: object) => ({ ...origin(status), spec: { trigger: { manual: 'p1' } } });
+  const done = triggered({ lastManualSync: 'p1' });
+  const started = { lastSyncStartTime: '2026-11-23T12:00:00Z' };
 
-  test('when each end that is there has done all it was asked for', () => {
+  test('when every existing end has finished its last request', () => {
     expect(isFree(undefined, undefined)).toBe(true);
     expect(isFree(done, done)).toBe(true);
     expect(isFree(undefined, done)).toBe(true);
   });
 
   test.each([
-    ['has not begun with the last one', asked({ lastManualSync: 'p0' })],
-    ['has one under way', asked({ lastManualSync: 'p1', ...began })],
-    ['has failed', asked({ lastManualSync: 'p1', latestMoverStatus: { result: 'Failed' } })],
+    ['has not started the last sync', triggered({ lastManualSync: 'p0' })],
+    ['has a sync running', triggered({ lastManualSync: 'p1', ...started })],
+    ['has failed', triggered({ lastManualSync: 'p1', latestMoverStatus: { result: 'Failed' } })],
     ['is being deleted', { ...done, metadata: { name: 'x', deletionTimestamp: 'now' } }],
   ])('but not while one end %s', (_, busy) => {
     expect(isFree(busy, done)).toBe(false);
     expect(isFree(done, busy)).toBe(false);
   });
 
-  test('while the other end only waits for its address: nothing can have been sent there', () => {
+  test('while the destination has no address, because it cannot have received anything', () => {
     const listening = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
-    expect(isFree(undefined, asked(began))).toBe(true);
-    expect(isFree(undefined, asked({ ...began, ...listening }))).toBe(false);
-    expect(isFree(done, asked(began))).toBe(false);
+    expect(isFree(undefined, triggered(started))).toBe(true);
+    expect(isFree(undefined, triggered({ ...started, ...listening }))).toBe(false);
+    expect(isFree(done, triggered(started))).toBe(false);
   });
 });
 
-test('a sync without an image is no copy', () => {
+test('a sync without an image has failed', () => {
   const echo = { lastManualSync: 'p2' };
   expect(syncState(origin(echo), destination(echo), 'p2')).toMatchObject({ kind: 'failed' });
 });

@@ -1,9 +1,7 @@
 /**
- * What Antipode asks of VolSync for one claim, and what VolSync's objects say of
- * it. Each point is one manual sync. When a sync ends VolSync echoes the trigger
- * that stands there then, not the one that the sync began with: so that the image
- * of an earlier sync is never taken for this one's, another sync is asked for only
- * while none is under way.
+ * Builds the VolSync objects for one PVC and interprets their status. Each recovery point is one manual sync. When a
+ * sync ends, VolSync echoes the trigger that is in the spec at that moment, not the one that started the sync. A new
+ * sync is therefore requested only while none is running, so that an older image is never mistaken for the new one.
  */
 import { arrayAt, at, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -16,7 +14,7 @@ export const VOLSYNC_API = 'volsync.backube/v1alpha1';
 /** VolSync removes the image of a sync after the next one, unless it has this label. */
 export const KEEP_IMAGE_LABEL = 'volsync.backube/do-not-delete';
 
-/** What an end of a sync is told only where somebody has said it. */
+/** Settings for one end of a sync. They are written to the spec only if defined. */
 export interface EndOptions {
   /** Security context of the mover's Pod. */
   readonly user?: Fields | undefined;
@@ -31,9 +29,9 @@ const optionsOf = ({ user, snapshotClass }: EndOptions) => ({
 export interface Destination {
   readonly namespace: string;
   readonly name: string;
-  /** The claim as it is to be in the recovery region. */
+  /** The PVC after the transforms for the recovery region. */
   readonly claim: KubeObject;
-  /** The name of the point. */
+  /** The name of the recovery point. */
   readonly trigger: string;
   /** Labels and annotations. */
   readonly metadata: Pick<KubeObject['metadata'], 'labels' | 'annotations'>;
@@ -41,7 +39,7 @@ export interface Destination {
   readonly service?: VolumesSpec['volSync'];
 }
 
-/** A ReplicationDestination, which receives the data and makes a VolumeSnapshot of it. */
+/** Builds a ReplicationDestination, which receives the data and takes a VolumeSnapshot of it. */
 export function destinationOf({
   namespace,
   name,
@@ -78,7 +76,7 @@ export function destinationOf({
 export interface Origin {
   readonly namespace: string;
   readonly name: string;
-  /** Name of the claim. */
+  /** Name of the PVC. */
   readonly claim: string;
   readonly trigger: string;
   /** Labels and annotations. */
@@ -89,7 +87,7 @@ export interface Origin {
   readonly options?: EndOptions;
 }
 
-/** A ReplicationSource, which sends a snapshot of the claim. */
+/** Builds a ReplicationSource, which sends a snapshot of the PVC. */
 export function originOf({
   namespace,
   name,
@@ -119,11 +117,11 @@ export function originOf({
 
 export interface Connection {
   readonly address: string;
-  /** Secret of the recovery region that has the key both ends need. */
+  /** The Secret in the recovery region that holds the key for both ends. */
   readonly keySecret: string;
 }
 
-/** Where a destination listens; undefined while it does not. */
+/** Returns a destination's address and key; undefined until it is listening. */
 export function connectionOf(destination: KubeObject | undefined): Connection | undefined {
   const address = textAt(destination, 'status', 'rsyncTLS', 'address');
   const keySecret = textAt(destination, 'status', 'rsyncTLS', 'keySecret');
@@ -131,42 +129,42 @@ export function connectionOf(destination: KubeObject | undefined): Connection | 
 }
 
 /**
- * Whether a sync that is asked for now is cut after that, and what fails from now
- * on is of that sync: VolSync has done all it was asked for, or waits for an
- * address at which it could receive anything.
+ * Whether a new sync can be requested, so that its snapshot is taken after the request and any later failure belongs
+ * to it. That holds if VolSync has finished all earlier requests, or the destination has no address yet and so
+ * cannot have received anything.
  */
 export function isFree(origin: KubeObject | undefined, destination: KubeObject | undefined): boolean {
-  if (isAtRest(origin) && isAtRest(destination)) return true;
+  if (isIdle(origin) && isIdle(destination)) return true;
   const hasListened = connectionOf(destination) !== undefined;
-  return origin === undefined && !hasListened && !isFailedOrGoing(destination);
+  return origin === undefined && !hasListened && !isFailedOrDeleting(destination);
 }
 
-function isAtRest(object: KubeObject | undefined): boolean {
+function isIdle(object: KubeObject | undefined): boolean {
   if (object === undefined) return true;
   return (
     textAt(object, 'status', 'lastSyncStartTime') === undefined &&
     textAt(object, 'status', 'lastManualSync') === textAt(object, 'spec', 'trigger', 'manual') &&
-    !isFailedOrGoing(object)
+    !isFailedOrDeleting(object)
   );
 }
 
-const isFailedOrGoing = (object: KubeObject | undefined): boolean =>
+const isFailedOrDeleting = (object: KubeObject | undefined): boolean =>
   object?.metadata.deletionTimestamp !== undefined || failureOf(object, '') !== undefined;
 
 export type SyncState =
   | { readonly kind: 'done'; readonly image: string }
   | {
       readonly kind: 'waiting';
-      /** The end that is to act now. */
+      /** The end that must act next. */
       readonly turn: 'origin' | 'destination';
-      /** VolSync says that this end is at it, and nothing has failed. */
+      /** VolSync reports this end as in progress, and nothing has failed. */
       readonly moving: boolean;
-      /** What has failed and is tried again. */
+      /** A failure that VolSync is retrying. */
       readonly problem: string | undefined;
     }
   | { readonly kind: 'failed'; readonly message: string };
 
-/** @param trigger of this sync, which was set while both ends were at rest */
+/** @param trigger this sync's trigger, which was set while both ends were idle */
 export function syncState(
   origin: KubeObject | undefined,
   destination: KubeObject | undefined,
@@ -180,34 +178,35 @@ export function syncState(
       return { kind: 'done', image };
     return {
       kind: 'failed',
-      message: 'VolSync made no VolumeSnapshot of what it received: see its ReplicationDestination',
+      message:
+        'VolSync did not create a VolumeSnapshot of the received data: check its ReplicationDestination',
     };
   }
   const failure = failureOf(origin, 'ReplicationSource') ?? failureOf(destination, 'ReplicationDestination');
-  const isTriedAgain = isGoing(origin) || isGoing(destination);
-  if (failure !== undefined && !isTriedAgain) return { kind: 'failed', message: failure };
-  // A destination says that it is at it from when it listens, whether anybody sends or not.
+  const isRetrying = isSyncing(origin) || isSyncing(destination);
+  if (failure !== undefined && !isRetrying) return { kind: 'failed', message: failure };
+  // A destination reports SyncInProgress as soon as it listens, even if nothing is sending.
   const [turn, end] = sent ? (['destination', destination] as const) : (['origin', origin] as const);
-  // VolSync begins a copy that failed again, from the same cut.
-  return { kind: 'waiting', turn, moving: failure === undefined && isGoing(end), problem: failure };
+  // VolSync retries a failed copy from the same snapshot.
+  return { kind: 'waiting', turn, moving: failure === undefined && isSyncing(end), problem: failure };
 }
 
 const DENIED = /permission denied|operation not permitted/i;
-const REMEDY = `its mover may not use all files: annotate the namespace with ${PRIVILEGED_MOVERS}=true in both regions, or give the Pods that use the claim a securityContext with runAsUser and fsGroup`;
+const REMEDY = `the mover cannot access all files: annotate the namespace with ${PRIVILEGED_MOVERS}=true in both regions, or give the Pods that use the PVC a securityContext with runAsUser and fsGroup`;
 
-/** Two of VolSync's own writes have met; it does the later one again at once. */
+/** A conflict between two of VolSync's own updates, which it retries immediately. */
 const CONFLICT = 'the object has been modified';
 
-function failureOf(object: KubeObject | undefined, what: string): string | undefined {
+function failureOf(object: KubeObject | undefined, kind: string): string | undefined {
   const error = conditionOf(object, 'Synchronizing');
   if (error?.reason === 'Error' && error.message?.includes(CONFLICT) !== true)
-    return `${what}: ${error.message ?? 'VolSync reports an error'}`;
+    return `${kind}: ${error.message ?? 'VolSync reports an error'}`;
   if (textAt(object, 'status', 'latestMoverStatus', 'result') !== 'Failed') return undefined;
   const logs = textAt(object, 'status', 'latestMoverStatus', 'logs')?.trim();
   const last = logs?.split('\n').at(-1);
-  const said = last === undefined ? '' : `: ${last.slice(0, 300)}`;
-  return `${what}: the copy failed${said}${DENIED.test(logs ?? '') ? `; ${REMEDY}` : ''}`;
+  const detail = last === undefined ? '' : `: ${last.slice(0, 300)}`;
+  return `${kind}: the copy failed${detail}${DENIED.test(logs ?? '') ? `; ${REMEDY}` : ''}`;
 }
 
-const isGoing = (object: KubeObject | undefined): boolean =>
+const isSyncing = (object: KubeObject | undefined): boolean =>
   conditionOf(object, 'Synchronizing')?.reason === 'SyncInProgress';
