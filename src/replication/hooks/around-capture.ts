@@ -1,8 +1,7 @@
 /**
- * Runs hooks before and after that part of a capture which copies data. What is
- * to come after it (such as thawing a file system) comes in any case: when a hook
- * before it failed, when the copying failed, and when the operator stops. And it
- * is tried for a while, since what stays frozen is down until the next capture.
+ * Runs hooks before and after the part of a capture that copies data. AfterCapture hooks, such as thawing a file
+ * system, always run: even if a BeforeCapture hook failed, the copy failed, or the operator is stopping. They are
+ * also retried for a while, because an application that stays frozen is down until the next capture.
  */
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Clock, type Millis, millis, minutes, seconds } from '../../domain/time.ts';
@@ -13,7 +12,7 @@ import { type HookOutcome, type HookProgress, mayWorkLater, noProgress, runHooks
 
 export type Surrounded<T> =
   | { readonly kind: 'done'; readonly value: T; readonly warnings: readonly string[] }
-  /** There may be no recovery point. Where the work itself failed as well, that is the first message. */
+  /** No recovery point may be published. If the work itself failed too, its error is the first message. */
   | { readonly kind: 'failed'; readonly messages: readonly string[] };
 
 export interface SurroundDeps {
@@ -21,18 +20,18 @@ export interface SurroundDeps {
   readonly log: Log;
 }
 
-/** For so long hooks after the work are begun again while they may still work. */
-const PATIENCE = minutes(1);
-const FIRST_PAUSE = millis(500);
-const LONGEST_PAUSE = seconds(5);
-/** An operator that stops, or is no longer the leader, has only so long to undo what was done before. */
-const LAST_CHANCE = seconds(10);
-/** Of one command in it. */
-const LAST_COMMAND = seconds(5);
+/** How long AfterCapture hooks are retried while their errors may be transient. */
+const RETRY_TIMEOUT = minutes(1);
+const INITIAL_BACKOFF = millis(500);
+const MAX_BACKOFF = seconds(5);
+/** Time for the AfterCapture hooks when the operator is stopping or has lost leadership. */
+const SHUTDOWN_GRACE_PERIOD = seconds(10);
+/** Timeout for each command during that grace period. */
+const SHUTDOWN_COMMAND_TIMEOUT = seconds(5);
 
 /**
- * @param work what is done between the hooks, e.g. cutting the snapshots
- * @throws what `work` throws, unless a hook after it failed too; the signal's reason
+ * @param work runs between the hooks, e.g. taking the snapshots
+ * @throws what `work` throws, unless an AfterCapture hook failed too; the signal's reason
  */
 export async function aroundCapture<T>(
   hooks: readonly HookSpec[],
@@ -43,73 +42,73 @@ export async function aroundCapture<T>(
 ): Promise<Surrounded<T>> {
   if (!isSurrounded(hooks)) return { kind: 'done', value: await work(), warnings: [] };
   let before: readonly HookOutcome[] = [];
-  let ended: Ended<T> | undefined;
+  let workResult: WorkResult<T> | undefined;
   try {
     before = await runHooks('BeforeCapture', hooks, source, signal);
-    if (failuresIn(before).length === 0) ended = { kind: 'value', value: await work() };
+    if (failuresIn(before).length === 0) workResult = { kind: 'value', value: await work() };
   } catch (error) {
-    ended = { kind: 'thrown', error };
+    workResult = { kind: 'thrown', error };
   }
-  const after = await runAfter({ hooks, source, clock: deps.clock, progress: noProgress() }, signal);
+  const after = await runAfterCapture({ hooks, source, clock: deps.clock, progress: noProgress() }, signal);
   const failures = [...failuresIn(before), ...failuresIn(after)];
   if (signal.aborted && failures.length > 0)
-    deps.log.warn({ cluster: source.name, failures }, 'hooks around a capture that was broken off failed');
-  if (ended?.kind === 'thrown') {
+    deps.log.warn({ cluster: source.name, failures }, 'hooks failed during a cancelled capture');
+  if (workResult?.kind === 'thrown') {
     signal.throwIfAborted();
-    if (failures.length === 0) throw ended.error;
-    return { kind: 'failed', messages: [describeError(ended.error), ...failures] };
+    if (failures.length === 0) throw workResult.error;
+    return { kind: 'failed', messages: [describeError(workResult.error), ...failures] };
   }
-  if (ended === undefined || failures.length > 0) return { kind: 'failed', messages: failures };
-  return { kind: 'done', value: ended.value, warnings: warningsIn([...before, ...after]) };
+  if (workResult === undefined || failures.length > 0) return { kind: 'failed', messages: failures };
+  return { kind: 'done', value: workResult.value, warnings: warningsIn([...before, ...after]) };
 }
 
-/** Whether any of the hooks is for before or after a capture. */
+/** Whether there are any BeforeCapture or AfterCapture hooks. */
 export const isSurrounded = (hooks: readonly HookSpec[]): boolean =>
   hooks.some(({ when }) => when !== 'AfterRestore');
 
-type Ended<T> =
+type WorkResult<T> =
   | { readonly kind: 'value'; readonly value: T }
   | { readonly kind: 'thrown'; readonly error: unknown };
 
-interface After {
+interface AfterCaptureRun {
   readonly hooks: readonly HookSpec[];
   readonly source: Cluster;
   readonly clock: Clock;
   readonly progress: HookProgress;
 }
 
-async function runAfter(after: After, signal: AbortSignal): Promise<readonly HookOutcome[]> {
+async function runAfterCapture(after: AfterCaptureRun, signal: AbortSignal): Promise<readonly HookOutcome[]> {
   try {
-    return await tryFor(PATIENCE, after, signal);
+    return await retryAfterCapture(RETRY_TIMEOUT, after, signal);
   } catch (error) {
     if (!signal.aborted) throw error;
   }
   try {
-    // With a signal of its own: the capture's would end it before it begins.
-    const own = new AbortController().signal;
-    return await withDeadline(after.clock, LAST_CHANCE, own, (bounded) =>
-      tryFor(LAST_CHANCE, after, bounded, LAST_COMMAND),
+    // The capture's signal is already aborted, so this attempt needs its own.
+    const freshSignal = new AbortController().signal;
+    return await withDeadline(after.clock, SHUTDOWN_GRACE_PERIOD, freshSignal, (bounded) =>
+      retryAfterCapture(SHUTDOWN_GRACE_PERIOD, after, bounded, SHUTDOWN_COMMAND_TIMEOUT),
     );
   } catch (error) {
     if (!(error instanceof DeadlineExceededError)) throw error;
-    return [{ kind: 'failed', message: `hooks after the capture: ${error.message}`, again: true }];
+    return [{ kind: 'failed', message: `AfterCapture hooks: ${error.message}`, again: true }];
   }
 }
 
-/** Until nothing is left that another try may help, or for so long. @throws the signal's reason */
-async function tryFor(
-  patience: Millis,
-  { hooks, source, clock, progress }: After,
+/** Retries the AfterCapture hooks until no failure is retryable or time runs out. @throws the signal's reason */
+async function retryAfterCapture(
+  retryFor: Millis,
+  { hooks, source, clock, progress }: AfterCaptureRun,
   signal: AbortSignal,
-  most?: Millis,
+  maxCommandTimeout?: Millis,
 ): Promise<readonly HookOutcome[]> {
   const since = clock.tick();
-  const options = most === undefined ? { progress } : { progress, most };
-  for (let pause: Millis = FIRST_PAUSE; ; pause = millis(Math.min(pause * 2, LONGEST_PAUSE))) {
+  const options = maxCommandTimeout === undefined ? { progress } : { progress, maxCommandTimeout };
+  for (let backoff: Millis = INITIAL_BACKOFF; ; backoff = millis(Math.min(backoff * 2, MAX_BACKOFF))) {
     const outcomes = await runHooks('AfterCapture', hooks, source, signal, options);
-    const isLate = between(since, clock.tick()) + pause > patience;
+    const isLate = between(since, clock.tick()) + backoff > retryFor;
     if (isLate || !outcomes.some(mayWorkLater)) return outcomes;
-    await clock.sleep(pause, signal);
+    await clock.sleep(backoff, signal);
   }
 }
 

@@ -1,4 +1,4 @@
-/** Finds the Pods that a hook is for, and says in words why there is none. */
+/** Finds the Pods that a hook runs in, and explains why if there are none. */
 
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -6,36 +6,36 @@ import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { PODS } from '../../kube/resource-types.ts';
 
-/** Pods that are named in a message. */
+/** The maximum number of Pods that a message names. */
 export const TOLD = 3;
 
 export const podsText = (number: number): string => (number === 1 ? '1 Pod' : `${number} Pods`);
 
-/** Where a command runs. */
+/** The container that a command runs in. */
 export interface Place {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
   readonly container: string;
   /** Whether the Pod is being deleted. */
-  readonly isLeaving: boolean;
+  readonly isTerminating: boolean;
 }
 
-/** `again`: there may be one later. */
+/** `again`: a matching Pod may appear later. */
 interface NoPods {
   readonly problem: string;
   readonly again: boolean;
 }
 
-type Wanted = Pick<HookSpec, 'namespace' | 'podSelector' | 'when' | 'container'>;
+type HookSelector = Pick<HookSpec, 'namespace' | 'podSelector' | 'when' | 'container'>;
 
 /**
- * The running Pods it is for, or why there is none. A Pod that is being deleted
- * counts only for what undoes something: it cannot end while it is frozen.
+ * Returns the running Pods that match the hook, or why there are none. Terminating Pods count only for AfterCapture
+ * hooks, because a frozen Pod cannot shut down.
  * @throws KubeError
  */
 export async function podsFor(
-  hook: Wanted,
+  hook: HookSelector,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<{ readonly pods: readonly Place[] } | NoPods> {
@@ -45,20 +45,20 @@ export async function podsFor(
     .join(',');
   const { items } = await cluster.list(PODS, { namespace, labelSelector }, signal);
   const where = `namespace ${namespace} of ${cluster.name}`;
-  // Where there is no Pod, nothing is to be undone.
+  // Without a Pod, an AfterCapture hook has nothing to undo.
   const again = when !== 'AfterCapture';
   if (items.length === 0)
     return {
       problem: `no Pod in ${where} has the labels ${labelSelector}: correct its podSelector or namespace, or remove the hook`,
       again,
     };
-  const running = items.filter((pod) => isRunning(pod) && (when === 'AfterCapture' || !isLeaving(pod)));
+  const running = items.filter((pod) => isRunning(pod) && (when === 'AfterCapture' || !isTerminating(pod)));
   if (running.length === 0)
     return {
       problem: `none of the ${podsText(items.length)} with the labels ${labelSelector} in ${where} is running (${phasesOf(items)})`,
       again: true,
     };
-  const pods = running.flatMap((pod) => placeIn(pod, hook.container) ?? []);
+  const pods = running.flatMap((pod) => execTargetIn(pod, hook.container) ?? []);
   if (pods.length > 0) return { pods };
   const containers = [...new Set(running.flatMap(containersOf))].toSorted().join(', ');
   return {
@@ -68,11 +68,11 @@ export async function podsFor(
 }
 
 const isRunning = (pod: KubeObject): boolean => textAt(pod, 'status', 'phase') === 'Running';
-const isLeaving = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
+const isTerminating = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp !== undefined;
 
 function phasesOf(pods: readonly KubeObject[]): string {
   const phase = (pod: KubeObject): string =>
-    isLeaving(pod) ? 'Terminating' : (textAt(pod, 'status', 'phase') ?? 'Unknown');
+    isTerminating(pod) ? 'Terminating' : (textAt(pod, 'status', 'phase') ?? 'Unknown');
   return pods
     .slice(0, TOLD)
     .map((pod) => `${pod.metadata.name} is ${phase(pod)}`)
@@ -82,14 +82,17 @@ function phasesOf(pods: readonly KubeObject[]): string {
 const containersOf = (pod: KubeObject): readonly string[] =>
   arrayAt(at(pod, 'spec'), 'containers').flatMap((container) => textAt(container, 'name') ?? []);
 
-/** Of a Pod with sidecars, as `kubectl exec` takes it. */
+/** The container that `kubectl exec` would choose in a Pod with sidecars. */
 const defaultContainer = ({ metadata }: KubeObject): string | undefined =>
   metadata.annotations?.['kubectl.kubernetes.io/default-container'];
 
-function placeIn(pod: KubeObject, wanted: string | undefined): Place | undefined {
+function execTargetIn(pod: KubeObject, requested: string | undefined): Place | undefined {
   const names = containersOf(pod);
-  const isThere = (container: string | undefined) => names.find((name) => name === container);
-  const container = wanted === undefined ? (isThere(defaultContainer(pod)) ?? names[0]) : isThere(wanted);
+  const existing = (container: string | undefined) => names.find((name) => name === container);
+  const container =
+    requested === undefined ? (existing(defaultContainer(pod)) ?? names[0]) : existing(requested);
   const { namespace = '', name, uid = name } = pod.metadata;
-  return container === undefined ? undefined : { namespace, name, uid, container, isLeaving: isLeaving(pod) };
+  return container === undefined
+    ? undefined
+    : { namespace, name, uid, container, isTerminating: isTerminating(pod) };
 }

@@ -6,38 +6,38 @@ import type { ExecResult } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { runHooks } from './run-hooks.ts';
 
-async function outcomesOf(list: readonly HookSpec[], where: ReturnType<typeof region>) {
-  return runHooks('BeforeCapture', list, where.cluster, never);
+async function outcomesOf(list: readonly HookSpec[], source: ReturnType<typeof region>) {
+  return runHooks('BeforeCapture', list, source.cluster, never);
 }
 
 describe('running hooks', () => {
   it('runs the command in the first container of every running Pod with the labels', async () => {
-    const where = region([
+    const source = region([
       pod('db-0'),
       pod('db-1'),
       pod('db-2', 'Pending'),
       pod('db-3', 'Running', { deletionTimestamp: 'now' }),
     ]);
     const list = hooks({ podSelector: { app: 'db', tier: 'x' }, command: ['fsfreeze', '-f', '/data'] });
-    expect(await outcomesOf(list, where)).toEqual([
+    expect(await outcomesOf(list, source)).toEqual([
       { kind: 'succeeded', message: 'hook h0: done in 2 Pods' },
     ]);
-    expect(where.ran.toSorted()).toEqual(['db-0/db: fsfreeze -f /data', 'db-1/db: fsfreeze -f /data']);
-    expect(where.selectors).toEqual([['pods', 'shop', 'app=db,tier=x']]);
+    expect(source.ran.toSorted()).toEqual(['db-0/db: fsfreeze -f /data', 'db-1/db: fsfreeze -f /data']);
+    expect(source.selectors).toEqual([['pods', 'shop', 'app=db,tier=x']]);
   });
 
-  it('takes the container that kubectl would where the hook names none', async () => {
+  it('uses the default container of kubectl if the hook names none', async () => {
     const annotated = (name: string, container: string) =>
       pod(name, 'Running', { annotations: { 'kubectl.kubernetes.io/default-container': container } });
-    const where = region([annotated('db-0', 'sidecar'), annotated('db-1', 'gone')]);
-    await outcomesOf(hooks({ command: ['sync'] }), where);
-    expect(where.ran.toSorted()).toEqual(['db-0/sidecar: sync', 'db-1/db: sync']);
+    const source = region([annotated('db-0', 'sidecar'), annotated('db-1', 'gone')]);
+    await outcomesOf(hooks({ command: ['sync'] }), source);
+    expect(source.ran.toSorted()).toEqual(['db-0/sidecar: sync', 'db-1/db: sync']);
   });
 
-  it('runs only hooks of the moment', async () => {
-    const where = region([pod('db-0')]);
-    await outcomesOf(hooks({ when: 'AfterCapture' }, { when: 'AfterRestore' }), where);
-    expect(where.ran).toEqual([]);
+  it('runs only the hooks of the requested phase', async () => {
+    const source = region([pod('db-0')]);
+    await outcomesOf(hooks({ when: 'AfterCapture' }, { when: 'AfterRestore' }), source);
+    expect(source.ran).toEqual([]);
   });
 
   it.each<[string, readonly KubeObject[], Partial<HookSpec>, string]>([
@@ -59,7 +59,7 @@ describe('running hooks', () => {
       { container: 'postgres' },
       'hook h0: no Pod with the labels app=db in namespace shop of eu-west has a container postgres: set container to one of db, sidecar',
     ],
-  ])('says that %s', async (_, pods, change, message) => {
+  ])('reports that %s', async (_, pods, change, message) => {
     expect(await outcomesOf(hooks(change), region(pods))).toEqual([{ kind: 'failed', message, again: true }]);
   });
 
@@ -76,14 +76,14 @@ describe('running hooks', () => {
       { kind: 'timed-out', output: 'waiting' },
       'did not end within 5s in Pod db-0, container db, and may still be running there: waiting',
     ],
-  ])('says how a command failed: %o', async (result, message) => {
-    const where = region([pod('db-0')], async () => result);
-    expect(await outcomesOf(hooks({ timeout: '5s' }), where)).toEqual([
+  ])('reports how a command failed: %o', async (result, message) => {
+    const source = region([pod('db-0')], async () => result);
+    expect(await outcomesOf(hooks({ timeout: '5s' }), source)).toEqual([
       { kind: 'failed', message: `hook h0: ${message}`, again: false },
     ]);
   });
 
-  it('says what to do when the right to exec is missing, and that exec is not possible', async () => {
+  it('gives the fix for a missing exec permission, and reports other exec errors', async () => {
     const denied = new KubeError('Forbidden', 'eu-west: cannot exec Pod shop/db-0: denied', {
       cluster: 'eu-west',
       denial: 'rbac',
@@ -108,7 +108,7 @@ describe('running hooks', () => {
   });
 
   it('stops at a hook that failed, unless that may continue', async () => {
-    const where = region([pod('db-0')], async (_, { command }) =>
+    const source = region([pod('db-0')], async (_, { command }) =>
       command[0] === 'bad' ? { kind: 'exited', code: 1, output: '' } : done,
     );
     const list = hooks(
@@ -116,20 +116,20 @@ describe('running hooks', () => {
       { command: ['bad'] },
       { command: ['good'] },
     );
-    expect((await outcomesOf(list, where)).map(({ kind }) => kind)).toEqual(['warning', 'failed']);
-    expect(where.ran).toEqual(['db-0/db: bad', 'db-0/db: bad']);
+    expect((await outcomesOf(list, source)).map(({ kind }) => kind)).toEqual(['warning', 'failed']);
+    expect(source.ran).toEqual(['db-0/db: bad', 'db-0/db: bad']);
   });
 
-  it('tells every Pod in which it failed, as far as anyone reads', async () => {
+  it('names the first Pods in which it failed and counts the rest', async () => {
     const pods = ['a', 'b', 'c', 'd', 'e'].map((name) => pod(name));
-    const where = region(pods, async (name) => ({ kind: 'exited', code: name === 'a' ? 0 : 1, output: '' }));
-    const [outcome] = await outcomesOf(hooks({}), where);
+    const source = region(pods, async (name) => ({ kind: 'exited', code: name === 'a' ? 0 : 1, output: '' }));
+    const [outcome] = await outcomesOf(hooks({}), source);
     expect(outcome?.message).toMatch(/^hook h0: .* in Pod b, .* in Pod c, .* in Pod d, .*; and 1 more$/);
   });
 
-  it('may work later in place of a Pod that went after it was listed', async () => {
+  it('is retryable if a Pod disappeared after it was listed', async () => {
     const gone = new KubeError('NotFound', 'pods "db-0" not found', { cluster: 'eu-west' });
-    const where = region([pod('db-0')], () => Promise.reject(gone));
-    expect(await outcomesOf(hooks({}), where)).toMatchObject([{ kind: 'failed', again: true }]);
+    const source = region([pod('db-0')], () => Promise.reject(gone));
+    expect(await outcomesOf(hooks({}), source)).toMatchObject([{ kind: 'failed', again: true }]);
   });
 });

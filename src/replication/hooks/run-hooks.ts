@@ -1,9 +1,9 @@
 /**
- * Runs the commands that a user wants around a capture or after a restore, in
- * every running Pod they are for, and says in words what came of each. What a
- * hook may have done before it failed is not undone.
+ * Runs the user's hook commands, around a capture or after a restore, in every matching running Pod and reports the
+ * outcome of each hook. The effects of a hook that fails partway are not undone.
  */
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { firstLines } from '../../domain/first-few.ts';
 import { formatDuration, type Millis, millis, parseDuration, seconds } from '../../domain/time.ts';
 import type { Cluster, ExecResult } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -12,15 +12,15 @@ import { type Place, podsFor, podsText, TOLD } from './pods.ts';
 
 export type When = HookSpec['when'];
 
-/** Of one hook. `message` begins with its name. */
+/** The outcome of one hook. `message` starts with the hook's name. */
 export type HookOutcome =
   | { readonly kind: 'succeeded'; readonly message: string }
   /** It failed, but its `onFailure` is Continue. */
   | { readonly kind: 'warning'; readonly message: string; readonly again: boolean }
-  /** `again`: it may work later, since it did not come to run everywhere. */
+  /** `again`: a retry may succeed, because the command did not get to run in every Pod. */
   | { readonly kind: 'failed'; readonly message: string; readonly again: boolean };
 
-/** What came of hooks that are run again: what has ended, well or not, is not begun a second time. */
+/** Results kept across retries, so that a command that has finished, successfully or not, never runs twice. */
 export interface HookProgress {
   readonly hooks: Map<string, HookOutcome>;
   /** By hook and Pod. */
@@ -30,34 +30,34 @@ export interface HookProgress {
 export const noProgress = (): HookProgress => ({ hooks: new Map(), pods: new Map() });
 
 export interface HookOptions {
-  /** Of earlier runs of the same hooks; completed by this one, also when that throws. Default: there were none. */
+  /** Results of earlier attempts. This attempt adds its own, even if it throws. Default: none. */
   readonly progress?: HookProgress;
-  /** Time that a command may take, if that is less than its own limit. */
-  readonly most?: Millis;
+  /** Caps the timeout of each command. */
+  readonly maxCommandTimeout?: Millis;
 }
 
-/** Pods in which a hook runs at once: what is frozen should be so at about the same moment. */
-const PARALLEL = 8;
+/** The number of Pods a hook runs in at once. They should all be frozen at about the same moment. */
+const CONCURRENCY = 8;
 
 /**
- * The hooks of `when`, one after the other in their order; those after a failed
- * one do not run, but for AfterCapture, where each has something to undo.
- * @param hooks with namespaces as `cluster` has them
- * @throws the signal's reason; nothing that a cluster answers
+ * Runs the hooks for `when` in order and stops at the first failure. AfterCapture hooks all run regardless, because
+ * each has something to undo.
+ * @param hooks with the namespaces that `cluster` uses
+ * @throws the signal's reason; API errors become outcomes
  */
 export async function runHooks(
   when: When,
   hooks: readonly HookSpec[],
   cluster: Cluster,
   signal: AbortSignal,
-  { progress = noProgress(), most }: HookOptions = {},
+  { progress = noProgress(), maxCommandTimeout }: HookOptions = {},
 ): Promise<readonly HookOutcome[]> {
   const outcomes: HookOutcome[] = [];
   for (const hook of hooks) {
     if (hook.when !== when) continue;
     signal.throwIfAborted();
     const known = progress.hooks.get(keyOf(hook));
-    const outcome = known ?? (await runHook(hook, cluster, { progress, most }, signal));
+    const outcome = known ?? (await runHook(hook, cluster, { progress, maxCommandTimeout }, signal));
     if (!mayWorkLater(outcome)) progress.hooks.set(keyOf(hook), outcome);
     outcomes.push(outcome);
     if (outcome.kind === 'failed' && when !== 'AfterCapture') break;
@@ -67,28 +67,28 @@ export async function runHooks(
 
 export const mayWorkLater = (outcome: HookOutcome): boolean => outcome.kind !== 'succeeded' && outcome.again;
 
-/** One hook may be run for the Pods of several templates, each with labels of its own. */
+/** The key includes the selector, because one hook may run for several Pod templates with different labels. */
 const keyOf = ({ name, podSelector }: HookSpec): string => JSON.stringify([name, podSelector]);
 
 interface Run {
   readonly progress: HookProgress;
-  readonly most: Millis | undefined;
+  readonly maxCommandTimeout: Millis | undefined;
 }
 
 async function runHook(
   hook: HookSpec,
   cluster: Cluster,
-  { progress, most }: Run,
+  { progress, maxCommandTimeout }: Run,
   signal: AbortSignal,
 ): Promise<HookOutcome> {
-  const limit = limitOf(hook, most);
+  const timeout = timeoutOf(hook, maxCommandTimeout);
   let results: readonly PodResult[];
   try {
-    const found = await podsFor(hook, cluster, signal);
-    if ('problem' in found) return failed(hook, found.problem, found.again);
-    results = await inParallel(found.pods, PARALLEL, async (pod) => {
+    const selection = await podsFor(hook, cluster, signal);
+    if ('problem' in selection) return failed(hook, selection.problem, selection.again);
+    results = await inParallel(selection.pods, CONCURRENCY, async (pod) => {
       const key = `${keyOf(hook)} ${pod.uid}`;
-      const result = progress.pods.get(key) ?? (await runIn(pod, hook, limit, cluster, signal));
+      const result = progress.pods.get(key) ?? (await runIn(pod, hook, timeout, cluster, signal));
       if (!result.again) progress.pods.set(key, result);
       return result;
     });
@@ -97,29 +97,28 @@ async function runHook(
     if (!(error instanceof KubeError)) throw error;
     return failed(hook, error.message, error.retry === 'backoff');
   }
-  return conclude(hook, results);
+  return summarise(hook, results);
 }
 
-function conclude(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
-  const isStaying = results.some(({ isLeaving }) => !isLeaving);
-  // Of a Pod that is about to go, only what another try may help counts, unless there is no other Pod.
+function summarise(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
+  const hasLivePod = results.some(({ isTerminating }) => !isTerminating);
+  // A failure in a terminating Pod counts only if it is retryable or there is no other Pod.
   const problems = results.filter(
-    ({ problem, again, isLeaving }) => problem !== undefined && (again || !isLeaving || !isStaying),
+    ({ problem, again, isTerminating }) => problem !== undefined && (again || !isTerminating || !hasLivePod),
   );
   if (problems.length === 0)
     return { kind: 'succeeded', message: `hook ${hook.name}: done in ${podsText(results.length)}` };
-  const told = problems.slice(0, TOLD).map(({ problem }) => problem);
-  const rest = problems.length > told.length ? [`and ${problems.length - told.length} more`] : [];
-  // What undoes something is worth another try for each Pod where it may help, whatever the others say.
-  const again = hook.when === 'AfterCapture' ? problems.some(isAgain) : problems.every(isAgain);
-  return failed(hook, [...told, ...rest].join('; '), again);
+  const messages = problems.flatMap(({ problem }) => problem ?? []);
+  // An AfterCapture hook is retried if that may help in any Pod, whatever happened in the others.
+  const again = hook.when === 'AfterCapture' ? problems.some(isRetryable) : problems.every(isRetryable);
+  return failed(hook, firstLines(messages, TOLD).join('; '), again);
 }
 
-const isAgain = ({ again }: PodResult): boolean => again;
+const isRetryable = ({ again }: PodResult): boolean => again;
 
-function limitOf({ timeout }: HookSpec, most: Millis | undefined): Millis {
-  const own = parseDuration(timeout) ?? seconds(30);
-  return most === undefined ? own : millis(Math.min(own, most));
+function timeoutOf({ timeout }: HookSpec, maxCommandTimeout: Millis | undefined): Millis {
+  const configured = parseDuration(timeout) ?? seconds(30);
+  return maxCommandTimeout === undefined ? configured : millis(Math.min(configured, maxCommandTimeout));
 }
 
 function failed({ name, onFailure }: HookSpec, problem: string, again: boolean): HookOutcome {
@@ -128,10 +127,10 @@ function failed({ name, onFailure }: HookSpec, problem: string, again: boolean):
 }
 
 interface PodResult {
-  /** Undefined when it worked. */
+  /** Undefined if the command succeeded. */
   readonly problem: string | undefined;
   readonly again: boolean;
-  readonly isLeaving: boolean;
+  readonly isTerminating: boolean;
 }
 
 async function runIn(
@@ -141,39 +140,39 @@ async function runIn(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<PodResult> {
-  const { namespace, name, container, isLeaving } = pod;
+  const { namespace, name, container, isTerminating } = pod;
   try {
     const result = await cluster.exec({ namespace, name }, { container, command, timeout }, signal);
-    return { problem: problemOf(pod, result, timeout), again: false, isLeaving };
+    return { problem: problemOf(pod, result, timeout), again: false, isTerminating };
   } catch (error) {
     signal.throwIfAborted();
     if (!(error instanceof KubeError)) throw error;
-    // Of a Pod that has gone since it was listed, another may have taken the place.
+    // A Pod that has disappeared since it was listed may have a replacement.
     const again = error.retry === 'backoff' || error.code === 'NotFound';
-    return { problem: notPossible(error), again, isLeaving };
+    return { problem: describeExecError(error), again, isTerminating };
   }
 }
 
 function problemOf({ name, container }: Place, result: ExecResult, timeout: Millis): string | undefined {
-  const said = result.output === '' ? '' : `: ${result.output}`;
+  const output = result.output === '' ? '' : `: ${result.output}`;
   const where = `in Pod ${name}, container ${container}`;
   switch (result.kind) {
     case 'exited':
-      return result.code === 0 ? undefined : `ended with exit code ${result.code} ${where}${said}`;
+      return result.code === 0 ? undefined : `ended with exit code ${result.code} ${where}${output}`;
     case 'not-started':
       return `could not be started ${where}: ${result.message}`;
     case 'timed-out':
       break;
   }
-  return `did not end within ${formatDuration(timeout)} ${where}, and may still be running there${said}`;
+  return `did not end within ${formatDuration(timeout)} ${where}, and may still be running there${output}`;
 }
 
-/** API servers from 1.35 on say no more than this to who may `get` but not `create`. */
-const NO_WORDS = /is forbidden:\s*$/;
+/** From 1.35 on, API servers give no further detail to a user who may `get` but not `create` pods/exec. */
+const FORBIDDEN_WITHOUT_DETAIL = /is forbidden:\s*$/;
 
-/** The server's words, and what to do when it is rights that are missing. */
-function notPossible({ message, denial, cluster }: KubeError): string {
-  if (denial !== 'rbac' && !NO_WORDS.test(message)) return `exec is not possible: ${message}`;
+/** Returns the API server's error, with the fix if RBAC permissions are missing. */
+function describeExecError({ message, denial, cluster }: KubeError): string {
+  if (denial !== 'rbac' && !FORBIDDEN_WITHOUT_DETAIL.test(message)) return `exec is not possible: ${message}`;
   return (
     `exec is not allowed: ${message.replace(/:\s*$/, '')}. Set hooks.enabled=true in the chart's release in ${cluster}, ` +
     'or allow get and create of pods/exec there'

@@ -4,14 +4,14 @@ import { contentName } from './kinds.ts';
 
 const POINT = 'dr-shop-20261123120000';
 
-test('contents of claims whose namespaces and names join to the same text have names of their own', () => {
+test('content names differ for PVCs whose namespaces and names join to the same text', () => {
   const cache = { namespace: 'shop', name: 'cache-data' };
   const data = { namespace: 'shop-cache', name: 'data' };
   for (const purpose of ['check', 'restore'] as const)
     expect(contentName(purpose, POINT, cache)).not.toBe(contentName(purpose, POINT, data));
 });
 
-test('no two claims or points share the name of a content, however they join, and every name is one that Kubernetes takes', () => {
+test('content names are unique for each PVC and recovery point, and are valid Kubernetes names', () => {
   const word = fc.stringMatching(/^[a-z][a-z0-9]{0,3}$/);
   const long = fc.integer({ min: 1, max: 200 }).map((length) => 'a'.repeat(length));
   const words = fc.array(fc.oneof(word, long), { minLength: 3, maxLength: 6 });
@@ -26,7 +26,7 @@ test('no two claims or points share the name of a content, however they join, an
   );
 });
 
-/** Words that are joined to three texts, so that all of them joined always read alike. */
+/** Splits words into three strings whose concatenation is always the same. */
 function split(words: readonly string[], [first, second]: readonly [number, number]) {
   const a = 1 + (first % (words.length - 2));
   const b = a + 1 + (second % (words.length - a - 1));

@@ -1,4 +1,4 @@
-/** The kinds of the snapshot APIs, and what is common to the objects of them that Antipode makes. */
+/** The kinds that volume replication uses, the labels and names of the objects it creates, and access helpers. */
 import { at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import {
@@ -41,24 +41,24 @@ export interface KindName {
   readonly kind: string;
 }
 
-/** Whose points are in which store, for marks on what is made for them. */
+/** The scenario and store that own a recovery point. Objects created for the point are labelled with both. */
 export interface Maker {
   readonly owner: Owner;
-  /** Of the store that has the points; operators and stores may share a cluster. */
+  /** Identifies the store. Several operators and stores may share a cluster. */
   readonly store: string;
 }
 
 const UID_ANNOTATION = 'antipode.dev/scenario-uid';
 const OBJECTIVE_ANNOTATION = 'antipode.dev/objective-uid';
 const STORE_ANNOTATION = 'antipode.dev/store';
-/** What an object of ours is for; things of one purpose are cleaned up together. */
 /**
- * `point`: data of a recovery point. `check`: for as long as one look takes. `restore`: until its claim is filled.
- * `volsync`: what directs VolSync, for one point after the other.
+ * What an object is for. Objects with the same purpose are cleaned up together.
+ * `point`: data of a recovery point. `check`: exists during one verification. `restore`: exists until its PVC is
+ * filled. `volsync`: a VolSync object, reused for successive recovery points.
  * `backup`, `prune`: one run of the mover. `staging`: a volume that the mover fills, until it is handed over.
  */
 export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'prune' | 'staging';
-/** The recovery point, cut to what a label may hold: to find what belongs together, not to tell points apart. */
+/** The recovery point's name, truncated to fit a label. Use it to select objects, not to tell points apart. */
 const POINT_LABEL = 'antipode.dev/volume-point';
 const LABEL_LIMIT = 63;
 
@@ -67,7 +67,7 @@ export interface Marks {
   readonly annotations: Readonly<Record<string, string>>;
 }
 
-/** Labels and annotations of what is made for a point. */
+/** Returns the labels and annotations for an object that is created for a recovery point. */
 export function marksOf({ owner, store }: Maker, purpose: Purpose, point: string): Marks {
   const { objective } = owner;
   return {
@@ -85,52 +85,52 @@ export function marksOf({ owner, store }: Maker, purpose: Purpose, point: string
   };
 }
 
-/** Chooses what has {@link marksOf} of a purpose, of this scenario or another's of the same name; of one point or all. */
+/** Selects objects by purpose, for one recovery point or all. It also matches other scenarios with the same name. */
 export function selectorOf({ owner }: Pick<Maker, 'owner'>, purpose: Purpose, point?: string): string {
   const all = `${SCENARIO_LABEL}=${scenarioLabel(owner)},${PURPOSE_LABEL}=${purpose}`;
   return point === undefined ? all : `${all},${POINT_LABEL}=${bounded(point, LABEL_LIMIT)}`;
 }
 
-/** The point that an object of ours belongs to; undefined when another operator or store made it. */
+/** Returns the recovery point that an object belongs to; undefined if another operator or store created it. */
 export function pointOf({ metadata }: KubeObject, { owner, store }: Maker): string | undefined {
   const { annotations = {} } = metadata;
   const uid = annotations[UID_ANNOTATION];
   const objective = annotations[OBJECTIVE_ANNOTATION];
   const { namespace, name } = owner;
-  const made = {
+  const creator = {
     scenario: uid === undefined ? { namespace, name } : { namespace, name, uid },
     ...(objective === undefined ? {} : { objective }),
   };
-  if (!isOwn(made, owner) || annotations[STORE_ANNOTATION] !== store) return undefined;
+  if (!isOwn(creator, owner) || annotations[STORE_ANNOTATION] !== store) return undefined;
   return annotations[RECOVERY_POINT_ANNOTATION];
 }
 
-/** Whether an object of ours was made for a scenario of this name that was deleted since. */
+/** Whether an object was created for an earlier scenario with the same name, which has since been deleted. */
 export const isOfFormer = ({ metadata: { annotations } }: KubeObject, { owner }: Maker): boolean =>
   annotations?.[UID_ANNOTATION] !== owner.uid;
 
-/** Limit of Kubernetes for names of objects. */
+/** The maximum length of a Kubernetes object name. */
 const NAME_LIMIT = 253;
 
-/** The same name for the same point and claim, wherever it is asked for. */
-export function snapshotName(point: string, claim: { readonly name: string }): string {
-  return bounded(`${claim.name}-${point}`, NAME_LIMIT);
+/** Returns the deterministic VolumeSnapshot name for a recovery point and PVC. */
+export function snapshotName(point: string, pvc: { readonly name: string }): string {
+  return bounded(`${pvc.name}-${point}`, NAME_LIMIT);
 }
 
-/** Of what a claim is restored from in a region. Where the point was cut, its own snapshot has the other name. */
+/** Names the VolumeSnapshot that a PVC is restored from. In the source region the original has the plain name. */
 export function restoredName(
   { name: point, sourceRegion }: Pick<PointManifest, 'name' | 'sourceRegion'>,
   region: string,
-  claim: { readonly name: string },
+  pvc: { readonly name: string },
 ): string {
   return region === sourceRegion
-    ? bounded(`restored-${claim.name}-${point}`, NAME_LIMIT)
-    : snapshotName(point, claim);
+    ? bounded(`restored-${pvc.name}-${point}`, NAME_LIMIT)
+    : snapshotName(point, pvc);
 }
 
 /**
- * Contents have no namespace; those of one look must not be in the way of a restore,
- * nor those of one claim in that of another.
+ * Names an imported content. Contents are cluster-scoped, so the name must differ between verification and restore,
+ * and between PVCs.
  */
 export function contentName(
   purpose: 'check' | 'restore',
@@ -151,7 +151,7 @@ export async function typeOf(
   return types.find((type) => type.group === group && type.kind === kind);
 }
 
-/** Of a kind as the cluster serves it. @throws KubeError */
+/** Returns the apiVersion in which the cluster serves a kind. @throws KubeError */
 export async function apiVersionFor(
   cluster: Cluster,
   kind: KindName,
@@ -161,7 +161,7 @@ export async function apiVersionFor(
   return type && `${type.group}/${type.version}`;
 }
 
-/** All of a kind; none when it is not served. @throws KubeError */
+/** Lists objects of a kind; none if the kind is not served. @throws KubeError */
 export async function listOf(
   cluster: Cluster,
   kind: KindName,
@@ -205,18 +205,18 @@ export async function patchOne(
     : cluster.mergePatch(type, object.metadata, { ...patch, metadata }, signal);
 }
 
-/** What kind of volume the claim is for; absent means a file system. */
-export function modeOf(claim: KubeObject): 'Filesystem' | 'Block' {
-  return at(claim, 'spec', 'volumeMode') === 'Block' ? 'Block' : 'Filesystem';
+/** Returns the PVC's volumeMode, which defaults to Filesystem. */
+export function modeOf(pvc: KubeObject): 'Filesystem' | 'Block' {
+  return at(pvc, 'spec', 'volumeMode') === 'Block' ? 'Block' : 'Filesystem';
 }
 
-/** The PersistentVolume of a claim; undefined while it has none, and so no data. */
-export function volumeNameOf(claim: KubeObject | undefined): string | undefined {
-  const name = textAt(claim, 'spec', 'volumeName') ?? '';
+/** Returns the name of the PVC's PersistentVolume; undefined while it has none, and so no data. */
+export function volumeNameOf(pvc: KubeObject | undefined): string | undefined {
+  const name = textAt(pvc, 'spec', 'volumeName') ?? '';
   return name === '' ? undefined : name;
 }
 
-/** Whether there is data to copy: a claim may name the volume that it is to have, and is Pending until it has it. */
-export function hasVolume(claim: KubeObject): boolean {
-  return volumeNameOf(claim) !== undefined && textAt(claim, 'status', 'phase') !== 'Pending';
+/** Whether there is data to copy. A pre-bound PVC names its volume while it is still Pending. */
+export function hasVolume(pvc: KubeObject): boolean {
+  return volumeNameOf(pvc) !== undefined && textAt(pvc, 'status', 'phase') !== 'Pending';
 }

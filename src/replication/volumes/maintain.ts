@@ -1,4 +1,4 @@
-/** Has each replication method do its work between captures. */
+/** Runs each replication method's maintenance between captures. */
 import { methodNameOf } from '../../domain/volumes/methods.ts';
 import type { MaintainContext, Maintained } from './methods/method.ts';
 import { byMethod } from './methods/methods.ts';

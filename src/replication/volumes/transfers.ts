@@ -1,4 +1,4 @@
-/** The copies of volume data that are in progress in this process, by scenario. */
+/** Tracks the volume data transfers that are running in this process, by scenario. */
 import { MAX_VOLUME_STATUSES, type Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Clock, seconds, type Tick } from '../../domain/time.ts';
 import { keyText } from '../../kube/reconciler.ts';

@@ -1,4 +1,4 @@
-/** Hooks, and a region with Pods in which they run, for tests. */
+/** Test fixtures for hooks: hook specs, Pods, and a cluster that records exec calls. */
 import type { KubeObject } from '../../../src/api/object.ts';
 import { type HookSpec, hooks as hooksSchema } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import type { ExecRequest, ExecResult } from '../../../src/kube/cluster.ts';
@@ -29,7 +29,7 @@ export const pod = (name: string, phase = 'Running', metadata: object = {}): Kub
 
 export type Exec = (pod: string, request: ExecRequest, signal: AbortSignal) => Promise<ExecResult>;
 
-/** A cluster with these Pods. `ran`: what was run there. */
+/** Creates a cluster with these Pods. `ran` lists the commands that were executed. */
 export function region(pods: readonly KubeObject[], exec: Exec = async () => done) {
   const ran: string[] = [];
   const selectors: unknown[] = [];

@@ -1,4 +1,4 @@
-/** For tests: by API group, the kinds of a region whose driver cuts snapshots. */
+/** The kinds that a test region with CSI snapshot support serves, by API group. */
 import { SNAPSHOT_GROUP } from '../../../src/replication/volumes/kinds.ts';
 
 export const SERVED = {

@@ -1,4 +1,4 @@
-/** For tests: two regions with VolSync's kinds, and the little that VolSync itself does. */
+/** Two in-memory regions that serve the VolSync kinds, with a minimal simulation of VolSync. */
 import { at, textAt } from '../../../src/api/fields.ts';
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { instant, type Millis, minutes, tick } from '../../../src/domain/time.ts';
@@ -30,22 +30,22 @@ export const IMAGE_CONTENT = `VolumeSnapshotContent.${SNAPSHOTS}/image-content`;
 export interface VolSyncWorld {
   readonly source: MemoryCluster;
   readonly recovery: MemoryCluster;
-  /** Keys of contents whose snapshots may be deleted with them since they were kept. */
-  readonly let: readonly string[];
+  /** Keys of the contents whose deletionPolicy was set to Delete. */
+  readonly deletable: readonly string[];
 }
 
-/** Every destination listens as soon as it is there. */
+/** Every destination listens as soon as it is created. */
 export function volSyncWorld(): VolSyncWorld {
-  const mayGo: string[] = [];
+  const deletable: string[] = [];
   const listening = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
   const listen = (key: string, cluster: MemoryCluster): void => {
     const object = cluster.objects.get(key);
     if (object?.kind === 'ReplicationDestination' && object['status'] === undefined)
       cluster.say(key, listening);
-    if (at(object, 'spec', 'deletionPolicy') === 'Delete') mayGo.push(key);
+    if (at(object, 'spec', 'deletionPolicy') === 'Delete') deletable.push(key);
   };
   return {
-    let: mayGo,
+    deletable,
     source: memoryCluster('eu-west', {
       '': CORE,
       [VOLSYNC]: ['ReplicationSource'],
@@ -66,8 +66,8 @@ export function volSyncWorld(): VolSyncWorld {
 }
 
 /**
- * Begins a sync of the claim.
- * @param each called after each pause of whoever waits, with the time since it was begun
+ * Starts a sync of the PVC.
+ * @param each called after each sleep, with the time since the sync started
  */
 export async function sync(
   world: VolSyncWorld,
@@ -81,16 +81,16 @@ export async function sync(
     sleep: async (delay: Millis) => {
       now += delay;
       each(now);
-      if (now > minutes(600)) throw new Error('it is still waited for');
+      if (now > minutes(600)) throw new Error('still waiting after 600 minutes');
     },
   };
   const claims = [{ claim, reason: '', drivers: { source: 'csi.example.com', recovery: 'csi.example.com' } }];
   const both = { source: world.source.cluster, recovery: world.recovery.cluster };
-  const request = { point, claims, spec, regions: both, maker, clock, patience: minutes(5) };
+  const request = { point, claims, spec, regions: both, maker, clock, timeout: minutes(5) };
   return (await readySyncs(request, signal))?.start(signal);
 }
 
-/** As VolSync does at the end of a sync. */
+/** Simulates VolSync finishing a sync. */
 export function complete({ source, recovery }: VolSyncWorld): void {
   const content = anObject('VolumeSnapshotContent', 'image-content', {
     apiVersion: `${SNAPSHOTS}/v1`,

@@ -1,4 +1,4 @@
-/** This file chooses a way for each claim of a point, with what is known at the moment. */
+/** Chooses a replication method for each PVC of a recovery point from what is currently known. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
@@ -9,7 +9,7 @@ import type { Wanted } from '../snapshot/snapshots.ts';
 import type { Pair, Trials } from '../snapshot/trials.ts';
 import type { Surveyed, VolumeFacts } from './facts.ts';
 
-/** The keys are refKeys of the claims. */
+/** Keyed by the PVC's refKey. */
 export type Choices = ReadonlyMap<string, { readonly surveyed: Surveyed; readonly choice: Choice }>;
 
 export const pairOf = (spec: DRScenarioSpec, { source }: Regions): Pair => ({
@@ -28,17 +28,17 @@ export function chooseAll(facts: VolumeFacts, spec: DRScenarioSpec, pair: Pair, 
   );
 }
 
-/** Returns messages of what cannot be done though it was asked for. */
+/** Returns a message for each request that cannot be met. */
 export const impossibilities = (choices: Choices): readonly string[] =>
   [...choices.values()].flatMap(({ choice }) => (choice.kind === 'impossible' ? [choice.message] : []));
 
-/** Returns the refKeys of the claims that have a volume, whether it is copied or not. */
+/** Returns the refKeys of the PVCs that have a volume, whether or not it is copied. */
 export const withVolume = (choices: Choices): ReadonlySet<string> =>
   new Set(
     [...choices].flatMap(([key, { surveyed }]) => (surveyed.facts.volume.kind === 'none' ? [] : [key])),
   );
 
-/** Returns the claims of which snapshots are to be taken. */
+/** Returns the PVCs that need a snapshot. */
 export function wantedOf(choices: Choices): readonly Wanted[] {
   return [...choices.values()].flatMap(({ surveyed: { claim }, choice }) => {
     const snapshot = snapshotFor(choice);
@@ -51,10 +51,10 @@ export const assignmentsOf = (choices: Choices): readonly Assignment[] =>
     choice.kind === 'impossible' ? [] : [{ surveyed, choice }],
   );
 
-/** This says how the data of the claims is in a point. */
+/** How a recovery point holds the data of its PVCs. */
 export interface VolumeData {
   readonly volumes: readonly PointVolume[];
-  /** The claims with these refKeys have data which the point does not. */
+  /** refKeys of the PVCs that have data which the recovery point does not contain. */
   readonly withoutData: readonly string[];
 }
 
@@ -63,9 +63,9 @@ export const NO_DATA: VolumeData = { volumes: [], withoutData: [] };
 export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
   const all = [...choices].map(([claim, { surveyed, choice }]) => {
     const copy = copies.get(claim);
-    const way = typeof copy === 'object' ? copy : notCopied(claim, choice);
+    const entry = typeof copy === 'object' ? copy : notCopied(claim, choice);
     const { source } = surveyed;
-    const volume = source === undefined ? way : { ...way, volume: source };
+    const volume = source === undefined ? entry : { ...entry, volume: source };
     const isMissing = volume.strategy === 'Exclude' && !(choice.kind === 'exclude' && !choice.hasData);
     return { volume, isMissing };
   });
@@ -75,7 +75,7 @@ export function describeVolumes(choices: Choices, copies: Copies): VolumeData {
   };
 }
 
-/** Returns how the data of each claim would get into a point, if one were made now. */
+/** Previews how each PVC would be copied if a recovery point were captured now. */
 export function plannedData(choices: Choices): VolumeData {
   const volumes = [...choices].map(([claim, { choice }]): PointVolume => {
     const strategy = chosenMethod(choice);
@@ -83,9 +83,12 @@ export function plannedData(choices: Choices): VolumeData {
       ? notCopied(claim, choice)
       : { claim, strategy, reason: choice.reason };
   });
-  const hasNone = ({ choice }: { readonly choice: Choice }): boolean =>
+  const losesData = ({ choice }: { readonly choice: Choice }): boolean =>
     choice.kind === 'impossible' || (choice.kind === 'exclude' && choice.hasData);
-  return { volumes, withoutData: [...choices].flatMap(([claim, one]) => (hasNone(one) ? [claim] : [])) };
+  return {
+    volumes,
+    withoutData: [...choices].flatMap(([claim, entry]) => (losesData(entry) ? [claim] : [])),
+  };
 }
 
 function notCopied(claim: string, choice: Choice): PointVolume {

@@ -28,7 +28,7 @@ test.each([
     chosen: undefined,
     any: 'a',
   },
-])('of the classes of a driver its default counts, else the only one: $all', (row) => {
+])('picks the default class of a driver, or else its only one: $all', (row) => {
   expect(classesOf('ebs', row.classes)).toEqual({ all: row.all, standard: row.chosen });
   expect(anyClassOf('ebs', row.classes)).toBe(row.any);
 });

@@ -1,8 +1,8 @@
-/** Which class of a driver is meant where nobody names one: of snapshots, and of groups of them. */
+/** Picks a driver's VolumeSnapshotClass or VolumeGroupSnapshotClass when the scenario names none. */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 
-const MARKS_OF_DEFAULT = [
+const DEFAULT_CLASS_ANNOTATIONS = [
   'snapshot.storage.kubernetes.io/is-default-class',
   'groupsnapshot.storage.kubernetes.io/is-default-class',
 ];
@@ -10,21 +10,21 @@ const MARKS_OF_DEFAULT = [
 export interface DriverClasses {
   /** Names, sorted. */
   readonly all: readonly string[];
-  /** The driver's default, else its only one. */
+  /** The driver's default class, or else its only one. */
   readonly standard: string | undefined;
 }
 
-/** @param classes of one kind, of any driver */
+/** @param classes all of the same kind, for any driver */
 export function classesOf(driver: string, classes: readonly KubeObject[]): DriverClasses {
-  const fitting = classes.filter((object) => textAt(object, 'driver') === driver);
-  const all = fitting.map(({ metadata }) => metadata.name).toSorted();
+  const matching = classes.filter((object) => textAt(object, 'driver') === driver);
+  const all = matching.map(({ metadata }) => metadata.name).toSorted();
   const isDefault = ({ metadata: { annotations } }: KubeObject): boolean =>
-    MARKS_OF_DEFAULT.some((mark) => annotations?.[mark] === 'true');
-  const marked = fitting.filter(isDefault).map(({ metadata }) => metadata.name);
-  return { all, standard: marked.toSorted()[0] ?? (all.length === 1 ? all[0] : undefined) };
+    DEFAULT_CLASS_ANNOTATIONS.some((annotation) => annotations?.[annotation] === 'true');
+  const defaults = matching.filter(isDefault).map(({ metadata }) => metadata.name);
+  return { all, standard: defaults.toSorted()[0] ?? (all.length === 1 ? all[0] : undefined) };
 }
 
-/** As {@link classesOf}, for what is made from snapshots that exist: any class has what the driver needs to read them. */
+/** Picks a class for importing existing snapshots. Any of the driver's classes has what it needs to read them. */
 export function anyClassOf(driver: string, classes: readonly KubeObject[]): string | undefined {
   const { standard, all } = classesOf(driver, classes);
   return standard ?? all[0];

@@ -1,6 +1,6 @@
 /**
- * This file reads from both regions what a strategy is chosen by: what is behind each claim,
- * which snapshot classes and drivers there are, what may be created.
+ * Reads from both regions the facts needed to choose a replication method: the volume behind each PVC, the
+ * available snapshot classes and drivers, and what Antipode is permitted to create.
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -43,28 +43,27 @@ import { claimInRecovery, lookAcross, recoveryClass } from './recovery-storage.t
 import { snapshotClassFor } from './snapshot-class.ts';
 import { sourceVolumeOf } from './source-volume.ts';
 
-/** So many reads are under way at once. */
-const PARALLEL = 8;
+const CONCURRENCY = 8;
 
-/** This is one claim as it is in the source. */
+/** One PVC in the source region, with what was found out about it. */
 export interface Surveyed {
   readonly claim: KubeObject;
-  /** It is undefined while the claim has none. */
+  /** Undefined while the PVC has no volume. */
   readonly source: SourceVolume | undefined;
   /** Its PersistentVolume. */
   readonly volume: KubeObject | undefined;
   /** Pods that use it. Read only if the mover or hooks need them. */
   readonly users: readonly KubeObject[];
-  /** Hooks prepare all of those for the copy. */
+  /** Hooks prepare all of those Pods for the copy. */
   readonly isQuiesced: boolean;
   readonly facts: ClaimFacts;
 }
 
 export interface VolumeFacts {
   readonly claims: readonly Surveyed[];
-  /** This is the recovery region while it answers: of one that does not, nothing is known. */
+  /** The recovery region; undefined if it is unreachable, in which case nothing is known about it. */
   readonly recovery: Cluster | undefined;
-  /** @param handles what is known of each driver. */
+  /** @param handles returns whether the recovery region can read a driver's snapshots */
   abilities(handles: (driver: string) => HandlesRead): Abilities;
 }
 
@@ -81,41 +80,53 @@ export interface FactsRequest {
   readonly mover?: Mover | undefined;
 }
 
-/** @throws KubeError when the source cannot be read, or the recovery region refuses to be; StoreError */
+/** @throws KubeError if the source cannot be read or the recovery region rejects a read; StoreError */
 export async function volumeFacts(request: FactsRequest, signal: AbortSignal): Promise<VolumeFacts> {
   const { claims, spec, regions, copiedBefore, previous = [] } = request;
   const { source } = regions;
-  const [volumes, snapshotClasses, { recovery, there }, problem] = await Promise.all([
-    inParallel(claims, PARALLEL, (claim) => behind(claim, source, signal)),
+  const [volumes, snapshotClasses, { recovery, there: recoveryStorage }, problem] = await Promise.all([
+    inParallel(claims, CONCURRENCY, (claim) => boundVolumeOf(claim, source, signal)),
     listOf(source, SNAPSHOT_CLASS, {}, signal),
     lookAcross(regions.recovery, signal),
     snapshotProblem(claims, source, signal),
   ]);
   const [first] = claims;
-  const noVolSync = first && (await volSyncProblem(first.metadata.namespace ?? '', source, recovery, signal));
-  const noMover = first && (await moverProblem(request.mover, spec, { source, recovery }, signal));
+  const volSyncUnavailable =
+    first && (await volSyncProblem(first.metadata.namespace ?? '', source, recovery, signal));
+  const moverUnavailable = first && (await moverProblem(request.mover, spec, { source, recovery }, signal));
   const { hooks, transforms } = spec.replication;
-  const pods = await podsBeside(noMover === undefined || isSurrounded(hooks) ? claims : [], source, signal);
+  const pods = await podsByNamespace(
+    moverUnavailable === undefined || isSurrounded(hooks) ? claims : [],
+    source,
+    signal,
+  );
   const methods = new Map(previous.map((volume) => [volume.claim, methodNameOf(volume)]));
   const surveyed = claims.map((claim, index): Surveyed => {
     const { volume = { kind: 'none' as const }, object } = volumes[index] ?? {};
-    const had = object && sourceVolumeOf(object);
+    const sourceVolume = object && sourceVolumeOf(object);
     const users = usersOf(claim.metadata.name, pods.get(claim.metadata.namespace) ?? []);
-    const wanted = claimInRecovery(claim, transforms);
-    const itsClass = recoveryClass(wanted, there);
+    const transformed = claimInRecovery(claim, transforms);
+    const targetClass = recoveryClass(transformed, recoveryStorage);
     const wasFilledByMover = recordedRepository(request.maker, object) !== undefined;
-    const facts = {
+    const facts: ClaimFacts = {
       claim: objectKey(claim),
       volume,
-      shared: isShared(had, spec.replication.volumes) ? had : undefined,
-      recoveryClass: itsClass,
+      shared: isShared(sourceVolume, spec.replication.volumes) ? sourceVolume : undefined,
+      recoveryClass: targetClass,
       wasCopied: copiedBefore.has(objectKey(claim)),
       previous: methods.get(objectKey(claim)) ?? (wasFilledByMover ? ('Mover' as const) : undefined),
-      moverObstacle: moverObstacle(wanted, itsClass?.driver, spec.recovery.region),
+      moverObstacle: moverObstacle(transformed, targetClass?.driver, spec.recovery.region),
       isHeldExclusively:
         users.length > 0 && arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod'),
     };
-    return { claim, source: had, volume: object, users, isQuiesced: areQuiesced(users, hooks), facts };
+    return {
+      claim,
+      source: sourceVolume,
+      volume: object,
+      users,
+      isQuiesced: areQuiesced(users, hooks),
+      facts,
+    };
   });
   const requestedClass = spec.replication.volumes.snapshotClass;
   return {
@@ -126,21 +137,21 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
       source: source.name,
       recovery: spec.recovery.region,
       sourceSnapshotProblem: problem,
-      snapshotProblem: problem ?? there.problem,
-      moverProblem: noMover,
-      volSyncProblem: noVolSync,
+      snapshotProblem: problem ?? recoveryStorage.problem,
+      moverProblem: moverUnavailable,
+      volSyncProblem: volSyncUnavailable,
       driver: (name): DriverFacts => ({
         snapshotClass: snapshotClassFor(name, requestedClass, snapshotClasses, source.name),
-        inRecovery: recovery === undefined || there.drivers.has(name),
-        takesSnapshotsInRecovery: recovery === undefined || there.snapshotDrivers.has(name),
+        inRecovery: recovery === undefined || recoveryStorage.drivers.has(name),
+        takesSnapshotsInRecovery: recovery === undefined || recoveryStorage.snapshotDrivers.has(name),
         handles: handles(name),
       }),
     }),
   };
 }
 
-/** By namespace. */
-async function podsBeside(
+/** Lists the Pods in the PVCs' namespaces, keyed by namespace. */
+async function podsByNamespace(
   claims: readonly KubeObject[],
   source: Cluster,
   signal: AbortSignal,
@@ -148,23 +159,23 @@ async function podsBeside(
   const namespaces = [...new Set(claims.map(({ metadata }) => metadata.namespace ?? ''))];
   const list = async (namespace: string) =>
     [namespace, await listOf(source, POD, { namespace }, signal)] as const;
-  return new Map(await inParallel(namespaces, PARALLEL, list));
+  return new Map(await inParallel(namespaces, CONCURRENCY, list));
 }
 
-interface Behind {
+interface BoundVolume {
   readonly volume: ClaimVolume;
   readonly object?: KubeObject;
 }
 
-async function behind(claim: KubeObject, source: Cluster, signal: AbortSignal): Promise<Behind> {
+async function boundVolumeOf(claim: KubeObject, source: Cluster, signal: AbortSignal): Promise<BoundVolume> {
   const name = volumeNameOf(claim);
   if (name === undefined || !hasVolume(claim)) return { volume: { kind: 'none' } };
   const volume = await getOne(source, VOLUME, { name }, signal);
   if (volume === undefined)
-    return { volume: { kind: 'other', what: `the PersistentVolume ${name} that is gone` } };
+    return { volume: { kind: 'other', what: `the deleted PersistentVolume ${name}` } };
   const driver = textAt(volume, 'spec', 'csi', 'driver');
   const [kind] = storageOf(fieldsAt(volume, 'spec'))?.places ?? [];
-  const what = kind === undefined ? 'of an unknown kind' : `a ${kind} volume`;
+  const what = kind === undefined ? 'of an unknown type' : `a ${kind} volume`;
   return {
     volume: driver === undefined ? { kind: 'other', what } : { kind: 'csi', driver },
     object: volume,
@@ -181,12 +192,12 @@ async function snapshotProblem(
     return `${source.name} does not serve VolumeSnapshots: install its snapshot controller`;
   if (claim === undefined) return undefined;
   const { namespace = '', name } = claim.metadata;
-  const trial = {
+  const probe = {
     apiVersion: SNAPSHOT_API,
     kind: SNAPSHOT.kind,
     metadata: { namespace, name: TRIAL_NAME },
     spec: { source: { persistentVolumeClaimName: name } },
   };
-  if (await mayCreate(trial, source, signal)) return undefined;
+  if (await mayCreate(probe, source, signal)) return undefined;
   return `Antipode's user may not create VolumeSnapshots in ${source.name}: install the chart there with volumes.snapshots=true`;
 }

@@ -1,9 +1,12 @@
-/** Whether our user may create objects: asked by a create that stores nothing, since a right that is missing shows nowhere else. */
+/** Checks with a server-side dry run whether Antipode has the RBAC permission to create an object. */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 
-/** @param trial need not be valid, nor its namespace be there: rights are looked at first. @throws KubeError when the cluster does not answer */
+/**
+ * @param trial need not be valid, and its namespace need not exist, because authorization is checked first
+ * @throws KubeError if the cluster is unreachable
+ */
 export async function mayCreate(trial: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   try {
     await cluster.create(trial, signal, { dryRun: true });

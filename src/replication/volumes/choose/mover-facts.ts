@@ -1,4 +1,4 @@
-/** What decides whether the mover can copy a PVC. */
+/** Checks whether the mover can copy a PVC. */
 import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -25,17 +25,17 @@ export async function moverProblem(
 }
 
 /**
- * @param claim as it is to be in the recovery region
- * @param provisioner of its class there, if that is known
+ * @param pvc the PVC after the transforms for the recovery region
+ * @param provisioner the provisioner of its StorageClass there, if known
  */
 export function moverObstacle(
-  claim: KubeObject,
+  pvc: KubeObject,
   provisioner: string | undefined,
   recovery: string,
 ): string | undefined {
-  if (modeOf(claim) === 'Block')
+  if (modeOf(pvc) === 'Block')
     return 'it copies files and the PVC has volumeMode Block, so use SnapshotHandle or VolSync';
-  const isStatic = storageClassOf(claim)?.name === '' || at(claim, 'spec', 'selector') !== undefined;
+  const isStatic = storageClassOf(pvc)?.name === '' || at(pvc, 'spec', 'selector') !== undefined;
   return isStatic || provisioner === NO_PROVISIONER
     ? `${recovery} would not provision a volume for the PVC, so give it a StorageClass with a provisioner and no selector in spec.replication.transforms`
     : undefined;

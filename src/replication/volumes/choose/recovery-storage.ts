@@ -1,4 +1,4 @@
-/** What the recovery region has for volumes: CSI drivers, storage classes, and whether it takes snapshots. */
+/** Reads the recovery region's storage setup: CSI drivers, StorageClasses and snapshot support. */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -10,31 +10,31 @@ import { compiledTransforms, transformForRecovery } from '../../points/transform
 import { CSI_DRIVER, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS, typeOf } from '../kinds.ts';
 import { unlessUnreachable } from '../verify/unless-unreachable.ts';
 
-interface There {
+interface RecoveryStorage {
   readonly drivers: ReadonlySet<string>;
-  /** Drivers of classes by name; `''` is the default class. */
+  /** The driver of each StorageClass, by class name; `''` is the default class. */
   readonly classes: ReadonlyMap<string, string>;
   /** Drivers that have a VolumeSnapshotClass. */
   readonly snapshotDrivers: ReadonlySet<string>;
   readonly problem: string | undefined;
 }
 
-const NOTHING_KNOWN: There = {
+const UNKNOWN_STORAGE: RecoveryStorage = {
   drivers: new Set(),
   classes: new Map(),
   snapshotDrivers: new Set(),
   problem: undefined,
 };
 
-/** Of a region that does not answer, or is not known, nothing is known. @throws KubeError when it refuses to be read */
+/** Returns no facts for an unreachable or unknown region. @throws KubeError if the region rejects a read */
 export async function lookAcross(recovery: Cluster | undefined, signal: AbortSignal) {
-  const nothing = { recovery: undefined, there: NOTHING_KNOWN };
-  if (recovery === undefined) return nothing;
-  const look = async () => ({ recovery, there: await recoveryFacts(recovery, signal) });
-  return unlessUnreachable(recovery.name, look, () => nothing);
+  const unknown = { recovery: undefined, there: UNKNOWN_STORAGE };
+  if (recovery === undefined) return unknown;
+  const read = async () => ({ recovery, there: await recoveryFacts(recovery, signal) });
+  return unlessUnreachable(recovery.name, read, () => unknown);
 }
 
-async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<There> {
+async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<RecoveryStorage> {
   const [drivers, classes, isServed] = await Promise.all([
     listOf(recovery, CSI_DRIVER, {}, signal),
     listOf(recovery, STORAGE_CLASS, {}, signal),
@@ -43,7 +43,7 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Th
   const snapshotClasses = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
   const provisioners = classes.map((each) => [each, textAt(each, 'provisioner') ?? ''] as const);
   const byName = provisioners.map(([{ metadata }, driver]) => [metadata.name, driver] as const);
-  const standard = standardClass(classes);
+  const defaultClass = standardClass(classes);
   return {
     drivers: new Set([
       ...drivers.map(({ metadata }) => metadata.name),
@@ -51,16 +51,18 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Th
     ]),
     classes: new Map([
       ...byName,
-      ...(standard === undefined ? [] : [['', textAt(standard, 'provisioner') ?? ''] as const]),
+      ...(defaultClass === undefined ? [] : [['', textAt(defaultClass, 'provisioner') ?? ''] as const]),
     ]),
-    snapshotDrivers: new Set(snapshotClasses.flatMap((one) => textAt(one, 'driver') ?? [])),
+    snapshotDrivers: new Set(
+      snapshotClasses.flatMap((snapshotClass) => textAt(snapshotClass, 'driver') ?? []),
+    ),
     problem: isServed
       ? undefined
       : `${recovery.name} does not serve VolumeSnapshots: install its snapshot controller`,
   };
 }
 
-/** What is not served may have been installed since the cluster was last looked at. */
+/** Refreshes discovery if the snapshot API is missing, because it may have been installed since. */
 async function isServedNow(cluster: Cluster, signal: AbortSignal): Promise<boolean> {
   if ((await typeOf(cluster, SNAPSHOT, signal)) !== undefined) return true;
   await cluster.discover(signal, { refresh: true });
@@ -68,19 +70,18 @@ async function isServedNow(cluster: Cluster, signal: AbortSignal): Promise<boole
 }
 
 /** The PVC after the scenario's transforms. */
-export function claimInRecovery(claim: KubeObject, transforms: readonly TransformSpec[]): KubeObject {
-  const outcome = transformForRecovery([claim], compiledTransforms(transforms)).outcomes.get(
-    objectKey(claim),
-  );
-  return outcome?.kind === 'transformed' ? outcome.object : claim;
+export function claimInRecovery(pvc: KubeObject, transforms: readonly TransformSpec[]): KubeObject {
+  const outcome = transformForRecovery([pvc], compiledTransforms(transforms)).outcomes.get(objectKey(pvc));
+  return outcome?.kind === 'transformed' ? outcome.object : pvc;
 }
 
 /**
- * The class its volume would have in the recovery region; undefined when that does not have it yet, and gets it with the point.
- * @param claim see {@link claimInRecovery}
+ * Returns the PVC's StorageClass in the recovery region; undefined if the class does not exist there yet and will
+ * be restored with the recovery point.
+ * @param pvc the PVC after the scenario's transforms
  */
-export function recoveryClass(claim: KubeObject, { classes }: There): ClaimFacts['recoveryClass'] {
-  const name = storageClassOf(claim)?.name ?? '';
+export function recoveryClass(pvc: KubeObject, { classes }: RecoveryStorage): ClaimFacts['recoveryClass'] {
+  const name = storageClassOf(pvc)?.name ?? '';
   const driver = classes.get(name);
   return driver === undefined ? undefined : { name: name === '' ? '(default)' : name, driver };
 }

@@ -1,11 +1,11 @@
-/** This file chooses the class that snapshots of a driver are cut by. */
+/** Chooses the VolumeSnapshotClass for taking a driver's snapshots. */
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DriverFacts } from '../../../domain/volumes/strategy.ts';
 import { classesOf } from './driver-class.ts';
 
 /**
- * Returns the class that the spec names, the only one of the driver, or its default.
+ * Returns the class that the spec names, or else the driver's default or only class.
  * @param source name of the cluster, for messages
  */
 export function snapshotClassFor(
@@ -31,14 +31,14 @@ export function snapshotClassFor(
         `${source} has no VolumeSnapshotClass ${requested}, which spec.replication.volumes.snapshotClass names`,
       );
     if (textAt(named, 'driver') !== driver)
-      return missing(`VolumeSnapshotClass ${requested} is not of ${driver}`);
+      return missing(`VolumeSnapshotClass ${requested} does not use the driver ${driver}`);
     return found(requested);
   }
-  const { all, standard } = classesOf(driver, classes);
-  if (standard !== undefined) return found(standard);
+  const { all, standard: defaultClass } = classesOf(driver, classes);
+  if (defaultClass !== undefined) return found(defaultClass);
   return missing(
     all.length === 0
-      ? `${source} has no VolumeSnapshotClass of ${driver}: create one`
-      : `${source} has several VolumeSnapshotClasses of ${driver} (${all.join(', ')}) and none is the default: name one in spec.replication.volumes.snapshotClass`,
+      ? `${source} has no VolumeSnapshotClass for ${driver}: create one`
+      : `${source} has several VolumeSnapshotClasses for ${driver} (${all.join(', ')}) and none is the default: name one in spec.replication.volumes.snapshotClass`,
   );
 }

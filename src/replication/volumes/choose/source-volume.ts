@@ -1,6 +1,6 @@
 /**
- * The PersistentVolume of a claim as a point remembers it: by it a recovery region
- * tells whether it has the same storage, and makes the volume again where it reaches it.
+ * Records a PVC's PersistentVolume in a recovery point. The recovery region uses the record to recognise a volume on
+ * the same storage, and to recreate the PersistentVolume if it can reach that storage.
  */
 import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -11,8 +11,8 @@ import { omit } from '../../objects/editing.ts';
 
 const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 
-/** What binds a volume to its claim and to nodes of its region, and what becomes of its data when the claim is deleted. */
-const OF_ITS_PLACE: readonly string[] = [
+/** Fields that tie a volume to its PVC and its region's nodes, or that decide what happens when the PVC is deleted. */
+const CLUSTER_LOCAL_FIELDS: readonly string[] = [
   'claimRef',
   'nodeAffinity',
   'persistentVolumeReclaimPolicy',
@@ -24,11 +24,11 @@ export function sourceVolumeOf(volume: KubeObject): SourceVolume {
   return {
     name,
     ...(annotations?.[PROVISIONED_BY] === undefined ? {} : { provisioned: true as const }),
-    spec: omit(fieldsAt(volume, 'spec') ?? {}, OF_ITS_PLACE),
+    spec: omit(fieldsAt(volume, 'spec') ?? {}, CLUSTER_LOCAL_FIELDS),
   };
 }
 
-/** With the volume that the claim had; one whose data nobody has copied is on storage that both regions reach, or is not. */
+/** Adds the PVC's source volume. An uncopied volume becomes `Shared` if both regions can reach its storage. */
 export function withSource(
   volume: PointVolume,
   object: KubeObject | undefined,
@@ -36,7 +36,9 @@ export function withSource(
 ): PointVolume {
   if (object === undefined) return volume;
   const source = sourceVolumeOf(object);
-  const isUsed = volume.strategy === 'Exclude' && isShared(source, spec.replication.volumes);
+  const usesSharedStorage = volume.strategy === 'Exclude' && isShared(source, spec.replication.volumes);
   const reason = sharedReason(source, spec.source.region, spec.recovery.region);
-  return isUsed ? { ...volume, volume: source, strategy: 'Shared', reason } : { ...volume, volume: source };
+  return usesSharedStorage
+    ? { ...volume, volume: source, strategy: 'Shared', reason }
+    : { ...volume, volume: source };
 }

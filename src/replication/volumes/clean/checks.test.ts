@@ -18,7 +18,7 @@ const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };
 const clock = manualClock();
 
-/** What a killed look at a point has left. */
+/** Creates the leftovers of an interrupted verification. */
 function leave(region: MemoryCluster, point: string, store: string): void {
   const { labels, annotations } = marksOf({ owner: shop, store }, 'check', point);
   const metadata = { labels: { ...labels }, annotations: { ...annotations } };
@@ -39,7 +39,7 @@ function leave(region: MemoryCluster, point: string, store: string): void {
 
 const namesOf = (objects: readonly KubeObject[]) => objects.map(({ metadata }) => metadata.name).toSorted();
 
-test('what a look at a point that is no more has left is removed, with the volume; what may be a look of now, or is of others, stays', async () => {
+test('deletes verification leftovers of deleted recovery points with their volumes, but not those of existing points or other stores', async () => {
   const root = await mkdtemp(join(tmpdir(), 'antipode-checks-'));
   try {
     const store = directoryStore(root);

@@ -1,7 +1,6 @@
 /**
- * Takes away what looks at a point have left in the recovery region when they
- * were killed: what stands for its snapshots there, and a claim that was
- * restored to see that it can be, with its volume.
+ * Removes the objects that an interrupted verification left in the recovery region: imported snapshots, and the PVC
+ * of a sample restore with its volume.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -23,21 +22,21 @@ import {
 } from '../kinds.ts';
 import { tryEach } from './try-each.ts';
 
-/** Where the chart puts the account of the recovery region, which may delete claims there and nowhere else. */
+/** The namespace of the chart's ServiceAccount in the recovery region. It may delete PVCs only there. */
 export const CHECK_NAMESPACE = 'antipode-system';
 
-const PARALLEL = 16;
-const INSIDE = { namespace: CHECK_NAMESPACE };
-const LEFT: readonly (readonly [KindName, { readonly namespace?: string }])[] = [
-  [CLAIM, INSIDE],
-  [SNAPSHOT, INSIDE],
+const CONCURRENCY = 16;
+const IN_CHECK_NAMESPACE = { namespace: CHECK_NAMESPACE };
+const LEFTOVER_KINDS: readonly (readonly [KindName, { readonly namespace?: string }])[] = [
+  [CLAIM, IN_CHECK_NAMESPACE],
+  [SNAPSHOT, IN_CHECK_NAMESPACE],
   [CONTENT, {}],
   [GROUP_CONTENT, {}],
 ];
 
 /**
- * @param isNeeded whether points of that name may be looked at just now
- * @returns what failed, which holds up no other kind
+ * @param isNeeded whether that recovery point may be under verification right now
+ * @returns the errors; a failure for one kind does not block the others
  */
 export function removeChecks(
   maker: Maker,
@@ -46,25 +45,25 @@ export function removeChecks(
   signal: AbortSignal,
 ): Promise<readonly KubeError[]> {
   const labelSelector = selectorOf(maker, 'check');
-  const isLeft = (object: KubeObject): boolean => {
+  const isLeftOver = (object: KubeObject): boolean => {
     const point = pointOf(object, maker);
     return point !== undefined && !isNeeded(point);
   };
-  const steps = LEFT.map(([kind, place]) => async () => {
+  const steps = LEFTOVER_KINDS.map(([kind, scope]) => async () => {
     const type = await typeOf(recovery, kind, signal);
     if (type === undefined) return;
-    const found = await listOf(recovery, kind, { ...place, labelSelector }, signal);
-    await inParallel(found.filter(isLeft), PARALLEL, async (object) => {
+    const objects = await listOf(recovery, kind, { ...scope, labelSelector }, signal);
+    await inParallel(objects.filter(isLeftOver), CONCURRENCY, async (object) => {
       if (kind === CLAIM) await letGo(object, recovery, signal);
-      await recovery.remove(type, { ...place, name: object.metadata.name }, signal);
+      await recovery.remove(type, { ...scope, name: object.metadata.name }, signal);
     });
   });
   return tryEach(steps, signal);
 }
 
-/** A class that retains would leave a volume behind with every check. @throws KubeError */
-export async function letGo(claim: KubeObject, recovery: Cluster, signal: AbortSignal): Promise<void> {
-  const name = volumeNameOf(claim);
+/** Sets the reclaim policy to Delete. With Retain, every check would leak a volume. @throws KubeError */
+export async function letGo(pvc: KubeObject, recovery: Cluster, signal: AbortSignal): Promise<void> {
+  const name = volumeNameOf(pvc);
   if (name === undefined) return;
   const type = await typeOf(recovery, VOLUME, signal);
   const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };

@@ -21,7 +21,7 @@ const signal = new AbortController().signal;
 const maker = { owner: { namespace: 'dr', name: 'shop', uid: 'u1' }, store: 'a store' };
 const marks = marksOf(maker, 'point', 'p1');
 
-/** As the controllers make it: with the policy of its class, and without a mark. */
+/** A content as the controller creates it: with the policy of its class, and without our labels. */
 const single = (uid: string) =>
   anObject('VolumeSnapshotContent', `snapcontent-${uid}`, {
     apiVersion: `${SNAPSHOTS}/v1`,
@@ -30,13 +30,13 @@ const single = (uid: string) =>
       volumeSnapshotRef: { namespace: 'shop', name: 'data-p1', uid },
     },
   });
-const ofGroup = (uid: string) =>
+const groupContent = (uid: string) =>
   anObject('VolumeGroupSnapshotContent', `groupsnapcontent-${uid}`, {
     apiVersion: `${GROUPS}/v1`,
     spec: { deletionPolicy: 'Retain', volumeGroupSnapshotRef: { namespace: 'shop', name: 'p1-csi', uid } },
   });
 
-function world() {
+function setup() {
   const clock = manualClock();
   const late = lateContents(clock);
   const allowed: string[] = [];
@@ -61,17 +61,17 @@ function world() {
   return { source, remove, allowed, clock };
 }
 
-test('the content that a controller makes of a snapshot which is removed already goes too, with its data, and no other', async () => {
-  const { source, remove, allowed } = world();
+test('deletes a content that appears after its snapshot was deleted, with its data, and no other content', async () => {
+  const { source, remove, allowed } = setup();
   await remove();
   expect([...source.objects.keys()]).toEqual([]);
-  source.put(single('a'), ofGroup('b'), single('of-somebody'), ofGroup('of-somebody'));
+  source.put(single('a'), groupContent('b'), single('foreign'), groupContent('foreign'));
 
   await remove();
 
   expect([...source.objects.values()].map(({ metadata }) => metadata.name)).toEqual([
-    'snapcontent-of-somebody',
-    'groupsnapcontent-of-somebody',
+    'snapcontent-foreign',
+    'groupsnapcontent-foreign',
   ]);
   expect(allowed.toSorted()).toEqual([
     `VolumeGroupSnapshotContent.${GROUPS}/groupsnapcontent-b`,
@@ -79,8 +79,8 @@ test('the content that a controller makes of a snapshot which is removed already
   ]);
 });
 
-test('a content that has not come for an hour is not looked for any more', async () => {
-  const { source, remove, clock } = world();
+test('stops tracking a content that has not appeared within an hour', async () => {
+  const { source, remove, clock } = setup();
   await remove();
   await clock.advance(minutes(61));
   source.put(single('a'));
@@ -90,24 +90,24 @@ test('a content that has not come for an hour is not looked for any more', async
   expect(source.objects.size).toBe(1);
 });
 
-test('a store that is not mounted costs no snapshot of a point that is on offer or missing; those of no point go', async () => {
+test('keeps the snapshots of listed recovery points while the store is not mounted, and deletes orphaned ones', async () => {
   const clock = manualClock();
   const store = directoryStore('/there/is/no/such/directory');
-  const ofStore = { ...maker, store: store.location };
+  const storeOwner = { ...maker, store: store.location };
   const region = memoryCluster('eu-west', { [SNAPSHOTS]: ['VolumeSnapshot', 'VolumeSnapshotContent'] });
   const of = (point: string, kind: string) =>
     anObject(kind, kind === 'VolumeSnapshot' ? `shop/data-${point}` : `content-${point}`, {
       apiVersion: `${SNAPSHOTS}/v1`,
-      metadata: { uid: point, ...marksOf(ofStore, 'point', point) },
+      metadata: { uid: point, ...marksOf(storeOwner, 'point', point) },
     });
   for (const point of ['listed', 'of-a-killed-capture'])
     region.put(of(point, 'VolumeSnapshot'), of(point, 'VolumeSnapshotContent'));
-  const nobody = new Set<string>();
+  const none = new Set<string>();
   const deps = {
-    maker: ofStore,
+    maker: storeOwner,
     store,
-    busy: nobody,
-    removed: nobody,
+    busy: none,
+    removed: none,
     log: silent,
     trials: createTrials(clock),
   };
@@ -118,12 +118,12 @@ test('a store that is not mounted costs no snapshot of a point that is on offer 
   expect(await sweep(['listed'])).toBeUndefined();
   expect(left()).toEqual(['data-listed', 'content-listed']);
 
-  // When it was said to be gone.
+  // The recovery point is no longer listed.
   expect(await sweep([])).toBeUndefined();
   expect(left()).toEqual([]);
 });
 
-/** As for an account that may not delete objects of some kinds. */
+/** Simulates a ServiceAccount that may not delete some kinds. */
 const forbidding = (cluster: Cluster, ...kinds: readonly KindName[]): Cluster => ({
   ...cluster,
   remove: async (type, key, ...others) => {
@@ -135,34 +135,34 @@ const forbidding = (cluster: Cluster, ...kinds: readonly KindName[]): Cluster =>
   },
 });
 
-test('kinds that may not be deleted hold up no other, and what is left is said', async () => {
+test('a kind that may not be deleted does not block other kinds, and is reported', async () => {
   const clock = manualClock();
   const store = directoryStore('/there/is/no/such/directory');
-  const ofStore = { ...maker, store: store.location };
+  const storeOwner = { ...maker, store: store.location };
   const region = memoryCluster('eu-west', {
     [SNAPSHOTS]: ['VolumeSnapshot', 'VolumeSnapshotContent'],
     [GROUPS]: ['VolumeGroupSnapshot', 'VolumeGroupSnapshotContent'],
     [VOLSYNC]: ['ReplicationSource', 'ReplicationDestination'],
   });
-  const metadata = { ...marksOf(ofStore, 'point', 'p1') };
+  const metadata = { ...marksOf(storeOwner, 'point', 'p1') };
   region.put(
     anObject('VolumeGroupSnapshot', 'shop/p1-csi', { apiVersion: `${GROUPS}/v1`, metadata }),
     anObject('VolumeSnapshot', 'shop/data-p1', { metadata }),
     anObject('ReplicationSource', 'shop/data', {
       apiVersion: `${VOLSYNC}/v1alpha1`,
-      metadata: { ...marksOf(ofStore, 'volsync', 'p1') },
+      metadata: { ...marksOf(storeOwner, 'volsync', 'p1') },
     }),
     anObject('ReplicationDestination', 'shop/data', {
       apiVersion: `${VOLSYNC}/v1alpha1`,
-      metadata: { ...marksOf(ofStore, 'volsync', 'p1') },
+      metadata: { ...marksOf(storeOwner, 'volsync', 'p1') },
     }),
     anObject('VolumeSnapshotContent', 'check-p1', {
       apiVersion: `${SNAPSHOTS}/v1`,
-      metadata: { ...marksOf(ofStore, 'check', 'p1') },
+      metadata: { ...marksOf(storeOwner, 'check', 'p1') },
     }),
   );
-  const nobody = new Set<string>();
-  const deps = { maker: ofStore, store, busy: nobody, listed: nobody, removed: nobody, log: silent };
+  const none = new Set<string>();
+  const deps = { maker: storeOwner, store, busy: none, listed: none, removed: none, log: silent };
   const cluster = forbidding(region.cluster, GROUP, REPLICATION_SOURCE);
 
   const left = await removeSnapshotsOfNone({ ...deps, trials: createTrials(clock) }, cluster, signal);
@@ -176,13 +176,13 @@ test('kinds that may not be deleted hold up no other, and what is left is said',
   ]);
 });
 
-test('a region that does not answer is not asked for one kind after the other', async () => {
-  const { source, clock } = world();
-  const asked: string[] = [];
+test('stops after the first request if the region is unreachable', async () => {
+  const { source, clock } = setup();
+  const requested: string[] = [];
   const cluster: Cluster = {
     ...source.cluster,
     list: async ({ kind }) => {
-      asked.push(kind);
+      requested.push(kind);
       throw new KubeError('Unreachable', 'no answer', { cluster: 'eu-west' });
     },
   };
@@ -190,5 +190,5 @@ test('a region that does not answer is not asked for one kind after the other', 
   const { failed } = await removeSnapshots(maker, () => false, cluster, lateContents(clock), signal);
 
   expect(failed.map(({ code }) => code)).toEqual(['Unreachable']);
-  expect(asked).toEqual(['VolumeGroupSnapshot']);
+  expect(requested).toEqual(['VolumeGroupSnapshot']);
 });

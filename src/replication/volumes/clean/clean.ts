@@ -1,8 +1,7 @@
 /**
- * Takes back what was made for points that are no more: in the source the
- * snapshots with their data, in the recovery region what a look has left there.
- * What is wanted is found by marks, so that what could not be done, because the
- * source was gone or a capture was killed, is done when this is called again.
+ * Deletes the objects of recovery points that no longer exist: snapshots and their data in the source region, and
+ * verification leftovers in the recovery region. Objects are found by their labels, so the next call finishes
+ * whatever an unreachable source or a killed capture left undone.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -27,20 +26,20 @@ import {
 } from './remove-snapshots.ts';
 import { describeFailed, tryEach } from './try-each.ts';
 
-const PARALLEL = 16;
+const CONCURRENCY = 16;
 
-/** Whether what was made for a point is to stay. */
+/** Whether an object that was created for a recovery point must be kept. */
 type IsNeeded = (point: string, object: KubeObject) => boolean;
 
 export interface Removed {
-  /** Names of points of which snapshots were removed. */
+  /** Names of the recovery points whose snapshots were removed. */
   readonly points: readonly string[];
   readonly failed: readonly KubeError[];
 }
 
 /**
- * Removes the snapshots of points of this maker for which `isNeeded` is false,
- * with their data. What fails for groups holds up no single ones.
+ * Deletes this owner's snapshots, with their data, where `isNeeded` returns false. A failure to delete group
+ * snapshots does not block the deletion of single ones.
  */
 export async function removeSnapshots(
   maker: Maker,
@@ -50,13 +49,13 @@ export async function removeSnapshots(
   signal: AbortSignal,
 ): Promise<Removed> {
   const points = new Set<string>();
-  // A group goes as a whole, and takes its members along.
+  // Groups come first, because deleting a group deletes its members.
   const families = [GROUPED, SINGLE];
   const all = families.map((family) => async () => {
     for (const point of await removeFamily(family, maker, isNeeded, source, late, signal)) points.add(point);
   });
-  const come = families.map((family) => () => removeLateContents(family, source, late, signal));
-  const failed = await tryEach([...all, ...come], signal);
+  const lateSteps = families.map((family) => () => removeLateContents(family, source, late, signal));
+  const failed = await tryEach([...all, ...lateSteps], signal);
   return { points: [...points].toSorted(), failed };
 }
 
@@ -68,28 +67,28 @@ async function removeFamily(
   late: LateContents,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const isGoing = (object: KubeObject): boolean => {
+  const isObsolete = (object: KubeObject): boolean => {
     const point = pointOf(object, maker);
     return point !== undefined && !isNeeded(point, object) && object.metadata.deletionTimestamp === undefined;
   };
   const labelSelector = selectorOf(maker, 'point');
-  const snapshots = (await listOf(source, family.snapshot, { labelSelector }, signal)).filter(isGoing);
-  const left = (await listOf(source, family.content, { labelSelector }, signal)).filter(isGoing);
-  const going = new Set(snapshots.map((object) => contentNameOf(object, family)));
+  const snapshots = (await listOf(source, family.snapshot, { labelSelector }, signal)).filter(isObsolete);
+  const contents = (await listOf(source, family.content, { labelSelector }, signal)).filter(isObsolete);
+  const boundContents = new Set(snapshots.map((object) => contentNameOf(object, family)));
   await removeObjects(snapshots, family, source, late, signal);
-  const others = left.filter(({ metadata }) => !going.has(metadata.name));
-  await inParallel(others, PARALLEL, (content) => removeContent(content, family, source, signal));
+  const others = contents.filter(({ metadata }) => !boundContents.has(metadata.name));
+  await inParallel(others, CONCURRENCY, (content) => removeContent(content, family, source, signal));
   return [...snapshots, ...others].flatMap((object) => pointOf(object, maker) ?? []);
 }
 
 export interface SweepDeps {
   readonly maker: Maker;
   readonly store: Store;
-  /** Names of points that this process is making. */
+  /** Names of the recovery points that this process is capturing. */
   readonly busy: ReadonlySet<string>;
-  /** Names of points that are on offer or missing: that the store has not got them is somebody's mistake. */
+  /** Names of the recovery points listed as available or missing. Their absence from the store may be an accident. */
   readonly listed: ReadonlySet<string>;
-  /** Names of points that this process has removed. */
+  /** Names of the recovery points that this process has deleted. */
   readonly removed: ReadonlySet<string>;
   readonly log: Log;
   readonly trials: Pick<Trials, 'lateContents'>;
@@ -107,14 +106,13 @@ export async function pointsInUse(
 }
 
 /**
- * Removes the snapshots in a region of which no published point knows: their
- * point was removed, or its capture was killed. Those made for a scenario of this
- * name that was deleted since may be all that is left of its points, where the
- * store was lost too: of them only what was removed here goes.
- * @returns why some may be left
+ * Deletes a region's orphaned snapshots: those whose recovery point was deleted or whose capture was killed.
+ * Snapshots of an earlier, deleted scenario with the same name are kept unless this process deleted their recovery
+ * point, because they may be the only remaining copy if the store was lost too.
+ * @returns why some snapshots may remain
  */
 export async function removeSnapshotsOfNone(
-  { maker, store, busy, listed, removed: gone, log, trials }: SweepDeps,
+  { maker, store, busy, listed, removed: deletedPoints, log, trials }: SweepDeps,
   region: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
@@ -122,10 +120,11 @@ export async function removeSnapshotsOfNone(
     const inUse = await pointsInUse({ maker, store, busy, listed }, signal);
     const isInUse = (point: string): boolean => inUse.has(point) || busy.has(point);
     const isNeeded: IsNeeded = (point, object) =>
-      isInUse(point) || (isOfFormer(object, maker) && !gone.has(point));
+      isInUse(point) || (isOfFormer(object, maker) && !deletedPoints.has(point));
     const removed = await removeSnapshots(maker, isNeeded, region, trials.lateContents, signal);
     const { points } = removed;
-    if (points.length > 0) log.info({ points, cluster: region.name }, 'removed the snapshots of points');
+    if (points.length > 0)
+      log.info({ points, cluster: region.name }, 'deleted the snapshots of removed recovery points');
     const failed = [...removed.failed];
     const context = { maker, isNeeded, isBusy: (point: string) => busy.has(point) };
     for (const method of Object.values(METHODS))

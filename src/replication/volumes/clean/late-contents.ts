@@ -1,34 +1,34 @@
 /**
- * Contents that may still come to snapshots which were removed before they had
- * one: a controller makes it of the snapshot as it saw it a moment ago, by the
- * policy of its class. One that says Retain would stay with its data, with no
- * mark on it. It can only be found by its name, which has the uid of the snapshot.
+ * Tracks VolumeSnapshotContents that may still appear after their unbound snapshot was deleted. The snapshot
+ * controller works from its cache and creates the content with the class's deletion policy. With Retain, the content
+ * and its data would stay forever without our labels. It can be found only by name, which contains the snapshot's uid.
  */
 import { between, type Clock, minutes, type Tick } from '../../../domain/time.ts';
 
-/** Much longer than a controller acts on what it has seen. */
-const MAY_COME_FOR = minutes(60);
+/** Much longer than a controller keeps acting on a stale cache. */
+const TRACKING_PERIOD = minutes(60);
 
 export interface LateContents {
-  /** @param content the name it would have */
+  /** @param content the name that the content would have */
   note(cluster: string, content: string): void;
-  /** Names of those that may come still. */
+  /** Returns the names of the contents that may still appear. */
   of(cluster: string): readonly string[];
-  /** It has come, and is taken care of. */
+  /** Stops tracking a content that has appeared and been deleted. */
   forget(cluster: string, content: string): void;
 }
 
 export function lateContents(clock: Pick<Clock, 'tick'>): LateContents {
-  const noted = new Map<string, Map<string, Tick>>();
+  const tracked = new Map<string, Map<string, Tick>>();
   return {
     note: (cluster, content) => {
-      noted.set(cluster, (noted.get(cluster) ?? new Map<string, Tick>()).set(content, clock.tick()));
+      tracked.set(cluster, (tracked.get(cluster) ?? new Map<string, Tick>()).set(content, clock.tick()));
     },
     of: (cluster) => {
-      const names = noted.get(cluster) ?? new Map<string, Tick>();
-      for (const [name, since] of names) if (between(since, clock.tick()) >= MAY_COME_FOR) names.delete(name);
+      const names = tracked.get(cluster) ?? new Map<string, Tick>();
+      for (const [name, since] of names)
+        if (between(since, clock.tick()) >= TRACKING_PERIOD) names.delete(name);
       return [...names.keys()];
     },
-    forget: (cluster, content) => void noted.get(cluster)?.delete(content),
+    forget: (cluster, content) => void tracked.get(cluster)?.delete(content),
   };
 }

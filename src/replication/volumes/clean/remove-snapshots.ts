@@ -1,7 +1,6 @@
 /**
- * Removes snapshots with their data. A snapshot is its object, the content that
- * stands for it in the storage, and the policy of that: what says Retain would
- * leave the data behind.
+ * Deletes snapshots together with their data. Deleting the snapshot object is not enough: a content with the Retain
+ * policy would keep the data, so the policy is set to Delete first.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -12,16 +11,16 @@ import { CONTENT, GROUP, GROUP_CONTENT, getOne, type KindName, SNAPSHOT, typeOf 
 import { membersOf } from '../snapshot/groups.ts';
 import type { LateContents } from './late-contents.ts';
 
-const PARALLEL = 16;
+const CONCURRENCY = 16;
 
-/** A kind of snapshot, the kind of its content, and where the one names the other. */
+/** A snapshot kind, its content kind, and the fields by which they refer to each other. */
 export interface Family {
   readonly snapshot: KindName;
   readonly content: KindName;
   readonly boundTo: string;
-  /** Where the content names the snapshot. */
+  /** The spec field in which the content names its snapshot. */
   readonly ref: string;
-  /** Before the uid, the name of a content that was made for a snapshot. */
+  /** A dynamically created content is named with this prefix and the snapshot's uid. */
   readonly prefix: string;
 }
 
@@ -52,7 +51,7 @@ async function hasSnapshot(
   return found !== undefined && found.metadata.uid === textAt(content, 'spec', ref, 'uid');
 }
 
-/** VolumeSnapshots with their data, and the groups that some are members of, as a whole. @throws KubeError */
+/** Deletes VolumeSnapshots with their data. For a group member, deletes the whole group. @throws KubeError */
 export async function removeTheseSnapshots(
   snapshots: readonly KubeObject[],
   source: Cluster,
@@ -71,18 +70,18 @@ export async function removeTheseSnapshots(
   await removeObjects(single, SINGLE, source, late, signal);
 }
 
-/** VolumeGroupSnapshots with their members and all data. @throws KubeError */
+/** Deletes VolumeGroupSnapshots with their members and all data. @throws KubeError */
 export async function removeGroups(
   groups: readonly { readonly namespace: string; readonly name: string }[],
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
 ): Promise<void> {
-  const found = await inParallel(groups, PARALLEL, ({ namespace, name }) =>
+  const found = await inParallel(groups, CONCURRENCY, ({ namespace, name }) =>
     getOne(source, GROUP, { namespace, name }, signal),
   );
-  const whole = found.filter((object) => object !== undefined);
-  await removeObjects(whole, GROUPED, source, late, signal);
+  const existing = found.filter((object) => object !== undefined);
+  await removeObjects(existing, GROUPED, source, late, signal);
 }
 
 /** @throws KubeError */
@@ -95,21 +94,23 @@ export async function removeObjects(
 ): Promise<void> {
   const type = await typeOf(source, family.snapshot, signal);
   if (type === undefined) return;
-  await inParallel(snapshots, PARALLEL, async (object) => {
+  await inParallel(snapshots, CONCURRENCY, async (object) => {
     const { namespace = '', name } = object.metadata;
-    // Before the group: its controller removes them, and keeps the contents that say so.
+    // Members come first: the group's controller deletes them, but keeps contents that have the Retain policy.
     const members = family === GROUPED ? await membersOf({ namespace, name }, source, signal) : [];
-    for (const member of members) await letDelete(source, SINGLE, contentNameOf(member, SINGLE), signal);
+    for (const member of members)
+      await setPolicyDelete(source, SINGLE, contentNameOf(member, SINGLE), signal);
     const content = contentNameOf(object, family);
-    const isThere = await letDelete(source, family, content, signal);
+    const contentExists = await setPolicyDelete(source, family, content, signal);
     await source.remove(type, { namespace, name }, signal);
-    if (!isThere && textAt(object, 'status', family.boundTo) === undefined) late.note(source.name, content);
+    if (!contentExists && textAt(object, 'status', family.boundTo) === undefined)
+      late.note(source.name, content);
   });
 }
 
 /**
- * Removes the content of a snapshot, with its data: by its snapshot where that is
- * there, and by itself where somebody has deleted what stood for it.
+ * Sets a content's policy to Delete, so that it and its data go when its snapshot does. Deletes the content directly
+ * if the snapshot is already gone.
  * @throws KubeError
  */
 export async function removeContent(
@@ -120,13 +121,13 @@ export async function removeContent(
 ): Promise<void> {
   const type = await typeOf(source, family.content, signal);
   const { name } = content.metadata;
-  await letDelete(source, family, name, signal);
-  // What is a member goes with its group.
+  await setPolicyDelete(source, family, name, signal);
+  // A group member is deleted with its group.
   if (type !== undefined && !(await hasSnapshot(content, family, source, signal)))
     await source.remove(type, { name }, signal);
 }
 
-/** Those that have come by now. @throws KubeError */
+/** Deletes the late contents that have appeared by now. @throws KubeError */
 export async function removeLateContents(
   family: Family,
   source: Cluster,
@@ -134,7 +135,7 @@ export async function removeLateContents(
   signal: AbortSignal,
 ): Promise<void> {
   const names = late.of(source.name).filter((name) => name.startsWith(family.prefix));
-  await inParallel(names, PARALLEL, async (name) => {
+  await inParallel(names, CONCURRENCY, async (name) => {
     const content = await getOne(source, family.content, { name }, signal);
     if (content === undefined) return;
     await removeContent(content, family, source, signal);
@@ -147,10 +148,10 @@ export function contentNameOf(snapshot: KubeObject, { boundTo, prefix }: Family)
 }
 
 /**
- * A content that says Retain would leave the data behind, with nothing left that knows of it.
- * @returns false when it is not made yet, or gone
+ * Sets a content's policy to Delete. With Retain, the data would stay in the storage with no object referring to it.
+ * @returns false if the content does not exist
  */
-async function letDelete(
+async function setPolicyDelete(
   source: Cluster,
   { content }: Family,
   name: string,

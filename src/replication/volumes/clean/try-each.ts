@@ -1,13 +1,13 @@
 /**
- * What points have left is of several kinds, and a right or a webhook may be in
- * the way of one of them only: the others cost money for as long as they stay.
+ * Runs cleanup steps independently. A missing permission or a webhook may block the deletion of one kind, and the
+ * other kinds cost money for as long as they remain.
  */
 import { KubeError } from '../../../kube/errors.ts';
 
 /**
- * Takes one step after the other, although some fail. The rest is left out when
- * the cluster does not answer, or nobody waits any more.
- * @returns what failed
+ * Runs the steps in order and continues after failures. Stops early if the cluster is unreachable or the signal is
+ * aborted.
+ * @returns the errors
  */
 export async function tryEach(
   steps: readonly (() => Promise<void>)[],
@@ -26,6 +26,6 @@ export async function tryEach(
   return failed;
 }
 
-/** In one sentence, for people. */
+/** Joins the distinct error messages. */
 export const describeFailed = (failed: readonly KubeError[]): string =>
   [...new Set(failed.map(({ message }) => message))].join('; ');

@@ -1,7 +1,6 @@
 /**
- * A restored claim with the data of its point: made from a snapshot object of
- * ours, which stands for the snapshot in the storage. What the claim itself said
- * of where its first data came from is long past, and gives way.
+ * Gives a restored PVC the data of its recovery point, by setting its data source to a VolumeSnapshot that we import
+ * from the storage. This replaces the PVC's original data source, which is obsolete.
  */
 import { type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
@@ -13,20 +12,20 @@ import { classesIn, groupOf, type Import } from './import.ts';
 import type { Occupied } from './occupied.ts';
 import { provideImport, removeFormerImports } from './provide-import.ts';
 
-/** What claims of one point are filled from, in one target. */
+/** The data sources for the PVCs of one recovery point in one target cluster. */
 export interface ClaimData {
-  /** The claim as it is to be created; as it came when the point has no data for it. */
+  /** Returns the PVC to create. It is unchanged if the recovery point has no snapshot of it. */
   filled(key: string, claim: KubeObject): KubeObject;
-  /** Makes what the claim is filled from; harmless when it is there. @returns what stands in the way. @throws KubeError */
+  /** Imports the PVC's snapshot. Idempotent. @returns a name conflict, if any. @throws KubeError */
   provide(key: string, signal: AbortSignal): Promise<Occupied | undefined>;
 }
 
-/** @param manifest as it reads in the recovery region */
+/** @param manifest with the recovery region's names */
 export function claimData(manifest: PointManifest, maker: Maker, target: Cluster): ClaimData {
   const { name: point, volumes = [] } = manifest;
   const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
-  const swept = once((signal) => removeFormerImports(maker, point, target, signal));
-  const classes = once((signal) => classesIn(target, signal));
+  const removeStaleImports = memoize((signal) => removeFormerImports(maker, point, target, signal));
+  const classes = memoize((signal) => classesIn(target, signal));
   return {
     filled: (key, claim) => {
       const volume = byClaim.get(key);
@@ -37,28 +36,28 @@ export function claimData(manifest: PointManifest, maker: Maker, target: Cluster
     provide: async (key, signal) => {
       const volume = byClaim.get(key);
       if (volume?.snapshot === undefined) return undefined;
-      await swept(signal);
-      const one = restoreImport(volume, manifest, maker, target.name, await classes(signal));
-      return one && provideImport(one, target, signal);
+      await removeStaleImports(signal);
+      const snapshotImport = restoreImport(volume, manifest, maker, target.name, await classes(signal));
+      return snapshotImport && provideImport(snapshotImport, target, signal);
     },
   };
 }
 
-/** Asked by who comes first, for all; when it fails, who asks next asks again. */
-function once<T>(ask: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
-  let asked: Promise<T> | undefined;
+/** Shares the first caller's result with all later callers. After a failure, the next caller tries again. */
+function memoize<T>(load: (signal: AbortSignal) => Promise<T>): (signal: AbortSignal) => Promise<T> {
+  let cached: Promise<T> | undefined;
   return (signal) => {
-    if (asked !== undefined) return asked;
-    const asking = ask(signal);
-    asked = asking;
-    asking.catch(() => {
-      asked = undefined;
+    if (cached !== undefined) return cached;
+    const pending = load(signal);
+    cached = pending;
+    pending.catch(() => {
+      cached = undefined;
     });
-    return asking;
+    return pending;
   };
 }
 
-/** @returns undefined when the point has no handle for the claim */
+/** @returns undefined if the recovery point has no snapshot handle for the PVC */
 function restoreImport(
   volume: PointVolume,
   manifest: PointManifest,
@@ -81,36 +80,36 @@ function restoreImport(
   };
 }
 
-/** @param source name of a VolumeSnapshot in the claim's namespace */
+/** @param source name of a VolumeSnapshot in the PVC's namespace */
 export function fill(
-  claim: KubeObject,
+  pvc: KubeObject,
   source: string,
   { snapshot }: Pick<PointVolume, 'snapshot'>,
 ): KubeObject {
   const from = { apiGroup: SNAPSHOT_GROUP, kind: SNAPSHOT.kind, name: source };
-  const spec: Fields = fieldsAt(claim, 'spec') ?? {};
+  const spec: Fields = fieldsAt(pvc, 'spec') ?? {};
   const storage = largest(textAt(spec, 'resources', 'requests', 'storage'), snapshot?.restoreSize);
   const requests = {
     ...fieldsAt(spec, 'resources', 'requests'),
     ...(storage === undefined ? {} : { storage }),
   };
   return {
-    ...claim,
+    ...pvc,
     spec: {
       ...spec,
       resources: { ...fieldsAt(spec, 'resources'), requests },
       dataSource: from,
-      // The API server would fill it in: the claim is then as it was requested.
+      // The API server would default this field. Setting it keeps the stored PVC equal to the requested one.
       dataSourceRef: from,
     },
   };
 }
 
-/** A volume must not be smaller than the snapshot it is made from, which may be larger than what was asked for once. */
+/** A volume must be at least as large as its snapshot, which may exceed the size that the PVC requests. */
 function largest(requested: string | undefined, restoreSize: string | undefined): string | undefined {
-  const [wanted, needed] = [requested, restoreSize].map((text) =>
+  const [requestedBytes, snapshotBytes] = [requested, restoreSize].map((text) =>
     text === undefined ? undefined : parseQuantity(text),
   );
-  if (wanted === undefined || needed === undefined) return requested ?? restoreSize;
-  return needed > wanted ? restoreSize : requested;
+  if (requestedBytes === undefined || snapshotBytes === undefined) return requested ?? restoreSize;
+  return snapshotBytes > requestedBytes ? restoreSize : requested;
 }

@@ -14,7 +14,7 @@ const volume = (name: string, groupHandle?: string): PointVolume => ({
   },
 });
 
-test('a snapshot is imported with all that were cut with it, and with no others', () => {
+test('a snapshot is imported with exactly the members of its group', () => {
   const volumes = [volume('log', 'g1'), volume('table', 'g1'), volume('queue', 'g2'), volume('cache')];
 
   const groups = volumes.map((one) => groupOf(one, volumes));

@@ -1,7 +1,7 @@
 /**
- * Snapshots in the recovery region, by their handle: a content that says Retain,
- * so that whoever deletes it deletes nothing of the storage. By itself it proves
- * that the region sees the snapshot; with a VolumeSnapshot, claims are made of it.
+ * Imports snapshots into the recovery region by handle. The VolumeSnapshotContent has the Retain policy, so deleting
+ * it deletes nothing in the storage. The content alone verifies that the region can see the snapshot; restoring a
+ * PVC also needs a VolumeSnapshot.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -14,29 +14,29 @@ import { CONTENT, listOf, type Marks, SNAPSHOT, SNAPSHOT_API, SNAPSHOT_CLASS, ty
 import { follow } from '../snapshot/follow.ts';
 import { createContent } from './occupied.ts';
 
-const PARALLEL = 32;
+const CONCURRENCY = 32;
 
 export interface Import {
   readonly snapshot: NonNullable<PointVolume['snapshot']>;
-  /** Of the content. */
+  /** Name of the VolumeSnapshotContent. */
   readonly content: string;
-  /** The VolumeSnapshot it stands for, which need not be there. */
+  /** The VolumeSnapshot that the content refers to. It need not exist. */
   readonly ref: { readonly namespace: string; readonly name: string };
   readonly marks: Marks;
-  /** VolumeSnapshotClass of the recovery region: some drivers have credentials there. */
+  /** The recovery region's VolumeSnapshotClass. Some drivers read their credentials from it. */
   readonly snapshotClass: string | undefined;
-  /** The group that the snapshot is of, when it is of one. */
+  /** The group that the snapshot belongs to, if any. */
   readonly group?: ImportedGroup | undefined;
 }
 
-/** In the storage's terms. */
+/** A group snapshot, identified by storage handles. */
 export interface ImportedGroup {
   readonly handle: string;
-  /** All of its snapshots. */
+  /** The handles of all its snapshots. */
   readonly members: readonly string[];
 }
 
-/** What a volume's snapshot was cut together with, by the handles in its point. */
+/** Returns the group that a volume's snapshot was taken in, from the handles in its recovery point. */
 export function groupOf(
   { snapshot }: PointVolume,
   volumes: readonly PointVolume[],
@@ -56,7 +56,7 @@ export function contentOf({ snapshot, content, ref, marks, snapshotClass }: Impo
       driver: snapshot.driver,
       deletionPolicy: 'Retain',
       ...(snapshotClass === undefined ? {} : { volumeSnapshotClassName: snapshotClass }),
-      // Without it nobody can make a volume of the snapshot.
+      // No volume can be provisioned from the snapshot without this field.
       sourceVolumeMode: snapshot.sourceVolumeMode ?? 'Filesystem',
       source: { snapshotHandle: snapshot.handle },
       volumeSnapshotRef: { apiVersion: SNAPSHOT_API, kind: SNAPSHOT.kind, ...ref },
@@ -76,7 +76,7 @@ export function snapshotOf({ content, ref, marks, snapshotClass }: Import): Kube
   };
 }
 
-/** By driver, the class of the recovery region that its snapshots are read with. @throws KubeError */
+/** Returns, by driver, the recovery region's VolumeSnapshotClass for importing snapshots. @throws KubeError */
 export async function classesIn(
   recovery: Cluster,
   signal: AbortSignal,
@@ -92,51 +92,52 @@ export async function classesIn(
 }
 
 export interface ReadOptions {
-  /** Chooses the contents of `imports` among others. */
+  /** Selects the imported contents. It may match others too. */
   readonly labelSelector: string;
-  readonly patience: Millis;
+  readonly timeout: Millis;
   readonly clock: Clock;
 }
 
 /**
- * Imports handles for one look, and removes the contents again.
- * @returns by content, why the region does not read it: what it said, that it said nothing, or that the name is taken
+ * Imports the handles to check that the region can read them, then deletes the contents again.
+ * @returns by content name, why a snapshot is unreadable: the driver's error, a timeout, or a name conflict
  * @throws KubeError
  */
 export async function unreadable(
   imports: readonly Import[],
   recovery: Cluster,
-  { labelSelector, patience, clock }: ReadOptions,
+  { labelSelector, timeout, clock }: ReadOptions,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
   const since = clock.tick();
   const ours = new Set(imports.map(({ content }) => content));
   const problems = new Map<string, string>();
   try {
-    await inParallel(imports, PARALLEL, async (one) => {
-      const occupied = await createContent(contentOf(one), recovery, signal);
-      if (occupied === undefined) return;
-      ours.delete(one.content);
-      problems.set(one.content, `${occupied.cause}: ${occupied.remedy}`);
+    await inParallel(imports, CONCURRENCY, async (snapshotImport) => {
+      const conflict = await createContent(contentOf(snapshotImport), recovery, signal);
+      if (conflict === undefined) return;
+      ours.delete(snapshotImport.content);
+      problems.set(snapshotImport.content, `${conflict.cause}: ${conflict.remedy}`);
     });
     const keys = [...ours];
-    const look = async (looking: AbortSignal) => {
-      const contents = await listOf(recovery, CONTENT, { labelSelector }, looking);
+    const read = async (readSignal: AbortSignal) => {
+      const contents = await listOf(recovery, CONTENT, { labelSelector }, readSignal);
       return new Map(contents.map((object) => [object.metadata.name, object] as const));
     };
-    const followed = await follow({ look, keys, milestone: 'ready', since, patience, clock }, signal);
-    return new Map([...problems, ...followed.problems]);
+    const result = await follow({ read, keys, milestone: 'ready', since, timeout, clock }, signal);
+    return new Map([...problems, ...result.problems]);
   } finally {
     if (!signal.aborted) await removeContents([...ours], recovery, signal);
   }
 }
 
-/** Their policy is Retain: nothing of the storage goes with them. @throws KubeError */
+/** Deletes imported contents. Their policy is Retain, so the snapshots stay in the storage. @throws KubeError */
 export async function removeContents(
   names: readonly string[],
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const type = await typeOf(cluster, CONTENT, signal);
-  if (type !== undefined) await inParallel(names, PARALLEL, (name) => cluster.remove(type, { name }, signal));
+  if (type !== undefined)
+    await inParallel(names, CONCURRENCY, (name) => cluster.remove(type, { name }, signal));
 }

@@ -1,7 +1,7 @@
 /**
- * Makes what stands for a snapshot under a name that may be taken already: by the
- * same, of somebody who was killed, or by what stands for something else. That is
- * nobody's to use or to remove: a claim would be filled with the data of another.
+ * Creates snapshot objects whose name may already be taken. An identical object from an interrupted attempt is
+ * reused. An object that refers to something else must be neither used nor deleted, because a PVC would be restored
+ * with another PVC's data.
  */
 import { textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../../api/object.ts';
@@ -9,13 +9,13 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { getOne } from '../kinds.ts';
 
-/** That a name is taken, for people. */
+/** Describes a name conflict. */
 export interface Occupied {
   readonly cause: string;
   readonly remedy: string;
 }
 
-/** @returns what has the name now: the object itself, or what was there before. @throws KubeError */
+/** @returns the created object, or the one that already had its name. @throws KubeError */
 export async function createOrFind(
   object: KubeObject,
   cluster: Cluster,
@@ -26,12 +26,12 @@ export async function createOrFind(
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'AlreadyExists') throw error;
     const kind = { group: groupOf(object.apiVersion), kind: object.kind };
-    // What was on its way out may be gone by now.
+    // If the existing object was terminating, it may be gone by now.
     return (await getOne(cluster, kind, object.metadata, signal)) ?? cluster.create(object, signal);
   }
 }
 
-/** What tells for which snapshot a content is, and for which object. */
+/** The spec fields that identify a content's storage snapshot and its snapshot object. */
 const IDENTITY: readonly (readonly string[])[] = [
   ['source', 'snapshotHandle'],
   ['source', 'groupSnapshotHandles', 'volumeGroupSnapshotHandle'],
@@ -41,13 +41,13 @@ const IDENTITY: readonly (readonly string[])[] = [
   ['volumeGroupSnapshotRef', 'name'],
 ];
 
-/** Whether two contents are for the same object, of the same snapshot. */
-const standsForSame = (one: KubeObject, other: KubeObject): boolean =>
-  IDENTITY.every((path) => textAt(one, 'spec', ...path) === textAt(other, 'spec', ...path));
+/** Whether two contents refer to the same storage snapshot and the same snapshot object. */
+const hasSameIdentity = (content: KubeObject, other: KubeObject): boolean =>
+  IDENTITY.every((path) => textAt(content, 'spec', ...path) === textAt(other, 'spec', ...path));
 
 /**
- * Makes a content, alone or of a group.
- * @returns undefined when it is there
+ * Creates a VolumeSnapshotContent or VolumeGroupSnapshotContent.
+ * @returns undefined once it exists; otherwise the name conflict
  * @throws KubeError
  */
 export async function createContent(
@@ -55,11 +55,11 @@ export async function createContent(
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<Occupied | undefined> {
-  const there = await createOrFind(content, cluster, signal);
-  return standsForSame(there, content) ? undefined : occupiedBy(there, cluster);
+  const existing = await createOrFind(content, cluster, signal);
+  return hasSameIdentity(existing, content) ? undefined : occupiedBy(existing, cluster);
 }
 
-export const occupiedBy = (there: KubeObject, { name }: Cluster): Occupied => ({
-  cause: `${objectKey(there)} in ${name} has the name that is needed, and stands for something else`,
-  remedy: 'see whose it is, and delete it there',
+export const occupiedBy = (existing: KubeObject, { name }: Cluster): Occupied => ({
+  cause: `${objectKey(existing)} already exists in ${name} and refers to something else`,
+  remedy: 'check who owns it, then delete it',
 });

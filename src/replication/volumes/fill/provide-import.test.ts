@@ -34,7 +34,7 @@ beforeEach(() => {
   region = memoryCluster('eu-north', SERVED, settle);
 });
 
-/** A VolumeSnapshot is bound only to a content that names it in turn, and a claim is filled from one that is. */
+/** Simulates the controllers: a VolumeSnapshot binds only to a content that refers back to it. */
 function settle(key: string): void {
   const object = region.objects.get(key);
   if (object === undefined || object['status'] !== undefined) return;
@@ -43,42 +43,44 @@ function settle(key: string): void {
   const name = textAt(object, 'spec', 'source', 'volumeSnapshotContentName');
   const content = region.all(CONTENT).find(({ metadata }) => metadata.name === name);
   const ref = ['namespace', 'name'].map((field) => textAt(content, 'spec', 'volumeSnapshotRef', field));
-  const isIts = ref[0] === object.metadata.namespace && ref[1] === object.metadata.name;
+  const refersBack = ref[0] === object.metadata.namespace && ref[1] === object.metadata.name;
   region.say(
     key,
-    isIts
+    refersBack
       ? { readyToUse: true, boundVolumeSnapshotContentName: name }
       : { error: { message: `${name} is of another snapshot` } },
   );
 }
 
-/** As one attempt of a restore does. @returns what stands in the way */
+/** Runs one restore attempt. @returns the name conflict, if any */
 async function restore({ claim }: PointVolume) {
   const data = claimData(manifest, maker, region.cluster);
   const [, namespace, name] = claim.split('/');
-  const occupied = await data.provide(claim, signal);
-  if (occupied === undefined)
+  const conflict = await data.provide(claim, signal);
+  if (conflict === undefined)
     await region.cluster.create(
       data.filled(claim, anObject('PersistentVolumeClaim', `${namespace}/${name}`)),
       signal,
     );
-  return occupied;
+  return conflict;
 }
 
-async function prove(...volumes: readonly PointVolume[]): Promise<readonly (Evidence['kind'] | undefined)[]> {
+async function verify(
+  ...volumes: readonly PointVolume[]
+): Promise<readonly (Evidence['kind'] | undefined)[]> {
   const keys = volumes.map(({ claim }) => claim);
   const lists = sharedLists(region.cluster, manualClock());
   const evidence = await proveClaims(manifest, keys, { target: region.cluster, lists }, signal);
   return keys.map((key) => evidence.get(key)?.kind);
 }
 
-test('claims whose namespaces and names join to the same text are each restored from their own snapshot', async () => {
+test('PVCs whose namespaces and names join to the same text are each restored from their own snapshot', async () => {
   await restore(CACHE);
   await restore(DATA);
 
   const handles = region.all(CONTENT).map((object) => textAt(object, 'spec', 'source', 'snapshotHandle'));
   expect(handles).toEqual(['snap-of-shop-of-cache-data', 'snap-of-shop-cache-of-data']);
-  expect(await prove(CACHE, DATA)).toEqual(['proven', 'proven']);
+  expect(await verify(CACHE, DATA)).toEqual(['proven', 'proven']);
   expect([...region.all(CONTENT), ...region.all(SNAPSHOT)]).toEqual([]);
 });
 
@@ -86,22 +88,22 @@ test.each([
   ['its content', CONTENT, { source: { snapshotHandle: 'another' } }],
   ['its snapshot', SNAPSHOT, { source: { volumeSnapshotContentName: 'another' } }],
 ])(
-  'what is there under the name of %s and stands for something else is named, and not taken',
+  'reports an unrelated object that has the name of %s, and does not use it',
   async (_what, { kind }, spec) => {
     const data = claimData(manifest, maker, region.cluster);
     await data.provide(CACHE.claim, signal);
-    const made = region.all({ group: 'snapshot.storage.k8s.io', kind }).at(0);
-    region.put({ ...anObject(kind, 'x', made), spec });
+    const created = region.all({ group: 'snapshot.storage.k8s.io', kind }).at(0);
+    region.put({ ...anObject(kind, 'x', created), spec });
 
-    const occupied = await restore(CACHE);
+    const conflict = await restore(CACHE);
 
-    expect(occupied?.cause).toContain(`${kind}.snapshot.storage.k8s.io/`);
-    expect(occupied?.remedy).toContain('delete it');
+    expect(conflict?.cause).toContain(`${kind}.snapshot.storage.k8s.io/`);
+    expect(conflict?.remedy).toContain('delete it');
     expect(region.all(CLAIM)).toEqual([]);
   },
 );
 
-test('what stands for a group names the default class of its driver, whose Secret the driver is asked with', async () => {
+test("a group content names the driver's default group class, which provides the Secret", async () => {
   region = memoryCluster(
     'eu-north',
     { ...SERVED, [GROUP_GROUP]: ['VolumeGroupSnapshotContent', 'VolumeGroupSnapshotClass'] },

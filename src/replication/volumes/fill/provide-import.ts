@@ -1,8 +1,7 @@
 /**
- * Makes in the recovery region what a claim is made from, and takes it away
- * again. Apart from `import.ts`, which only reads what a handle stands for,
- * because of groups: a VolumeSnapshot of a group's member never becomes ready
- * where the snapshot controller finds no content of that group.
+ * Creates and deletes the snapshot objects that a PVC is restored from in the recovery region. Unlike the
+ * readability check, a restore must handle groups: the VolumeSnapshot of a group member never becomes ready unless
+ * the snapshot controller finds a content for the group.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -26,26 +25,26 @@ import {
 import { contentOf, type Import, removeContents, snapshotOf } from './import.ts';
 import { createContent, createOrFind, type Occupied, occupiedBy } from './occupied.ts';
 
-/** Harmless when it is there. @returns what stands in the way. @throws KubeError */
+/** Creates the objects of an import. Idempotent. @returns a name conflict, if any. @throws KubeError */
 export async function provideImport(
-  one: Import,
+  snapshotImport: Import,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Occupied | undefined> {
-  const groupContent = await groupContentOf(one, target, signal);
-  const contents = [...(groupContent === undefined ? [] : [groupContent]), contentOf(one)];
+  const groupContent = await groupContentOf(snapshotImport, target, signal);
+  const contents = [...(groupContent === undefined ? [] : [groupContent]), contentOf(snapshotImport)];
   for (const content of contents) {
-    const occupied = await createContent(content, target, signal);
-    if (occupied !== undefined) return occupied;
+    const conflict = await createContent(content, target, signal);
+    if (conflict !== undefined) return conflict;
   }
-  const snapshot = await createOrFind(snapshotOf(one), target, signal);
-  const standsFor = textAt(snapshot, 'spec', 'source', 'volumeSnapshotContentName');
-  return standsFor === one.content ? undefined : occupiedBy(snapshot, target);
+  const snapshot = await createOrFind(snapshotOf(snapshotImport), target, signal);
+  const boundContent = textAt(snapshot, 'spec', 'source', 'volumeSnapshotContentName');
+  return boundContent === snapshotImport.content ? undefined : occupiedBy(snapshot, target);
 }
 
 /**
- * One for each import, by the name of its content, so that each is removed by itself.
- * @returns undefined for a snapshot of no group, and where the region does not serve the kind and so never asks for it
+ * Builds a separate group content for each import, named after its content, so that each can be deleted on its own.
+ * @returns undefined if the snapshot is in no group, or the region does not serve the kind and so does not need it
  * @throws KubeError
  */
 async function groupContentOf(
@@ -56,7 +55,7 @@ async function groupContentOf(
   if (group === undefined) return undefined;
   const apiVersion = await apiVersionFor(target, GROUP_CONTENT, signal);
   if (apiVersion === undefined) return undefined;
-  // The driver is asked for the group with the Secret that its class names.
+  // The driver looks up the group with the Secret that this class names.
   const groupClass = anyClassOf(snapshot.driver, await listOf(target, GROUP_CLASS, {}, signal));
   const { handle, members } = group;
   return {
@@ -70,13 +69,13 @@ async function groupContentOf(
       source: {
         groupSnapshotHandles: { volumeGroupSnapshotHandle: handle, volumeSnapshotHandles: [...members] },
       },
-      // Of a group that is never made: the content alone is looked for.
+      // This VolumeGroupSnapshot is never created. The controller needs only the content.
       volumeGroupSnapshotRef: { apiVersion, kind: GROUP.kind, ...ref },
     },
   };
 }
 
-/** Their policy is Retain: nothing of the storage goes with them. @throws KubeError */
+/** Deletes an import's objects. Their policy is Retain, so the snapshot stays in the storage. @throws KubeError */
 export async function removeImport(
   { content, ref, group }: Pick<Import, 'content' | 'ref' | 'group'>,
   target: Cluster,
@@ -90,9 +89,8 @@ export async function removeImport(
 }
 
 /**
- * Removes the imports of a restore that was killed before the claim was there,
- * when another point is restored now: nobody else would. Whatever a claim is, or
- * is to be, made of stays.
+ * Deletes the imports of other recovery points, left by restores that were killed before they created the PVC.
+ * Nothing else would delete them. Imports that a PVC uses as its data source are kept.
  * @throws KubeError
  */
 export async function removeFormerImports(
@@ -102,13 +100,13 @@ export async function removeFormerImports(
   signal: AbortSignal,
 ): Promise<void> {
   const labelSelector = selectorOf(maker, 'restore');
-  const isFormer = (object: KubeObject): boolean =>
+  const isStale = (object: KubeObject): boolean =>
     ![undefined, point].includes(pointOf(object, maker)) && object.metadata.deletionTimestamp === undefined;
   for (const [kind, ref] of IMPORTED) {
     const type = await typeOf(target, kind, signal);
     if (type === undefined) continue;
-    const former = (await listOf(target, kind, { labelSelector }, signal)).filter(isFormer);
-    for (const object of former) {
+    const stale = (await listOf(target, kind, { labelSelector }, signal)).filter(isStale);
+    for (const object of stale) {
       const { namespace = '', name } = object.metadata;
       const snapshot = ref === undefined ? { namespace, name } : refOf(object, ref);
       if (await isNeeded(snapshot, target, signal)) continue;
@@ -117,7 +115,7 @@ export async function removeFormerImports(
   }
 }
 
-/** Kinds of what an import consists of, with the field that names its VolumeSnapshot. */
+/** The kinds that make up an import, each with the field that names its VolumeSnapshot. */
 const IMPORTED: readonly (readonly [KindName, string | undefined])[] = [
   [SNAPSHOT, undefined],
   [CONTENT, 'volumeSnapshotRef'],
@@ -134,6 +132,6 @@ async function isNeeded(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const claims = await listOf(target, CLAIM, { namespace }, signal);
-  return claims.some((claim) => textAt(claim, 'spec', 'dataSource', 'name') === name);
+  const pvcs = await listOf(target, CLAIM, { namespace }, signal);
+  return pvcs.some((pvc) => textAt(pvc, 'spec', 'dataSource', 'name') === name);
 }

@@ -64,7 +64,7 @@ export interface Assignment {
 }
 
 export interface CopyContext {
-  /** Name of the recovery point to be. */
+  /** Name of the recovery point being captured. */
   readonly point: string;
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
@@ -145,7 +145,7 @@ export interface MaintainContext {
   readonly task: 'Restore' | 'Prune';
   /** Of the newest verified recovery point. */
   readonly manifest: PointManifest;
-  /** That point, as it is to be in the region. */
+  /** Opens that point, transformed for the region. */
   readonly open: (signal: AbortSignal) => Promise<OpenPoint>;
   readonly spec: DRScenarioSpec;
   readonly maker: Maker;
@@ -175,7 +175,7 @@ export interface ProvideContext extends ProofTarget {
   /** Imports the snapshots of the recovery point. */
   readonly data: ClaimData;
   readonly mover?: Mover | undefined;
-  /** The current spec. Default: as when the recovery point was made. */
+  /** The current spec. Default: the spec at the time of the capture. */
   readonly request?: VolumesSpec | undefined;
 }
 
@@ -195,7 +195,7 @@ export interface PlacedClaim {
 
 export interface CleanContext {
   readonly maker: Maker;
-  /** Whether an object that was made for a recovery point must stay. */
+  /** Whether an object that was created for a recovery point must stay. */
   readonly isNeeded: (point: string, object: KubeObject) => boolean;
   /** Whether that recovery point is being captured right now. */
   readonly isBusy: (point: string) => boolean;

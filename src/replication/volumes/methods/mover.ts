@@ -15,14 +15,14 @@ import { removeMoverObjects } from '../mover/remove.ts';
 import { asBound, boundTo } from '../place/own-volume.ts';
 import { confirmation, type NotProvided, type PlacedClaim, type ReplicationMethod } from './method.ts';
 
-const PARALLEL = 16;
+const CONCURRENCY = 16;
 
 export const moverMethod: ReplicationMethod = {
   prepare: prepareCopies,
 
-  // That the recovery region can restore it is shown by `maintain`, which may take hours the first time.
+  // `maintain` verifies that the recovery region can restore the data, which may take hours the first time.
   verify: async (volumes, { mover }, signal) => {
-    const missing = await inParallel(volumes, PARALLEL, async ({ claim, restic }) => {
+    const missing = await inParallel(volumes, CONCURRENCY, async ({ claim, restic }) => {
       const file =
         restic && (await mover?.store.get(snapshotKey(restic.repository, restic.snapshot), signal));
       return file === undefined ? [`${claim}: its restic snapshot is not in the store`] : [];

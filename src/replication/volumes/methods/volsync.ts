@@ -12,19 +12,21 @@ import { snapshotHandleMethod } from './snapshot-handle.ts';
 
 export const volSyncMethod: ReplicationMethod = {
   ...snapshotHandleMethod,
-  prepare: async (claims, context, signal) => {
-    const ready = await readySyncs({ ...context, claims: claims.map(toSync) }, signal);
-    const unreachable = `${context.spec.recovery.region} cannot be reached, and VolSync copies it there`;
+  prepare: async (claims, { point, spec, regions, maker, clock, patience: timeout }, signal) => {
+    const request = { point, spec, regions, maker, clock, timeout, claims: claims.map(toSyncTarget) };
+    const ready = await readySyncs(request, signal);
+    const unreachable = `${spec.recovery.region} cannot be reached, so VolSync cannot copy the PVC there`;
     return {
       problems:
         ready?.problems ?? new Map(claims.map(({ surveyed }) => [objectKey(surveyed.claim), unreachable])),
-      start: async (starting) => {
-        const syncs = await ready?.start(starting);
+      start: async (startSignal) => {
+        const syncs = await ready?.start(startSignal);
         return {
           at: syncs?.at,
-          untilConsistent: async (frozen) => (await syncs?.untilCut(frozen)) ?? new Map(),
-          finish: async (assigned, _snapshots, finishing) =>
-            copiesOf(assigned, await syncs?.finish(finishing)),
+          untilConsistent: async (frozenSignal) =>
+            (await syncs?.waitForSourceSnapshots(frozenSignal)) ?? new Map(),
+          finish: async (assigned, _snapshots, finishSignal) =>
+            copiesOf(assigned, await syncs?.finish(finishSignal)),
         };
       },
     };
@@ -38,7 +40,7 @@ export const volSyncMethod: ReplicationMethod = {
     ),
 };
 
-function toSync({ surveyed: { claim, facts }, choice }: Assignment): ToSync {
+function toSyncTarget({ surveyed: { claim, facts }, choice }: Assignment): ToSync {
   const { volume, recoveryClass } = facts;
   const source = volume.kind === 'csi' ? volume.driver : undefined;
   return { claim, reason: choice.reason, drivers: { source, recovery: recoveryClass?.driver } };
@@ -49,7 +51,7 @@ const copiesOf = (claims: readonly Assignment[], synced: Copies | undefined): Co
   new Map(
     claims.map(({ surveyed: { claim, isQuiesced }, choice }): [string, PointVolume | string] => {
       const key = objectKey(claim);
-      const copy = synced?.get(key) ?? `${choice.reason}; it is copied so from the next capture on`;
+      const copy = synced?.get(key) ?? `${choice.reason}; this method applies from the next capture`;
       return [key, typeof copy !== 'string' && isQuiesced ? { ...copy, consistency: 'Application' } : copy];
     }),
   );

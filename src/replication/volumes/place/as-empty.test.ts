@@ -18,10 +18,10 @@ const signal = new AbortController().signal;
 const shop = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
 const KEY = 'PersistentVolumeClaim/shop/data';
 const snapshot = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', name: 'before' };
-const made = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
+const baseSpec = { accessModes: ['ReadWriteOnce'], resources: { requests: { storage: '1Gi' } } };
 const claim = (from?: object): KubeObject =>
   anObject('PersistentVolumeClaim', 'shop/data', {
-    spec: { ...made, ...(from === undefined ? {} : { dataSource: from, dataSourceRef: from }) },
+    spec: { ...baseSpec, ...(from === undefined ? {} : { dataSource: from, dataSourceRef: from }) },
   });
 
 function pointOf(objects: readonly KubeObject[], volumes: PointManifest['volumes'] = []): OpenPoint {
@@ -37,7 +37,7 @@ function pointOf(objects: readonly KubeObject[], volumes: PointManifest['volumes
   return { manifest, digest: 'sha256:m', object: (key) => byKey.get(key) };
 }
 
-/** Restores the claim into a region that has `existing` already. */
+/** Restores the PVC into a region that already has `existing`. */
 async function restored(point: OpenPoint, existing?: KubeObject) {
   const memory = memoryCluster('eu-north', { '': ['PersistentVolumeClaim', 'Namespace'] });
   memory.put(anObject('Namespace', 'shop'), ...(existing === undefined ? [] : [existing]));
@@ -71,68 +71,68 @@ async function restored(point: OpenPoint, existing?: KubeObject) {
   return { outcome, spec: fieldsAt(memory.objects.get(KEY), 'spec'), calls: memory.calls };
 }
 
-describe('a claim of whose data the point has none', () => {
-  test('is made empty when the snapshot it once came from is not there, and that is noted', async () => {
+describe('a PVC without data in the recovery point', () => {
+  test('is created empty, with a note, if its source snapshot is not in the recovery point', async () => {
     const { outcome, spec } = await restored(pointOf([claim(snapshot)]));
-    expect(spec).toEqual(made);
+    expect(spec).toEqual(baseSpec);
     expect(outcome).toMatchObject({
       kind: 'applied',
-      note: 'PersistentVolumeClaim data was made without its data source VolumeSnapshot.snapshot.storage.k8s.io/shop/before, which is not in the recovery point: it is empty',
+      note: 'PersistentVolumeClaim data is empty: it was created without its data source VolumeSnapshot.snapshot.storage.k8s.io/shop/before, which is not in the recovery point',
     });
   });
 
-  test('is filled from what is part of the point, as it once was', async () => {
+  test('keeps a data source that is in the recovery point', async () => {
     const populator = { apiGroup: 'forms.example', kind: 'Form', name: 'first' };
     const form = anObject('Form', 'shop/first', { apiVersion: 'forms.example/v1' });
     const { outcome, spec } = await restored(pointOf([form, claim(populator)]));
-    expect(spec).toEqual({ ...made, dataSource: populator, dataSourceRef: populator });
+    expect(spec).toEqual({ ...baseSpec, dataSource: populator, dataSourceRef: populator });
     expect(outcome).not.toHaveProperty('note');
   });
 
-  test('is not filled from another claim that the point lacks, also of another namespace', async () => {
+  test('drops a source PVC that is not in the recovery point, even from another namespace', async () => {
     const golden = { kind: 'PersistentVolumeClaim', name: 'data', namespace: 'images' };
-    expect((await restored(pointOf([claim(golden)]))).spec).toEqual(made);
+    expect((await restored(pointOf([claim(golden)]))).spec).toEqual(baseSpec);
   });
 
-  test('is left as it is when a resumed recovery has made it so', async () => {
+  test('is not written again by a resumed recovery', async () => {
     const point = pointOf([claim(snapshot)]);
     const first = await restored(point);
-    const there = first.outcome?.kind === 'applied' ? first.outcome.object : undefined;
-    const second = await restored(point, there);
-    expect(second.outcome).toMatchObject({ kind: 'applied', note: expect.stringContaining('it is empty') });
+    const existing = first.outcome?.kind === 'applied' ? first.outcome.object : undefined;
+    const second = await restored(point, existing);
+    expect(second.outcome).toMatchObject({ kind: 'applied', note: expect.stringContaining('data is empty') });
     expect(second.calls.filter((call) => /^(apply|create|patch)/.test(call))).toEqual([]);
   });
 
-  test('keeps the source it was filled from there once it has its volume, as that cannot be changed', async () => {
+  test('keeps its existing, immutable data source once it is bound', async () => {
     const point = pointOf([claim(snapshot)]);
     const labels = { 'antipode.dev/scenario': 'dr.shop' };
     const own = { ...snapshot, name: 'data-of-an-earlier-point' };
     const bound = { ...claim(own), status: { phase: 'Bound' } };
     const { outcome, spec } = await restored(point, { ...bound, metadata: { ...bound.metadata, labels } });
-    expect(spec).toEqual({ ...made, dataSource: own, dataSourceRef: own });
+    expect(spec).toEqual({ ...baseSpec, dataSource: own, dataSourceRef: own });
     expect(outcome).not.toHaveProperty('note');
   });
 });
 
-describe('the mark of an operator that a claim is initialised', () => {
+describe("an operator's annotation that a PVC is initialised", () => {
   const marked = anObject('PersistentVolumeClaim', 'shop/data', {
     metadata: { annotations: { 'cnpg.io/pvcStatus': 'ready' } },
-    spec: made,
+    spec: baseSpec,
   });
 
-  test('does not go onto an empty one, and that is noted with the name of both', async () => {
+  test('is removed from an empty PVC, with a note that names both', async () => {
     const { outcome } = await restored(pointOf([marked]));
     expect(outcome).toMatchObject({
       kind: 'applied',
       note: expect.stringMatching(
-        /^PersistentVolumeClaim data was made without the mark cnpg.io\/pvcStatus: ready,/,
+        /^PersistentVolumeClaim data is empty, so it was created without the annotation cnpg.io\/pvcStatus: ready,/,
       ),
     });
     const object = outcome?.kind === 'applied' ? outcome.object : undefined;
     expect(object?.metadata.annotations).not.toHaveProperty(['cnpg.io/pvcStatus']);
   });
 
-  test('stays where the data comes back', async () => {
+  test('is kept if the data is restored', async () => {
     const volumes = [{ claim: KEY, strategy: 'VeleroDataMover' as const, reason: 'moved' }];
     const { outcome } = await restored(pointOf([marked], volumes));
     const object = outcome?.kind === 'applied' ? outcome.object : undefined;
@@ -140,7 +140,7 @@ describe('the mark of an operator that a claim is initialised', () => {
   });
 });
 
-test('a claim whose data a data mover puts back is not touched', async () => {
+test('a PVC that a data mover restores is not changed', async () => {
   const volumes = [{ claim: KEY, strategy: 'VeleroDataMover' as const, reason: 'moved' }];
   expect((await restored(pointOf([claim(snapshot)], volumes))).spec).toMatchObject({ dataSource: snapshot });
 });

@@ -1,9 +1,8 @@
 /**
- * What a claim says of its data, where it is made empty. It does not keep the mark
- * of an operator that it is initialised, nor a source of its first data that the
- * recovery region does not have, such as a snapshot of long ago or of an earlier
- * recovery: it would wait for that for ever. A source that is part of the point goes
- * back before the claim, which is then filled from it as it once was.
+ * Prepares a PVC that is restored without data. It loses any annotation that tells its operator it is initialised.
+ * It also loses a data source that is not in the recovery point, such as an old snapshot or one from an earlier
+ * recovery, because it would wait for that forever. A data source that is in the recovery point is restored first,
+ * and populates the PVC as it did originally.
  */
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
@@ -13,28 +12,31 @@ import { drop } from '../../objects/editing.ts';
 
 export interface Sourced {
   readonly object: KubeObject;
-  /** What people should know of it. */
+  /** A note for the report. */
   readonly note?: string;
 }
 
 /**
- * @param object a claim of whose data the point has none
- * @param manifest as it reads in the recovery region
- * @param existing the claim of this name there, if there is one
+ * @param object a PVC whose data is not in the recovery point
+ * @param manifest with the recovery region's names
+ * @param existing the PVC with this name in the region, if any
  */
 export function asEmpty(
   object: KubeObject,
   manifest: Pick<PointManifest, 'objects'>,
   existing?: KubeObject,
 ): Sourced {
-  const sourced = withoutLostSource(object, manifest, existing);
-  const { claim, removed } = withoutMarks(sourced.object, existing);
-  if (removed.length === 0) return { ...sourced, object: claim };
-  const mark = `${object.kind} ${object.metadata.name} was made without the mark ${removed.join(', ')}, by which its operator would take it for initialised: it is empty`;
-  return { object: claim, note: sourced.note === undefined ? mark : `${sourced.note}; ${mark}` };
+  const result = withoutMissingSource(object, manifest, existing);
+  const { claim, removed } = withoutMarks(result.object, existing);
+  if (removed.length === 0) return { ...result, object: claim };
+  const annotationNote = `${object.kind} ${object.metadata.name} is empty, so it was created without the annotation ${removed.join(', ')}, which would tell its operator that it is initialised`;
+  return {
+    object: claim,
+    note: result.note === undefined ? annotationNote : `${result.note}; ${annotationNote}`,
+  };
 }
 
-function withoutLostSource(
+function withoutMissingSource(
   object: KubeObject,
   manifest: Pick<PointManifest, 'objects'>,
   existing: KubeObject | undefined,
@@ -44,27 +46,27 @@ function withoutLostSource(
   if (manifest.objects.some(({ key }) => key === source)) return { object };
   const plain = withSpec(
     object,
-    FIELDS.reduce((spec, field) => drop(spec, [field]), specOf(object)),
+    DATA_SOURCE_FIELDS.reduce((spec, field) => drop(spec, [field]), specOf(object)),
   );
-  // A claim that has its volume was filled in its own time, and cannot say otherwise any more.
+  // A bound PVC has already been populated, and its data source is immutable.
   if (existing !== undefined && textAt(existing, 'status', 'phase') === 'Bound' && sourceOf(existing))
     return { object: withSpec(plain, { ...specOf(plain), ...sourceFields(existing) }) };
   const { kind, metadata } = object;
-  const note = `${kind} ${metadata.name} was made without its data source ${source}, which is not in the recovery point: it is empty`;
+  const note = `${kind} ${metadata.name} is empty: it was created without its data source ${source}, which is not in the recovery point`;
   return { object: plain, note };
 }
 
-const FIELDS = ['dataSource', 'dataSourceRef'] as const;
+const DATA_SOURCE_FIELDS = ['dataSource', 'dataSourceRef'] as const;
 
 const specOf = (object: KubeObject) => fieldsAt(object, 'spec') ?? {};
 const withSpec = (object: KubeObject, spec: object): KubeObject => ({ ...object, spec });
 
 const sourceFields = (claim: KubeObject) =>
   Object.fromEntries(
-    Object.entries(specOf(claim)).filter(([name]) => FIELDS.some((field) => field === name)),
+    Object.entries(specOf(claim)).filter(([name]) => DATA_SOURCE_FIELDS.some((field) => field === name)),
   );
 
-/** refKey of what a claim is filled from. The API server keeps its two fields alike. */
+/** Returns the refKey of a PVC's data source. The API server keeps the two fields equal. */
 function sourceOf(object: KubeObject): string | undefined {
   const source = fieldsAt(object, 'spec', 'dataSourceRef') ?? fieldsAt(object, 'spec', 'dataSource');
   const kind = textAt(source, 'kind');

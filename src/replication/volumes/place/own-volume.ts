@@ -1,6 +1,6 @@
 /**
- * A claim that is to have a certain volume or none: how it says so, and the volume
- * where that is made again for storage that both regions reach.
+ * Pre-binds a PVC so that it gets one specific volume or none, and recreates the PersistentVolume for storage that
+ * both regions can reach.
  */
 import { at, type Fields, fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -18,78 +18,78 @@ import type { PlacedClaim } from '../methods/method.ts';
 const NAME_LIMIT = 253;
 const LABEL_LIMIT = 63;
 
-const withSpec = (claim: KubeObject, fields: Fields): KubeObject => ({
-  ...claim,
-  spec: { ...fieldsAt(claim, 'spec'), ...fields },
+const withSpec = (pvc: KubeObject, fields: Fields): KubeObject => ({
+  ...pvc,
+  spec: { ...fieldsAt(pvc, 'spec'), ...fields },
 });
 
-/** The class must be that of the volume, and a claim that names none is given the default one. */
-export const boundTo = (claim: KubeObject, volume: KubeObject): KubeObject =>
-  withSpec(claim, {
-    storageClassName: storageClassOf(claim)?.name ?? storageClassOf(volume)?.name ?? '',
+/** The StorageClass must match the volume's. It is always set, because a PVC without one gets the default. */
+export const boundTo = (pvc: KubeObject, volume: KubeObject): KubeObject =>
+  withSpec(pvc, {
+    storageClassName: storageClassOf(pvc)?.name ?? storageClassOf(volume)?.name ?? '',
     volumeName: volume.metadata.name,
   });
 
 /**
- * No free volume has the label, nor is one made for a claim that asks for labels; one
- * that is reserved for the claim is bound to it all the same. A name in `volumeName`
- * would do as well, but could never be corrected.
+ * Keeps a PVC Pending with a selector. No available volume has the label, and none is provisioned for a PVC with a
+ * selector, but a volume that is reserved for the PVC still binds. Setting `volumeName` would work too, but could
+ * never be corrected.
  */
-export function waitingFor(claim: KubeObject, volume: string | undefined): KubeObject {
-  const selector = fieldsAt(claim, 'spec', 'selector');
+export function waitingFor(pvc: KubeObject, volume: string | undefined): KubeObject {
+  const selector = fieldsAt(pvc, 'spec', 'selector');
   const label = { [WAITED_FOR_LABEL]: bounded(volume ?? 'unknown', LABEL_LIMIT) };
   const matchLabels = { ...fieldsAt(selector, 'matchLabels'), ...label };
-  return withSpec(claim, { selector: { ...selector, matchLabels } });
+  return withSpec(pvc, { selector: { ...selector, matchLabels } });
 }
 
-/** What is no claim is answered as it is; a claim is bound as the existing one, as none of that can be changed. */
-export function asBound(claim: KubeObject, existing: KubeObject): KubeObject {
-  if (kindOf(claim) !== 'PersistentVolumeClaim') return claim;
+/** Copies the immutable binding fields from the existing PVC. Other kinds are returned unchanged. */
+export function asBound(pvc: KubeObject, existing: KubeObject): KubeObject {
+  if (kindOf(pvc) !== 'PersistentVolumeClaim') return pvc;
   const fields = ['volumeName', 'selector', 'storageClassName'].flatMap((name) => {
     const value = at(existing, 'spec', name);
     return value === undefined ? [] : [[name, value] as const];
   });
-  return withSpec(claim, Object.fromEntries(fields));
+  return withSpec(pvc, Object.fromEntries(fields));
 }
 
 /**
- * The volume of the source for the claim there. It is kept when the claim is deleted:
- * its data is that of the source as well.
- * @param there volumes of the region, one of which may have the name
+ * Builds a copy of the source's PersistentVolume, reserved for the PVC. Its policy is Retain, because the source
+ * region uses the same data.
+ * @param existingVolumes the region's volumes, one of which may already have the name
  */
 export function volumeFor(
-  claim: KubeObject,
-  had: SourceVolume,
+  pvc: KubeObject,
+  sourceVolume: SourceVolume,
   marks: Marks,
-  there: readonly KubeObject[],
+  existingVolumes: readonly KubeObject[],
 ): KubeObject {
-  const { namespace = '', name } = claim.metadata;
-  const isTaken = there.some(({ metadata }) => metadata.name === had.name);
+  const { namespace = '', name } = pvc.metadata;
+  const isTaken = existingVolumes.some(({ metadata }) => metadata.name === sourceVolume.name);
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: {
-      name: isTaken ? distinctName(had.name, [namespace, name], NAME_LIMIT) : had.name,
+      name: isTaken ? distinctName(sourceVolume.name, [namespace, name], NAME_LIMIT) : sourceVolume.name,
       ...marks,
     },
     spec: {
-      ...had.spec,
-      storageClassName: storageClassOf(claim)?.name ?? textAt(had.spec, 'storageClassName') ?? '',
+      ...sourceVolume.spec,
+      storageClassName: storageClassOf(pvc)?.name ?? textAt(sourceVolume.spec, 'storageClassName') ?? '',
       persistentVolumeReclaimPolicy: 'Retain',
       claimRef: { apiVersion: 'v1', kind: 'PersistentVolumeClaim', namespace, name },
     },
   };
 }
 
-/** Harmless when it is there. @returns what stands in the way. @throws KubeError */
+/** Creates the PersistentVolume. Idempotent. @returns a name conflict, if any. @throws KubeError */
 export async function provideVolume(
   volume: KubeObject,
-  claim: KubeObject,
+  pvc: KubeObject,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Occupied | undefined> {
-  const there = await createOrFind(volume, target, signal);
-  return isReservedFor(there, claim) ? undefined : occupiedBy(there, target);
+  const existing = await createOrFind(volume, target, signal);
+  return isReservedFor(existing, pvc) ? undefined : occupiedBy(existing, target);
 }
 
 export const givenAnotherVolume = (object: KubeObject, volume: string, { name }: Cluster): PlacedClaim => ({
@@ -97,8 +97,8 @@ export const givenAnotherVolume = (object: KubeObject, volume: string, { name }:
   provide: async () => describeGiven(volume, name),
 });
 
-/** @param region that has the free volume */
+/** @param region the region that has the available volume */
 export const describeGiven = (volume: string, region: string): Occupied => ({
-  cause: `${region} would give it the free PersistentVolume ${volume}, with whatever is in that, instead of a new one`,
-  remedy: `reserve ${volume} for the claim that it is meant for by spec.claimRef, or delete it there`,
+  cause: `${region} would bind the PVC to the existing PersistentVolume ${volume}, with whatever data it holds, instead of provisioning a new one`,
+  remedy: `reserve ${volume} for its intended PVC with spec.claimRef, or delete it`,
 });

@@ -1,6 +1,6 @@
 /**
- * This file looks in a region which volume a claim of a point would get there. Rehearsals,
- * restores and whoever waits for the claim all ask here, so that they say the same.
+ * Reads a region's volumes and StorageClasses to predict which volume a PVC would get. Dry runs, restores and
+ * readiness checks all use this, so that they agree.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -13,27 +13,24 @@ import { type KindName, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { SharedLists } from '../verify/shared-lists.ts';
 
 export interface PlaceRequest {
-  /** The claim is as it is to be in the region, or as it is there. */
+  /** The PVC to create in the region, or the one that exists there. */
   readonly claim: KubeObject;
-  /** The point says this of its volume; undefined when it says nothing. */
+  /** Its entry in the recovery point, if any. */
   readonly volume: PointVolume | undefined;
-  /**
-   * The user asks for this now, which may be after the loss. Default: what was asked for when
-   * the point was made.
-   */
+  /** The current spec, which may have changed since the outage. Default: the spec at the time of the capture. */
   readonly request?: VolumesSpec | undefined;
-  /** The region gets these classes with the point. Default: it gets none. */
+  /** StorageClasses that are restored with the recovery point. Default: none. */
   readonly classes?: readonly KubeObject[];
 }
 
 export interface Placed {
   readonly placement: Placement;
-  /** These are the volumes of the region. */
+  /** The region's PersistentVolumes. */
   readonly volumes: readonly KubeObject[];
 }
 
-/** Without the right to read them, a claim is made as if there were none, and looked at once it is bound. */
-function nothingSeen(error: unknown): ReadonlyMap<string, KubeObject> {
+/** Without permission to list them, the PVC is created as if there were none, and checked once it is bound. */
+function emptyIfForbidden(error: unknown): ReadonlyMap<string, KubeObject> {
   if (error instanceof KubeError && error.code === 'Forbidden') return new Map();
   throw error;
 }
@@ -44,19 +41,22 @@ export async function placeClaim(
   lists: SharedLists,
   signal: AbortSignal,
 ): Promise<Placed> {
-  const listed = (kind: KindName) => lists.list(kind, {}, signal).catch(nothingSeen);
-  const [known, there] = await Promise.all([listed(STORAGE_CLASS), listed(VOLUME)]);
-  const volumes = [...there.values()];
+  const listed = (kind: KindName) => lists.list(kind, {}, signal).catch(emptyIfForbidden);
+  const [existingClasses, volumesByName] = await Promise.all([listed(STORAGE_CLASS), listed(VOLUME)]);
+  const volumes = [...volumesByName.values()];
   const { namespace = '', name } = claim.metadata;
-  const isUnwanted =
+  const isExcludedNow =
     request !== undefined && requestedStrategy(`${namespace}/${name}`, request) === 'Exclude';
   const placement = placementOf({
     claim,
     had: volume?.volume,
     isCopied: volume !== undefined && isCopied(volume),
     isShared: volume?.strategy === 'Shared' || isShared(volume?.volume, request ?? {}),
-    isGivenUp: volume?.onPurpose === true || isUnwanted,
-    classes: [...known.values(), ...classes.filter(({ metadata }) => !known.has(metadata.name))],
+    isGivenUp: volume?.onPurpose === true || isExcludedNow,
+    classes: [
+      ...existingClasses.values(),
+      ...classes.filter(({ metadata }) => !existingClasses.has(metadata.name)),
+    ],
     volumes,
   });
   return { placement, volumes };

@@ -29,11 +29,11 @@ interface PlaceCase {
   readonly volume?: PointVolume;
   readonly sharedStorage?: string[];
   readonly existing?: KubeObject;
-  /** Default: the claim that waits for a static volume. */
+  /** Default: the PVC that waits for a static volume. */
   readonly captured?: KubeObject;
 }
 
-/** What a restore makes of the claim: what is written, and what has been made before it. */
+/** Returns the PVC spec that a restore would write, after creating its prerequisites. */
 async function place(region: MemoryCluster, given: PlaceCase = {}) {
   const { volume = excluded, sharedStorage, existing, captured = claim } = given;
   const manifest = manifestOf({ volumes: [volume] });
@@ -49,8 +49,8 @@ async function place(region: MemoryCluster, given: PlaceCase = {}) {
   return { spec: fieldsAt(placed?.object, 'spec'), occupied, note: placed?.note };
 }
 
-/** @param found as the region has it once the restore is over */
-async function prove(region: MemoryCluster, found: KubeObject, volume = excluded) {
+/** @param found the PVC in the region after the restore */
+async function verify(region: MemoryCluster, found: KubeObject, volume = excluded) {
   region.put(found);
   const lists = sharedLists(region.cluster, { tick: () => tick(0) });
   const to = { target: region.cluster, lists };
@@ -73,33 +73,33 @@ const bound = (volumeName: string) =>
 const OLD = { creationTimestamp: '2026-01-01T00:00:00Z' };
 const BY_CONTROLLER = { ...OLD, annotations: { 'pv.kubernetes.io/bound-by-controller': 'yes' } };
 
-describe('a claim on a file server', () => {
+describe('a PVC on a file server', () => {
   test('is bound by name to the volume of the same storage, and counts as having its data', async () => {
-    const there = region(aVolume('letters', '/trash'), aVolume('post', '/letters', BY_CONTROLLER));
-    expect((await place(there)).spec).toEqual({ storageClassName: '', volumeName: 'post' });
-    expect(await prove(there, bound('post'))).toMatchObject({ kind: 'kept', isShared: true });
+    const recovery = region(aVolume('letters', '/trash'), aVolume('post', '/letters', BY_CONTROLLER));
+    expect((await place(recovery)).spec).toEqual({ storageClassName: '', volumeName: 'post' });
+    expect(await verify(recovery, bound('post'))).toMatchObject({ kind: 'kept', isShared: true });
   });
 
-  test('waits for a label that no volume has, and says for which volume and how to go on', async () => {
-    const there = region(aVolume('letters', '/trash'));
-    const { spec } = await place(there);
+  test('waits for a label that no volume has, and reports the missing volume and the fix', async () => {
+    const recovery = region(aVolume('letters', '/trash'));
+    const { spec } = await place(recovery);
     expect(spec).toEqual({
       storageClassName: '',
       selector: { matchLabels: { 'antipode.dev/volume': 'letters' } },
     });
-    expect(await prove(there, { ...claim, spec, status: { phase: 'Pending' } })).toEqual({
+    expect(await verify(recovery, { ...claim, spec, status: { phase: 'Pending' } })).toEqual({
       kind: 'pending',
       message: expect.stringMatching(
-        /letters of eu-west \(nfs files:\/letters\).*name files in .*sharedStorage/,
+        /letters from eu-west \(nfs files:\/letters\).*add files to .*sharedStorage/,
       ),
     });
   });
 
-  test('has its volume made again where the region reaches the server, which never deletes the data', async () => {
-    const there = region(aVolume('letters', '/trash'));
-    const { spec } = await place(there, { sharedStorage: ['files'] });
-    const made = there.objects.get(`PersistentVolume/${String(spec?.['volumeName'])}`);
-    expect(made).toMatchObject({
+  test('has its volume recreated with the Retain policy if the region can reach the server', async () => {
+    const recovery = region(aVolume('letters', '/trash'));
+    const { spec } = await place(recovery, { sharedStorage: ['files'] });
+    const recreated = recovery.objects.get(`PersistentVolume/${String(spec?.['volumeName'])}`);
+    expect(recreated).toMatchObject({
       metadata: { labels: { 'antipode.dev/scenario': 'dr.shop' } },
       spec: {
         ...nfs('/letters'),
@@ -107,46 +107,46 @@ describe('a claim on a file server', () => {
         claimRef: { namespace: 'archive', name: 'letters' },
       },
     });
-    expect(made?.metadata.name).toMatch(/^letters-/);
+    expect(recreated?.metadata.name).toMatch(/^letters-/);
   });
 
-  test('that waits gets its volume in a later recovery, once the server is said to be reached', async () => {
-    const there = region();
-    const { spec } = await place(there);
+  test('that waits gets its volume in a later recovery, once the server is declared as shared', async () => {
+    const recovery = region();
+    const { spec } = await place(recovery);
     const waiting = { ...claim, spec, status: { phase: 'Pending' } };
-    const later = await place(there, { existing: waiting, sharedStorage: ['f*'] });
+    const later = await place(recovery, { existing: waiting, sharedStorage: ['f*'] });
     expect(later.spec).toEqual(spec);
-    expect(there.objects.has('PersistentVolume/letters')).toBe(true);
+    expect(recovery.objects.has('PersistentVolume/letters')).toBe(true);
   });
 });
 
-describe('a claim for which a new volume is made', () => {
+describe('a PVC that gets a new volume', () => {
   const disk = { ...excluded, volume: { name: 'pvc-1', provisioned: true as const, spec: { csi: {} } } };
   const fast = anObject('StorageClass', 'fast', { provisioner: 'disks' });
 
-  test('is empty, and says why', async () => {
-    const found = await prove(region(), bound('pvc-u'), disk);
+  test('is reported as empty, with the cause', async () => {
+    const found = await verify(region(), bound('pvc-u'), disk);
     expect(found).toEqual({ kind: 'empty', message: 'no snapshot' });
   });
 
-  test('keeps the class that it has there when the source has it of another by now, and says so', async () => {
+  test('keeps its existing StorageClass, with a note, if the source now uses another', async () => {
     const ofClass = (storageClassName: string) => ({ ...claim, spec: { storageClassName } });
     const existing = { ...ofClass('slow'), status: { phase: 'Bound' } };
     const { spec, note } = await place(region(), { volume: disk, existing, captured: ofClass('fast') });
     expect(spec).toEqual({ storageClassName: 'slow' });
-    expect(note).toContain('keeps its storage class slow');
+    expect(note).toContain('keeps its StorageClass slow');
   });
 
-  test('is refuted when the region gave it one that was there before', async () => {
-    const there = region(fast, aVolume('old', '/trash', BY_CONTROLLER));
-    expect(await prove(there, bound('old'), disk)).toMatchObject({
+  test('fails verification if the region bound it to an existing volume', async () => {
+    const recovery = region(fast, aVolume('old', '/trash', BY_CONTROLLER));
+    expect(await verify(recovery, bound('old'), disk)).toMatchObject({
       kind: 'refuted',
       message: expect.stringContaining('PersistentVolume old'),
     });
   });
 
-  test('has what somebody reserved for it', async () => {
-    const there = region(aVolume('replica', '/replica', OLD));
-    expect(await prove(there, bound('replica'), disk)).toMatchObject({ kind: 'kept', isShared: false });
+  test('keeps a volume that was reserved for it', async () => {
+    const recovery = region(aVolume('replica', '/replica', OLD));
+    expect(await verify(recovery, bound('replica'), disk)).toMatchObject({ kind: 'kept', isShared: false });
   });
 });

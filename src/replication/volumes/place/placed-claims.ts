@@ -1,7 +1,6 @@
 /**
- * This file makes the claims of a point as they are written into a region. It makes each so
- * that it gets the data that the point has, its own volume, or a new one, and never one that
- * happens to be free there.
+ * Builds the PVCs that a restore writes to a region. Each gets the recovery point's data, its own volume, or a new
+ * one, and never an unrelated volume that happens to be available.
  */
 import { fieldsAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -18,9 +17,9 @@ import { placeClaim } from './place-claim.ts';
 
 export interface PlacedClaims {
   /**
-   * @param object to be written, of whatever kind
-   * @param existing ours that is to be changed
-   * @returns undefined for what is no claim. @throws KubeError
+   * @param object the object to write, of any kind
+   * @param existing our existing object that is being updated
+   * @returns undefined if the object is not a PVC. @throws KubeError
    */
   placed(
     key: string,
@@ -44,13 +43,13 @@ export function placedClaims(deps: PlacingDeps): PlacedClaims {
       if (volume !== undefined && method !== undefined)
         return method.provide(volume, object, existing, deps, signal);
       return existing === undefined
-        ? created(deps, key, volume, object, signal)
-        : changed(deps, volume, object, existing, signal);
+        ? prepareNew(deps, key, volume, object, signal)
+        : prepareExisting(deps, volume, object, existing, signal);
     },
   };
 }
 
-async function created(
+async function prepareNew(
   deps: PlacingDeps,
   key: string,
   volume: PointVolume | undefined,
@@ -63,7 +62,7 @@ async function created(
     case 'own':
       return { object: boundTo(withoutSource(claim), placement.volume) };
     case 'restored':
-      return restored(deps, volume, withoutSource(claim), volumes);
+      return withRecreatedVolume(deps, volume, withoutSource(claim), volumes);
     case 'waits': {
       const name = volume?.volume?.name ?? textAt(point.object(key), 'spec', 'volumeName');
       return { object: waitingFor(withoutSource(claim), name) };
@@ -76,8 +75,8 @@ async function created(
   return asEmpty(claim, point.manifest);
 }
 
-/** It is bound, or waits; of the latter the user may have said since that its storage is reached. */
-async function changed(
+/** Updates an existing PVC. If it is still Pending, the user may since have declared its storage as shared. */
+async function prepareExisting(
   deps: PlacingDeps,
   volume: PointVolume | undefined,
   claim: KubeObject,
@@ -86,40 +85,45 @@ async function changed(
 ): Promise<PlacedClaim> {
   const empty = asEmpty(claim, deps.point.manifest, existing);
   const object = asBound(empty.object, existing);
-  const notes = [empty.note, keptClass(claim, existing)].filter((note) => note !== undefined);
-  const given = notes.length === 0 ? {} : { note: notes.join('; ') };
-  if (textAt(existing, 'status', 'phase') === 'Bound') return { ...given, object };
+  const notes = [empty.note, keptClassNote(claim, existing)].filter((note) => note !== undefined);
+  const noteField = notes.length === 0 ? {} : { note: notes.join('; ') };
+  if (textAt(existing, 'status', 'phase') === 'Bound') return { ...noteField, object };
   const { lists, request } = deps;
   const { placement, volumes } = await placeClaim({ claim: existing, volume, request }, lists, signal);
-  if (placement.kind !== 'restored') return { ...given, object };
-  const { provide } = restored(deps, volume, existing, volumes);
-  return provide === undefined ? { ...given, object } : { ...given, object, provide };
+  if (placement.kind !== 'restored') return { ...noteField, object };
+  const { provide } = withRecreatedVolume(deps, volume, existing, volumes);
+  return provide === undefined ? { ...noteField, object } : { ...noteField, object, provide };
 }
 
-/** Says that a claim goes on with the storage class that it has, where the point has another by now. */
-function keptClass(claim: KubeObject, existing: KubeObject): string | undefined {
-  const [wanted, has] = [claim, existing].map((one) => textAt(one, 'spec', 'storageClassName') ?? '');
-  if (wanted === '' || has === '' || wanted === has) return undefined;
-  return `${claim.kind} ${claim.metadata.name} keeps its storage class ${has} and its data; the source's has ${wanted}, which a claim cannot change to`;
+/** Returns a note if the existing PVC keeps its StorageClass although the recovery point has a different one. */
+function keptClassNote(claim: KubeObject, existing: KubeObject): string | undefined {
+  const [sourceClass, existingClass] = [claim, existing].map(
+    (pvc) => textAt(pvc, 'spec', 'storageClassName') ?? '',
+  );
+  if (sourceClass === '' || existingClass === '' || sourceClass === existingClass) return undefined;
+  return `${claim.kind} ${claim.metadata.name} keeps its StorageClass ${existingClass} and its data: the source uses ${sourceClass}, but the class of a PVC cannot be changed`;
 }
 
-function restored(
+function withRecreatedVolume(
   { point, scenario, target }: PlacingDeps,
   volume: PointVolume | undefined,
   claim: KubeObject,
-  there: readonly KubeObject[],
+  existingVolumes: readonly KubeObject[],
 ): PlacedClaim {
-  const had = volume?.volume;
-  if (had === undefined) return { object: claim };
+  const sourceVolume = volume?.volume;
+  if (sourceVolume === undefined) return { object: claim };
   const marks: Marks = {
     labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) },
     annotations: { [RECOVERY_POINT_ANNOTATION]: point.manifest.name },
   };
-  const made = volumeFor(claim, had, marks, there);
-  return { object: boundTo(claim, made), provide: (signal) => provideVolume(made, claim, target, signal) };
+  const recreated = volumeFor(claim, sourceVolume, marks, existingVolumes);
+  return {
+    object: boundTo(claim, recreated),
+    provide: (signal) => provideVolume(recreated, claim, target, signal),
+  };
 }
 
-/** A claim with a volume of its own is filled from nothing. */
+/** A PVC that gets its own volume needs no data source. */
 const withoutSource = (claim: KubeObject): KubeObject => ({
   ...claim,
   spec: omit(fieldsAt(claim, 'spec') ?? {}, ['dataSource', 'dataSourceRef']),

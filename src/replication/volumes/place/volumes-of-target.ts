@@ -1,10 +1,10 @@
-/** What a region lacks of the volumes of a point's claims, or has too much: to be said before they are restored there. */
+/** Preflight check for a recovery point's PVCs: finds missing volumes, and unrelated ones that they would bind to. */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { tick } from '../../../domain/time.ts';
-import { describeMissing } from '../../../domain/volumes/missing-volume.ts';
+import { describeMissing, type MissingVolume } from '../../../domain/volumes/missing-volume.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { normalize } from '../../objects/normalize.ts';
@@ -13,12 +13,12 @@ import { describeGiven } from './own-volume.ts';
 import { placeClaim } from './place-claim.ts';
 
 export interface VolumeLook {
-  /** Whether its class has to make it a volume. */
+  /** Whether its StorageClass must provision a volume. */
   readonly needsClass: boolean;
   readonly findings: readonly Finding[];
 }
 
-const NOTHING: VolumeLook = { needsClass: true, findings: [] };
+const NO_FINDINGS: VolumeLook = { needsClass: true, findings: [] };
 
 export class VolumesOfTarget {
   readonly #cluster: Cluster;
@@ -29,19 +29,19 @@ export class VolumesOfTarget {
   constructor(cluster: Cluster, point: OpenPoint) {
     this.#cluster = cluster;
     this.#point = point;
-    // One look: nothing is read twice.
+    // The frozen clock caches every list for the whole check.
     this.#lists = sharedLists(cluster, { tick: () => tick(0) });
   }
 
   /** @throws KubeError */
   async look(key: string, captured: KubeObject, signal: AbortSignal): Promise<VolumeLook> {
-    if (kindOf(captured) !== 'PersistentVolumeClaim') return NOTHING;
+    if (kindOf(captured) !== 'PersistentVolumeClaim') return NO_FINDINGS;
     const { manifest } = this.#point;
     const volume = manifest.volumes?.find(({ claim }) => claim === key);
     const request = { claim: normalize(captured), volume, classes: this.#classesOfPoint() };
     const { placement } = await placeClaim(request, this.#lists, signal);
     const { name: region } = this.#cluster;
-    const found = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
+    const finding = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
       object: key,
       reason: 'RecoveryRefuses',
       message: why.cause,
@@ -52,22 +52,22 @@ export class VolumesOfTarget {
       case 'restored':
         return { needsClass: false, findings: [] };
       case 'waits': {
-        const missing = {
+        const missing: MissingVolume = {
           had: volume?.volume,
           name: textAt(captured, 'spec', 'volumeName'),
           why: placement.why,
         };
         return {
           needsClass: false,
-          findings: [found(describeMissing(missing, manifest.sourceRegion, region))],
+          findings: [finding(describeMissing(missing, manifest.sourceRegion, region))],
         };
       }
       case 'given-another':
-        return { needsClass: true, findings: [found(describeGiven(placement.volume, region))] };
+        return { needsClass: true, findings: [finding(describeGiven(placement.volume, region))] };
       case 'new':
         break;
     }
-    return NOTHING;
+    return NO_FINDINGS;
   }
 
   #classesOfPoint(): readonly KubeObject[] {

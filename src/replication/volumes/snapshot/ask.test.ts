@@ -11,7 +11,7 @@ import { createTrials } from './trials.ts';
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
 const GROUPS = 'groupsnapshot.storage.k8s.io';
 const DRIVER = 'csi.example.com';
-const PATIENCE = minutes(5);
+const TIMEOUT = minutes(5);
 const signal = new AbortController().signal;
 const maker = { owner: { namespace: 'dr', name: 'shop', uid: 'u1' }, store: 'a store' };
 const claims = ['log', 'table'].map((name) =>
@@ -22,8 +22,8 @@ const groupClass = anObject('VolumeGroupSnapshotClass', 'fast', {
   driver: DRIVER,
 });
 
-/** @param acts what the controllers and the sidecar of the source do with what is made */
-function world(acts: (object: KubeObject, cluster: MemoryCluster) => void) {
+/** @param react simulates how the source's controllers and sidecar handle a created object */
+function setup(react: (object: KubeObject, cluster: MemoryCluster) => void) {
   const kinds = ['VolumeGroupSnapshot', 'VolumeGroupSnapshotClass', 'VolumeGroupSnapshotContent'];
   const served = {
     '': ['PersistentVolumeClaim'],
@@ -32,7 +32,7 @@ function world(acts: (object: KubeObject, cluster: MemoryCluster) => void) {
   };
   const source = memoryCluster('eu-west', served, (key, cluster) => {
     const object = cluster.objects.get(key);
-    if (object !== undefined) acts(object, cluster);
+    if (object !== undefined) react(object, cluster);
   });
   source.put(...claims, groupClass);
   let now = 0;
@@ -45,20 +45,24 @@ function world(acts: (object: KubeObject, cluster: MemoryCluster) => void) {
   const trials = createTrials(clock);
   const wanted = claims.map((claim) => ({ claim, snapshotClass: 'fast', driver: DRIVER }));
   const regions = { source: source.cluster, recovery: memoryCluster('eu-north', served).cluster };
-  const ask = (point: string) => {
+  const request = (point: string) => {
     const since = clock.tick();
-    const asking = { wanted, point, maker, regions, trials, since, patience: PATIENCE, clock, log: silent };
-    return askForAll(asking, signal);
+    const input = { wanted, point, maker, regions, trials, since, timeout: TIMEOUT, clock, log: silent };
+    return askForAll(input, signal);
   };
-  const there = (kind: string) =>
+  const namesOf = (kind: string) =>
     [...source.objects.values()]
       .filter((object) => object.kind === kind)
       .map(({ metadata }) => metadata.name);
-  return { ask, there, clock, source };
+  return { ask: request, there: namesOf, clock, source };
 }
 
-test('a group that the storage cuts is one cut', async () => {
-  const { ask, there, clock } = world(({ kind, metadata }, cluster) => {
+test('uses a group snapshot if the storage takes it', async () => {
+  const {
+    ask: request,
+    there: namesOf,
+    clock,
+  } = setup(({ kind, metadata }, cluster) => {
     if (kind !== 'VolumeGroupSnapshot') return;
     for (const { metadata: claim } of claims)
       cluster.put(
@@ -69,16 +73,16 @@ test('a group that the storage cuts is one cut', async () => {
       );
   });
 
-  const { asked, refused } = await ask('p1');
+  const { requested, refused } = await request('p1');
 
-  expect(asked).toMatchObject({ groups: [{ name: `p1-${DRIVER}` }], singles: [] });
+  expect(requested).toMatchObject({ groups: [{ name: `p1-${DRIVER}` }], singles: [] });
   expect(refused.size).toBe(0);
-  expect(there('VolumeSnapshot')).toEqual(['member-log', 'member-table']);
+  expect(namesOf('VolumeSnapshot')).toEqual(['member-log', 'member-table']);
   expect(clock.tick()).toBe(0);
 });
 
-test('no group is asked for while an earlier one was removed uncut and does not go, whoever remembers it', async () => {
-  const { ask, there, clock, source } = world(() => {});
+test('requests no group while an earlier one is stuck terminating, even after a restart', async () => {
+  const { ask: request, there: namesOf, clock, source } = setup(() => {});
   const { labels, annotations } = marksOf(maker, 'point', 'p0');
   const stuck = { labels, annotations, deletionTimestamp: '2026-11-23T12:00:00Z' };
   const spec = { volumeGroupSnapshotClassName: 'fast' };
@@ -86,18 +90,18 @@ test('no group is asked for while an earlier one was removed uncut and does not 
     anObject('VolumeGroupSnapshot', 'shop/p0', { apiVersion: `${GROUPS}/v1`, metadata: stuck, spec }),
   );
 
-  const { asked } = await ask('p1');
+  const { requested } = await request('p1');
 
-  expect(asked.groups).toEqual([]);
-  expect(asked.singles.map(({ claim }) => claim.metadata.name)).toEqual(['log', 'table']);
+  expect(requested.groups).toEqual([]);
+  expect(requested.singles.map(({ claim }) => claim.metadata.name)).toEqual(['log', 'table']);
   expect(clock.tick()).toBe(0);
-  expect(there('VolumeGroupSnapshot')).toEqual(['p0']);
+  expect(namesOf('VolumeGroupSnapshot')).toEqual(['p0']);
 });
 
 test.each([
-  ['nobody takes it up', () => {}],
+  ['no controller handles the group', () => {}],
   [
-    'its driver cannot cut it',
+    'the driver cannot snapshot the group',
     ({ kind, metadata }: KubeObject, cluster: MemoryCluster) => {
       if (kind === 'VolumeGroupSnapshot')
         cluster.say(`VolumeGroupSnapshot.${GROUPS}/shop/${metadata.name}`, {
@@ -106,24 +110,24 @@ test.each([
     },
   ],
 ] satisfies readonly (readonly [string, (object: KubeObject, cluster: MemoryCluster) => void])[])(
-  'a group is cut one by one in the same capture when %s, and is not asked for again for an hour',
-  async (_, acts) => {
-    const { ask, there, clock } = world(acts);
+  'falls back to single snapshots in the same capture when %s, and requests no group for an hour',
+  async (_, react) => {
+    const { ask: request, there: namesOf, clock } = setup(react);
 
-    const first = await ask('p1');
+    const first = await request('p1');
     const waited = clock.tick();
-    const second = await ask('p2');
+    const second = await request('p2');
 
-    expect(first.asked.groups).toEqual([]);
-    expect(first.asked.singles.map(({ claim }) => claim.metadata.name)).toEqual(['log', 'table']);
-    expect(waited).toBeLessThan(PATIENCE / 2);
-    expect(second.asked.groups).toEqual([]);
+    expect(first.requested.groups).toEqual([]);
+    expect(first.requested.singles.map(({ claim }) => claim.metadata.name)).toEqual(['log', 'table']);
+    expect(waited).toBeLessThan(TIMEOUT / 2);
+    expect(second.requested.groups).toEqual([]);
     expect(clock.tick()).toBe(waited);
-    expect(there('VolumeSnapshot')).toEqual(['log-p1', 'table-p1', 'log-p2', 'table-p2']);
-    expect(there('VolumeGroupSnapshot')).toEqual([]);
+    expect(namesOf('VolumeSnapshot')).toEqual(['log-p1', 'table-p1', 'log-p2', 'table-p2']);
+    expect(namesOf('VolumeGroupSnapshot')).toEqual([]);
 
     await clock.sleep(minutes(60));
-    await ask('p3');
+    await request('p3');
     expect(clock.tick()).toBeGreaterThan(waited + minutes(60));
   },
 );

@@ -1,8 +1,7 @@
 /**
- * Asks the source for all snapshots of a capture: groups where they are possible,
- * single ones for the rest. That a group can be asked for says nothing of whether
- * anybody cuts it: the kinds and the class may be there, and the feature gate of
- * the driver's sidecar off. What is not cut as a group soon is cut one by one.
+ * Requests all snapshots of a capture in the source region: group snapshots where possible, single ones for the rest.
+ * Creating a VolumeGroupSnapshot does not guarantee that it is taken, because the CRDs and class may exist while the
+ * sidecar's feature gate is off. Groups that are not taken soon are replaced by single snapshots.
  */
 import { type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
 import type { Log } from '../../../kube/log.ts';
@@ -14,12 +13,12 @@ import { type AskedGroup, askForGroups, lookAtGroups } from './groups.ts';
 import { askForSnapshots, keyOfClaim, type Wanted } from './snapshots.ts';
 import type { Trials } from './trials.ts';
 
-/** Of the patience, for groups: longer than a sidecar gives its driver for one call, and short enough for single snapshots after it. */
-const PART_FOR_GROUPS = 1 / 4;
+/** The share of the timeout for groups: more than a sidecar allows one driver call, with time left for singles. */
+const GROUP_TIMEOUT_SHARE = 1 / 4;
 
 export interface Asked {
   readonly groups: readonly AskedGroup[];
-  /** That are in no group. */
+  /** The PVCs that are in no group. */
   readonly singles: readonly Wanted[];
 }
 
@@ -28,56 +27,59 @@ export interface Asking {
   readonly point: string;
   readonly maker: Maker;
   readonly regions: Regions;
-  readonly trials: Pick<Trials, 'cutsGroups' | 'learnNoGroups' | 'lateContents'>;
+  readonly trials: Pick<Trials, 'supportsGroups' | 'markGroupsUnsupported' | 'lateContents'>;
   readonly since: Tick;
-  readonly patience: Millis;
+  readonly timeout: Millis;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly log: Log;
 }
 
 /**
- * @returns what is to be followed; and by claim, why its snapshot could not be asked for
- * @throws KubeError when a region does not answer; code `AlreadyExists` when another capture makes a point of this name
+ * @returns the snapshots to wait for; and by PVC, why its snapshot request was rejected
+ * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
 export async function askForAll(
-  asking: Asking,
+  request: Asking,
   signal: AbortSignal,
-): Promise<{ readonly asked: Asked; readonly refused: ReadonlyMap<string, string> }> {
-  const { wanted, point, maker, regions, trials } = asking;
+): Promise<{ readonly requested: Asked; readonly refused: ReadonlyMap<string, string> }> {
+  const { wanted, point, maker, regions, trials } = request;
   const { source } = regions;
-  const together = wanted.filter(({ driver }) => trials.cutsGroups(source.name, driver));
-  const groups = await askForGroups(together, point, maker, regions, signal);
+  const groupable = wanted.filter(({ driver }) => trials.supportsGroups(source.name, driver));
+  const groups = await askForGroups(groupable, point, maker, regions, signal);
   const grouped = new Set(groups.flatMap(({ members }) => members));
-  const singles = wanted.filter((one) => !grouped.has(one));
+  const singles = wanted.filter((item) => !grouped.has(item));
   const refused = await askForSnapshots(singles, point, maker, source, signal);
-  if (refused.size > 0 || groups.length === 0) return { asked: { groups, singles }, refused };
-  const uncut = await uncutGroups(groups, asking, signal);
-  if (uncut.length === 0) return { asked: { groups, singles }, refused };
-  const members = uncut.flatMap((group) => group.members);
-  for (const { driver } of members) trials.learnNoGroups(source.name, driver);
-  await removeGroups(uncut, source, trials.lateContents, signal);
+  if (refused.size > 0 || groups.length === 0) return { requested: { groups, singles }, refused };
+  const failedGroups = await groupsNotTaken(groups, request, signal);
+  if (failedGroups.length === 0) return { requested: { groups, singles }, refused };
+  const members = failedGroups.flatMap((group) => group.members);
+  for (const { driver } of members) trials.markGroupsUnsupported(source.name, driver);
+  await removeGroups(failedGroups, source, trials.lateContents, signal);
   return {
-    asked: { groups: groups.filter((group) => !uncut.includes(group)), singles: [...singles, ...members] },
+    requested: {
+      groups: groups.filter((group) => !failedGroups.includes(group)),
+      singles: [...singles, ...members],
+    },
     refused: await askForSnapshots(members, point, maker, source, signal),
   };
 }
 
-async function uncutGroups(
+async function groupsNotTaken(
   groups: readonly AskedGroup[],
-  { point, regions: { source }, since, patience, clock, log }: Asking,
+  { point, regions: { source }, since, timeout, clock, log }: Asking,
   signal: AbortSignal,
 ): Promise<readonly AskedGroup[]> {
-  const look = (looking: AbortSignal) => lookAtGroups(groups, source, looking);
+  const read = (readSignal: AbortSignal) => lookAtGroups(groups, source, readSignal);
   const keys = groups.flatMap(({ members }) => members.map(({ claim }) => keyOfClaim(claim)));
-  const short = millis(patience * PART_FOR_GROUPS);
-  const following = { look, keys, milestone: 'cut', since, patience: short, clock } as const;
-  const { problems } = await follow(following, signal);
+  const groupTimeout = millis(timeout * GROUP_TIMEOUT_SHARE);
+  const wait = { read, keys, milestone: 'cut', since, timeout: groupTimeout, clock } as const;
+  const { problems } = await follow(wait, signal);
   return groups.filter(({ namespace, name, members }) => {
     const problem = members.map(({ claim }) => problems.get(keyOfClaim(claim))).find(Boolean);
     if (problem !== undefined)
       log.warn(
         { point, cluster: source.name, group: `${namespace}/${name}`, problem },
-        'a group of snapshots is not cut: see whether the sidecar of its driver has the feature gate CSIVolumeGroupSnapshot; its claims are cut one by one',
+        'a group snapshot was not taken, so its PVCs are snapshotted individually; check that the CSI sidecar has the feature gate CSIVolumeGroupSnapshot',
       );
     return problem !== undefined;
   });

@@ -17,7 +17,7 @@ const VOLSYNC = 'volsync.backube';
 const ORIGIN = `ReplicationSource.${VOLSYNC}/shop/antipode-db`;
 const DESTINATION = `ReplicationDestination.${VOLSYNC}/shop/antipode-db`;
 const LISTENING = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
-const CUT = { boundVolumeSnapshotContentName: 'content', creationTime: '2026-01-01T00:00:00Z' };
+const TAKEN = { boundVolumeSnapshotContentName: 'content', creationTime: '2026-01-01T00:00:00Z' };
 
 const claim = anObject('PersistentVolumeClaim', 'shop/db', {
   spec: { volumeName: 'pv-db' },
@@ -28,10 +28,10 @@ const around = hooks(
   { name: 'thaw', when: 'AfterCapture', command: ['thaw'] },
 );
 
-type Acts = (key: string, cluster: MemoryCluster) => void;
+type Reaction = (key: string, cluster: MemoryCluster) => void;
 
-/** As a snapshot controller and its sidecar do. */
-const cutAtOnce: Acts = (key, cluster) => {
+/** Simulates the snapshot controller and its sidecar. */
+const snapshotAtOnce: Reaction = (key, cluster) => {
   if (!key.startsWith('VolumeSnapshot.')) return;
   const content = { snapshotHandle: 'handle', creationTime: 1_767_225_600_000_000_000 };
   cluster.put(
@@ -41,10 +41,10 @@ const cutAtOnce: Acts = (key, cluster) => {
       status: content,
     }),
   );
-  cluster.say(key, CUT);
+  cluster.say(key, TAKEN);
 };
 
-/** The cluster, and what was asked of it. */
+/** Wraps a cluster to record its calls. */
 function recorded(cluster: Cluster, calls: string[]): Cluster {
   return {
     ...cluster,
@@ -72,12 +72,12 @@ function recorded(cluster: Cluster, calls: string[]): Cluster {
 }
 
 interface Setting {
-  readonly acts?: Acts;
+  readonly acts?: Reaction;
   readonly strategy?: 'SnapshotHandle' | 'VolSync';
   readonly driver?: string;
 }
 
-function worldWith({ acts = () => {}, strategy = 'SnapshotHandle', driver = 'csi.test' }: Setting) {
+function setup({ acts = () => {}, strategy = 'SnapshotHandle', driver = 'csi.test' }: Setting) {
   const clock = manualClock();
   const calls: string[] = [];
   const source = memoryCluster(
@@ -124,9 +124,9 @@ describe('between the hooks', () => {
   const frozen = (calls: readonly string[]): readonly string[] =>
     calls.slice(calls.indexOf('freeze'), calls.indexOf('thaw') + 1);
 
-  test('the snapshots are cut, and nothing is read that can be read before', async () => {
-    const { cut, calls } = worldWith({ acts: cutAtOnce });
-    expect(await cut()).toMatchObject({ kind: 'cut', warnings: [] });
+  test('only the snapshots are taken; everything else is read beforehand', async () => {
+    const { cut: capture, calls } = setup({ acts: snapshotAtOnce });
+    expect(await capture()).toMatchObject({ kind: 'cut', warnings: [] });
     expect(frozen(calls)).toEqual([
       'freeze',
       'create VolumeSnapshot',
@@ -137,38 +137,41 @@ describe('between the hooks', () => {
     ]);
   });
 
-  test('nothing is frozen for what cannot be copied', async () => {
-    const { cut, calls } = worldWith({ acts: cutAtOnce, driver: 'another.test' });
-    expect(await cut()).toMatchObject({ kind: 'incomplete', messages: [expect.stringContaining('shop/db')] });
+  test('nothing is frozen if a PVC cannot be copied', async () => {
+    const { cut: capture, calls } = setup({ acts: snapshotAtOnce, driver: 'another.test' });
+    expect(await capture()).toMatchObject({
+      kind: 'incomplete',
+      messages: [expect.stringContaining('shop/db')],
+    });
     expect(calls).not.toContain('freeze');
     expect(calls).not.toContain('thaw');
   });
 
-  test('a cut that comes to nothing is followed by the thaw', async () => {
-    const { cut, clock, calls } = worldWith({});
-    const result = cut();
+  test('a snapshot that times out is followed by the thaw', async () => {
+    const { cut: capture, clock, calls } = setup({});
+    const result = capture();
     await clock.advance(seconds(15));
     expect(await result).toMatchObject({
       kind: 'incomplete',
-      messages: [expect.stringContaining('no snapshot was cut')],
+      messages: [expect.stringContaining('no snapshot was taken')],
     });
     expect(calls.filter((call) => call === 'thaw')).toHaveLength(1);
   });
 
-  test('a cut that throws is followed by the thaw', async () => {
-    const { cut, calls } = worldWith({
+  test('a snapshot request that throws is followed by the thaw', async () => {
+    const { cut: capture, calls } = setup({
       acts: () => {
         throw new KubeError('Unavailable', 'no answer', { cluster: 'eu-west' });
       },
     });
-    await expect(cut()).rejects.toThrow('no answer');
+    await expect(capture()).rejects.toThrow('no answer');
     expect(calls.filter((call) => call === 'thaw')).toHaveLength(1);
   });
 });
 
-describe('a claim that VolSync copies', () => {
-  /** Of an earlier sync, when it has another uid. */
-  const cutOf = (uid: string, status: object = CUT) =>
+describe('a PVC that VolSync copies', () => {
+  /** A source snapshot of VolSync. The uid tells the syncs apart. */
+  const sourceSnapshot = (uid: string, status: object = TAKEN) =>
     anObject('VolumeSnapshot', 'shop/volsync-antipode-db-src', {
       apiVersion: `${SNAPSHOTS}/v1`,
       metadata: {
@@ -180,10 +183,10 @@ describe('a claim that VolSync copies', () => {
       status,
     });
 
-  test('is listened for before the freeze, and held until VolSync has cut its snapshot', async () => {
-    const { cut, clock, calls, source, recovery } = worldWith({ strategy: 'VolSync' });
-    source.put(cutOf('earlier'));
-    const result = cut();
+  test('gets its destination before the freeze, and stays frozen until VolSync has taken its snapshot', async () => {
+    const { cut: capture, clock, calls, source, recovery } = setup({ strategy: 'VolSync' });
+    source.put(sourceSnapshot('earlier'));
+    const result = capture();
     await clock.advance(seconds(5));
     expect(recovery.objects.get(DESTINATION)).toBeDefined();
     expect(calls).not.toContain('freeze');
@@ -192,22 +195,22 @@ describe('a claim that VolSync copies', () => {
     await clock.advance(seconds(3));
     expect(textAt(source.objects.get(ORIGIN), 'spec', 'trigger', 'manual')).toBe('p1');
     expect(calls).toContain('freeze');
-    source.put(cutOf('own', {}));
+    source.put(sourceSnapshot('own', {}));
     await clock.advance(seconds(3));
     expect(calls).not.toContain('thaw');
 
-    source.put(cutOf('own'));
+    source.put(sourceSnapshot('own'));
     await clock.advance(seconds(1));
     expect(await result).toMatchObject({ kind: 'cut' });
     expect(calls.at(-1)).toBe('thaw');
   });
 
   test.each([
-    ['has no address', false, /gives no address/],
-    ['never cuts it', true, /VolSync has cut no snapshot of it after 10s$/],
-  ])('is in no point when VolSync %s, and nothing stays frozen', async (_, isListening, message) => {
-    const { cut, clock, calls, recovery } = worldWith({ strategy: 'VolSync' });
-    const result = cut();
+    ['has no address', false, /has not published an address/],
+    ['never takes the snapshot', true, /VolSync has not taken a snapshot of it after 10s$/],
+  ])('fails the capture when VolSync %s, and nothing stays frozen', async (_, isListening, message) => {
+    const { cut: capture, clock, calls, recovery } = setup({ strategy: 'VolSync' });
+    const result = capture();
     await clock.advance(seconds(1));
     if (isListening) recovery.say(DESTINATION, LISTENING);
     await clock.advance(seconds(20));

@@ -1,7 +1,6 @@
 /**
- * Cuts the snapshots between the user's hooks, so that what is frozen before is
- * thawed as soon as they are cut, and not after everything was uploaded. What
- * there is to read is read before: it takes its time, and may refuse the cut.
+ * Takes the snapshots between the user's hooks, so that a frozen application is thawed as soon as they are taken
+ * instead of after the upload. Planning comes before the hooks, because it is slow and may reject the capture.
  */
 import { aroundCapture } from '../../hooks/around-capture.ts';
 import { type CutEnd, carryOut } from './cut.ts';
@@ -9,12 +8,12 @@ import { type CutRequest, planCut, type VolumeDeps } from './plan-cut.ts';
 
 export type CutBetweenHooks =
   | (Extract<CutEnd, { kind: 'cut' }> & {
-      /** Of hooks that failed and may. */
+      /** Failures of hooks with `onFailure: Continue`. */
       readonly warnings: readonly string[];
     })
   | Extract<CutEnd, { kind: 'incomplete' }>;
 
-/** @throws KubeError; then nothing is left behind, or is removed later */
+/** @throws KubeError, after which any snapshots are deleted, now or by a later prune */
 export async function cutBetweenHooks(
   request: CutRequest,
   deps: VolumeDeps,
@@ -23,17 +22,17 @@ export async function cutBetweenHooks(
   const { spec, regions } = request;
   const planned = await planCut(request, deps, signal);
   if (planned.kind === 'incomplete') return planned;
-  const made: CutEnd[] = [];
+  const results: CutEnd[] = [];
   const { hooks } = spec.replication;
-  const surrounded = await aroundCapture(hooks, regions.source, deps, signal, async () => {
+  const hooked = await aroundCapture(hooks, regions.source, deps, signal, async () => {
     const result = await carryOut(planned, signal);
-    made.push(result);
+    results.push(result);
     return result;
   });
-  if (surrounded.kind === 'failed') {
-    for (const result of made) if (result.kind === 'cut') await result.cut.discard(signal);
-    return { kind: 'incomplete', messages: surrounded.messages };
+  if (hooked.kind === 'failed') {
+    for (const result of results) if (result.kind === 'cut') await result.cut.discard(signal);
+    return { kind: 'incomplete', messages: hooked.messages };
   }
-  const { value, warnings } = surrounded;
+  const { value, warnings } = hooked;
   return value.kind === 'cut' ? { ...value, warnings } : value;
 }

@@ -45,7 +45,7 @@ beforeEach(() => {
   );
 });
 
-/** The snapshot controller and the driver. */
+/** Simulates the snapshot controller and the driver. */
 function settle(key: string): void {
   const object = source.objects.get(key);
   if (object?.kind !== SNAPSHOT.kind || object['status'] !== undefined) return;
@@ -72,8 +72,8 @@ const specWith = (strategy: string): DRScenarioSpec =>
     replication: { volumes: { strategy } },
   });
 
-/** Cuts the data of claims while the recovery region is down. @param known that it has read snapshots of the driver before */
-async function cutOf(claims: readonly KubeObject[], strategy: string, known: boolean) {
+/** Captures PVCs while the recovery region is down. @param known whether it has read the driver's snapshots before */
+async function capture(claims: readonly KubeObject[], strategy: string, known: boolean) {
   const spec = specWith(strategy);
   const regions = { source: source.cluster, recovery };
   const clock = manualClock();
@@ -86,12 +86,12 @@ async function cutOf(claims: readonly KubeObject[], strategy: string, known: boo
   return planned.kind === 'planned' ? carryOut(planned, signal) : planned;
 }
 
-async function cutFor(strategy: string, known: boolean) {
-  const result = await cutOf([claim], strategy, known);
+async function captureAndSettle(strategy: string, known: boolean) {
+  const result = await capture([claim], strategy, known);
   return result.kind === 'cut' ? result.cut.settle(signal) : result;
 }
 
-test('a recovery region that is down does not stop a point of which it is to have no data', async () => {
+test('an unreachable recovery region does not block a capture that excludes the data', async () => {
   const volume = {
     claim: KEY,
     strategy: 'Exclude',
@@ -99,28 +99,28 @@ test('a recovery region that is down does not stop a point of which it is to hav
     onPurpose: true,
     volume: { name: 'pv-db', spec: { csi: { driver: 'csi.example.com' } } },
   };
-  expect(await cutFor('Exclude', false)).toEqual({
+  expect(await captureAndSettle('Exclude', false)).toEqual({
     kind: 'settled',
     data: { volumes: [volume], withoutData: [KEY] },
   });
 });
 
-test('while the recovery region is down the data is cut by snapshots that it has once read', async () => {
-  expect(await cutFor('Auto', true)).toMatchObject({
+test('snapshots of a tested driver are still taken while the recovery region is down', async () => {
+  expect(await captureAndSettle('Auto', true)).toMatchObject({
     kind: 'settled',
     data: { volumes: [{ claim: KEY, strategy: 'SnapshotHandle' }], withoutData: [] },
   });
 });
 
-test('no point is made without data because the recovery region is down, and nothing is left of it', async () => {
+test('a capture that needs the unreachable recovery region fails and leaves no snapshots', async () => {
   const messages = [expect.stringContaining('eu-north cannot be reached')];
-  expect(await cutFor('VolSync', false)).toEqual({ kind: 'incomplete', messages });
-  expect(await cutFor('Auto', false)).toEqual({ kind: 'incomplete', messages });
+  expect(await captureAndSettle('VolSync', false)).toEqual({ kind: 'incomplete', messages });
+  expect(await captureAndSettle('Auto', false)).toEqual({ kind: 'incomplete', messages });
   expect(source.all(SNAPSHOT)).toEqual([]);
 });
 
-test('a claim that had no volume when the cut was planned is not among those that were looked at', async () => {
+test('a PVC that had no volume at planning time is not counted as captured', async () => {
   const pending = anObject('PersistentVolumeClaim', 'shop/log', { status: { phase: 'Pending' } });
-  const result = await cutOf([claim, pending], 'Auto', true);
+  const result = await capture([claim, pending], 'Auto', true);
   expect(result).toMatchObject({ kind: 'cut', cut: { claims: new Set([KEY]) } });
 });

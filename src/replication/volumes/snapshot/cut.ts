@@ -1,9 +1,7 @@
 /**
- * Gets the data of a point's claims in the ways planned (plan-cut.ts): has the
- * snapshots cut, and sees that they can be used, on the other side too where
- * that was never seen before. Between `carryOut` and `settle` the objects of the
- * source are read, so that they are of the same moment as the data, while the
- * storage gets the snapshots ready.
+ * Copies the data of a recovery point's PVCs as planned: takes the snapshots and waits until they are usable. The
+ * first snapshot of a driver is also tested in the recovery region. The caller reads the source's objects between
+ * taking the snapshots and `settle`, so that objects and data match while the storage finishes its work.
  */
 import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
@@ -34,40 +32,40 @@ import { tryDrivers } from './try-drivers.ts';
 export type Settled = { readonly kind: 'settled'; readonly data: VolumeData } | Incomplete;
 
 export interface Cut {
-  /** The earliest instant of what was cut; undefined when nothing was. */
+  /** The time of the earliest snapshot or copy; undefined if there is none. */
   readonly at: Instant | undefined;
-  /** refKeys of the claims that had a volume when the ways were chosen: of the others nothing is copied, whatever they have by now. */
+  /** refKeys of the PVCs that had a volume at planning time. PVCs that were bound later are not copied. */
   readonly claims: ReadonlySet<string>;
-  /** Waits until the copies can be used. Nothing is left behind unless it is `settled`. @throws KubeError */
+  /** Waits until the copies are usable. Deletes the snapshots unless the result is `settled`. @throws KubeError */
   settle(signal: AbortSignal): Promise<Settled>;
-  /** The point is not made: what was made for it goes, now or with a later prune. */
+  /** Abandons the recovery point. Its snapshots are deleted, now or by a later prune. */
   discard(signal: AbortSignal): Promise<void>;
 }
 
-/** One capture's data, as far as it has come. */
-interface Work extends PlannedCut {
+/** A volume capture in progress. */
+interface CaptureRun extends PlannedCut {
   readonly since: Tick;
 }
 
 export type CutEnd = { readonly kind: 'cut'; readonly cut: Cut } | Incomplete;
 
-/** @throws KubeError; then nothing is left behind, or is removed later */
+/** @throws KubeError, after which any snapshots are deleted, now or by a later prune */
 export async function carryOut(planned: PlannedCut, signal: AbortSignal): Promise<CutEnd> {
-  const work: Work = { ...planned, since: planned.clock.tick() };
-  return orDiscard(work, () => cut(work, signal), signal);
+  const capture: CaptureRun = { ...planned, since: planned.clock.tick() };
+  return discardOnFailure(capture, () => takeSnapshots(capture, signal), signal);
 }
 
-async function cut(work: Work, signal: AbortSignal): Promise<CutEnd> {
-  const { regions, choices, prepared } = work;
-  const { asked, refused } = await askForAll(work, signal);
+async function takeSnapshots(capture: CaptureRun, signal: AbortSignal): Promise<CutEnd> {
+  const { regions, choices, prepared } = capture;
+  const { requested, refused } = await askForAll(capture, signal);
   if (refused.size > 0) return incomplete(refused);
-  const { reached, problems } = await until('cut', work, asked, signal);
+  const { reached, problems } = await waitFor('cut', capture, requested, signal);
   if (problems.size > 0) return incomplete(problems);
   const taken = await detailsOf(reached, regions.source, signal);
   const started = new Map<MethodName, StartedCopy>();
   for (const [name, copy] of prepared) started.set(name, await copy.start(signal));
-  // An application that hooks have frozen stays so until every method has its data. Without hooks nothing waits.
-  for (const copy of isSurrounded(work.spec.replication.hooks) ? started.values() : []) {
+  // An application that hooks have frozen stays frozen until every method has its data. Without hooks nothing waits.
+  for (const copy of isSurrounded(capture.spec.replication.hooks) ? started.values() : []) {
     const inconsistent = await copy.untilConsistent?.(signal);
     if (inconsistent !== undefined && inconsistent.size > 0) return incomplete(inconsistent);
   }
@@ -80,8 +78,9 @@ async function cut(work: Work, signal: AbortSignal): Promise<CutEnd> {
     cut: {
       at: instants.length === 0 ? undefined : instant(Math.min(...instants)),
       claims: withVolume(choices),
-      settle: (settling) => orDiscard(work, () => settle(work, asked, started, settling), settling),
-      discard: (discarding) => discard(work, discarding),
+      settle: (settleSignal) =>
+        discardOnFailure(capture, () => settle(capture, requested, started, settleSignal), settleSignal),
+      discard: (discardSignal) => discard(capture, discardSignal),
     },
   };
 }
@@ -89,53 +88,58 @@ async function cut(work: Work, signal: AbortSignal): Promise<CutEnd> {
 /** A first snapshot that takes longer than this is shown in status.transfers. */
 const SLOW_SNAPSHOT = seconds(10);
 
-async function until(milestone: Milestone, work: Work, { groups, singles }: Asked, signal: AbortSignal) {
-  const { wanted, point, maker, regions, since, patience, clock, copiedBefore, spec } = work;
-  const transfers = work.mover?.transfers;
+async function waitFor(
+  milestone: Milestone,
+  capture: CaptureRun,
+  { groups, singles }: Asked,
+  signal: AbortSignal,
+) {
+  const { wanted, point, maker, regions, since, timeout, clock, copiedBefore, spec } = capture;
+  const transfers = capture.mover?.transfers;
   const keys = wanted.map(({ claim }) => keyOfClaim(claim));
   const first = keys.filter((key) => milestone === 'ready' && !copiedBefore.has(key));
   const transferOf = (claim: string) =>
     ({ claim, operation: 'Snapshot', region: regions.source.name }) as const;
-  const look = async (looking: AbortSignal) => {
+  const read = async (readSignal: AbortSignal) => {
     if (between(since, clock.tick()) > SLOW_SNAPSHOT)
       for (const key of first) transfers?.report(maker.owner, transferOf(key));
     const [grouped, single] = await Promise.all([
-      lookAtGroups(groups, regions.source, looking),
-      lookAtSnapshots(singles, point, maker, regions.source, looking),
+      lookAtGroups(groups, regions.source, readSignal),
+      lookAtSnapshots(singles, point, maker, regions.source, readSignal),
     ]);
     return new Map([...grouped, ...single]);
   };
-  const slow = { keys: new Set(first), patience: firstSnapshotPatience(spec.replication.volumes) };
+  const slow = { keys: new Set(first), timeout: firstSnapshotPatience(spec.replication.volumes) };
   try {
-    return await follow({ look, keys, milestone, since, patience, slow, clock }, signal);
+    return await follow({ read, keys, milestone, since, timeout, slow, clock }, signal);
   } finally {
     for (const key of first) transfers?.end(maker.owner, transferOf(key));
   }
 }
 
 async function settle(
-  work: Work,
-  asked: Asked,
+  capture: CaptureRun,
+  requested: Asked,
   started: ReadonlyMap<MethodName, StartedCopy>,
   signal: AbortSignal,
 ): Promise<Settled> {
-  const { point, maker, regions, spec, wanted, facts, trials } = work;
-  const { reached, problems } = await until('ready', work, asked, signal);
+  const { point, maker, regions, spec, wanted, facts, trials } = capture;
+  const { reached, problems } = await waitFor('ready', capture, requested, signal);
   if (problems.size > 0) return incomplete(problems);
   const taken = await detailsOf(reached, regions.source, signal);
-  const nameless = wanted.map(({ claim }) => keyOfClaim(claim)).filter((key) => !taken.has(key));
-  if (nameless.length > 0)
-    return incomplete(new Map(nameless.map((key) => [key, 'its snapshot has no handle'] as const)));
+  const withoutHandle = wanted.map(({ claim }) => keyOfClaim(claim)).filter((key) => !taken.has(key));
+  if (withoutHandle.length > 0)
+    return incomplete(new Map(withoutHandle.map((key) => [key, 'its snapshot has no handle'] as const)));
   await protect([...taken.values()], point, maker, regions.source, signal);
-  await protectGroups(asked.groups, point, maker, regions.source, signal);
+  await protectGroups(requested.groups, point, maker, regions.source, signal);
   const pair = pairOf(spec, regions);
   const byHandle = wanted.filter(
-    ({ claim }) => work.choices.get(keyOfClaim(claim))?.choice.kind === 'snapshot',
+    ({ claim }) => capture.choices.get(keyOfClaim(claim))?.choice.kind === 'snapshot',
   );
-  const trial = { ...work, pair, recovery: regions.recovery, transforms: spec.replication.transforms };
-  const unknown = await tryDrivers(trial, byHandle, taken, signal);
-  if (unknown !== undefined) return { kind: 'incomplete', messages: [unknown] };
-  // With what the trials have shown.
+  const trial = { ...capture, pair, recovery: regions.recovery, transforms: spec.replication.transforms };
+  const untestable = await tryDrivers(trial, byHandle, taken, signal);
+  if (untestable !== undefined) return { kind: 'incomplete', messages: [untestable] };
+  // Choose again, now that the drivers have been tested.
   const choices = chooseAll(facts, spec, pair, trials);
   const impossible = impossibilities(choices);
   if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
@@ -149,41 +153,41 @@ async function settle(
       copies.set(claim, copy);
   const failed = problemsIn(copies);
   if (failed.size > 0) return incomplete(failed);
-  // The trial showed that nothing can use these.
+  // The driver test showed that no method can use these snapshots.
   const needed = new Set(wantedOf(choices).map(({ claim }) => keyOfClaim(claim)));
-  const useless = [...taken.values()].filter(
+  const unused = [...taken.values()].filter(
     (snapshot) => !needed.has(snapshot.claim) && !isInKeptGroup(snapshot),
   );
-  const objects = useless.flatMap(({ claim }) => reached.get(claim) ?? []);
+  const objects = unused.flatMap(({ claim }) => reached.get(claim) ?? []);
   if (objects.length > 0) await removeTheseSnapshots(objects, regions.source, trials.lateContents, signal);
   return { kind: 'settled', data: describeVolumes(choices, copies) };
 }
 
-/** Whatever ends otherwise than well leaves nothing behind; only what bears another capture's name is let be. */
-async function orDiscard<Result extends { readonly kind: string }>(
-  work: Work,
+/** Deletes the snapshots after any failure, unless another capture with the same name owns them. */
+async function discardOnFailure<Result extends { readonly kind: string }>(
+  capture: CaptureRun,
   run: () => Promise<Result>,
   signal: AbortSignal,
 ): Promise<Result | Incomplete> {
   try {
     const result = await run();
-    if (result.kind === 'incomplete') await discard(work, signal);
+    if (result.kind === 'incomplete') await discard(capture, signal);
     return result;
   } catch (error) {
-    if (error instanceof KubeError && error.code === 'AlreadyExists') return notOurs(work, error);
-    await discard(work, signal);
+    if (error instanceof KubeError && error.code === 'AlreadyExists') return nameCollision(capture, error);
+    await discard(capture, signal);
     throw error;
   }
 }
 
-/** Its data may be that of a point which is published by now. A prune removes what no point needs. */
-const notOurs = ({ point }: Work, { message }: KubeError): Incomplete => ({
+/** The snapshots may belong to a recovery point that is published by now. A prune deletes them if not. */
+const nameCollision = ({ point }: CaptureRun, { message }: KubeError): Incomplete => ({
   kind: 'incomplete',
-  messages: [`another capture makes ${point}: ${message}; the next one has another name`],
+  messages: [`another capture is creating ${point}: ${message}; the next capture will use a different name`],
 });
 
 async function discard(
-  { point, maker, regions, log, wanted, trials }: Work,
+  { point, maker, regions, log, wanted, trials }: CaptureRun,
   signal: AbortSignal,
 ): Promise<void> {
   if (signal.aborted || wanted.length === 0) return;
@@ -192,6 +196,6 @@ async function discard(
   if (failed.length > 0)
     log.warn(
       { point, problem: describeFailed(failed) },
-      'snapshots of a point that was not made are removed later',
+      'could not delete the snapshots of an abandoned recovery point; a later prune will delete them',
     );
 }

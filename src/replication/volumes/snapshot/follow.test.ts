@@ -3,7 +3,7 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { type Millis, millis, seconds, tick } from '../../../domain/time.ts';
 import { follow } from './follow.ts';
 
-test('a snapshot that is not there was deleted by somebody only if it ever was there', async () => {
+test('reports a missing snapshot as deleted only if it was seen before', async () => {
   let now = 0;
   const clock = {
     tick: () => tick(now),
@@ -12,13 +12,15 @@ test('a snapshot that is not there was deleted by somebody only if it ever was t
     },
   };
   const vanishing = anObject('VolumeSnapshot', 'shop/data');
-  const look = async () => new Map(now === 0 ? [['seen', vanishing] as const] : []);
+  const read = async () => new Map(now === 0 ? [['seen', vanishing] as const] : []);
   const keys = ['seen', 'never'];
-  const following = { look, keys, milestone: 'cut', since: tick(0), patience: millis(5000), clock } as const;
+  const following = { read, keys, milestone: 'cut', since: tick(0), timeout: millis(5000), clock } as const;
 
   const { problems } = await follow(following, new AbortController().signal);
 
-  expect(problems.get('seen')).toBe('its snapshot was deleted by somebody; it is not there after 5s');
-  expect(problems.get('never')).toContain('nobody has made a snapshot of it');
+  expect(problems.get('seen')).toBe(
+    'its VolumeSnapshot was deleted externally and is still missing after 5s',
+  );
+  expect(problems.get('never')).toContain('no VolumeSnapshot was created for it');
   expect(now).toBeGreaterThanOrEqual(seconds(5));
 });

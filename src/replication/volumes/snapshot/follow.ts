@@ -1,7 +1,6 @@
 /**
- * Follows snapshot objects until the storage has done its part. By asking again
- * and again, not by a watch: a watch on a cluster that dies is as silent as one
- * on which nothing happens, and a capture of a dying region must end soon.
+ * Waits until snapshots are taken or ready. It polls instead of watching: a watch on a failing cluster looks the same
+ * as one without changes, and a capture of a failing region must end quickly.
  */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -14,76 +13,81 @@ import {
   seconds,
   type Tick,
 } from '../../../domain/time.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 
-const FIRST_PAUSE = millis(100);
-const LONGEST_PAUSE = millis(1000);
-/** The storage tries again by itself; an error that lasts this long is told. */
-const ERROR_LASTS = seconds(10);
+const INITIAL_POLL_INTERVAL = millis(100);
+const MAX_POLL_INTERVAL = millis(1000);
+/** The storage retries automatically, so an error is reported only after it has lasted this long. */
+const ERROR_GRACE_PERIOD = seconds(10);
 
-/** `cut`: the data of that instant is safe from later writes. `ready`: volumes can be made of it. */
+/** `cut`: the snapshot is taken, so later writes do not affect it. `ready`: volumes can be provisioned from it. */
 export type Milestone = 'cut' | 'ready';
 
 export interface Following {
-  /** By what each is for, e.g. the claim's key, the object as it is now. Absent: not there. */
-  readonly look: (signal: AbortSignal) => Promise<ReadonlyMap<string, KubeObject>>;
-  /** Keys that `look` is to find. */
+  /** Returns the current snapshot objects by key, e.g. the PVC's key. Objects that do not exist are omitted. */
+  readonly read: (signal: AbortSignal) => Promise<ReadonlyMap<string, KubeObject>>;
+  /** The keys to wait for. */
   readonly keys: readonly string[];
   readonly milestone: Milestone;
-  /** Since when is waited, and for how long. */
+  /** When the timeout started. */
   readonly since: Tick;
-  readonly patience: Millis;
+  readonly timeout: Millis;
   /** These may take longer to become ready, as long as they are taken and report no error. */
-  readonly slow?: { readonly keys: ReadonlySet<string>; readonly patience: Millis };
+  readonly slow?: { readonly keys: ReadonlySet<string>; readonly timeout: Millis };
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
 }
 
 export interface Followed {
-  /** That have reached the milestone. */
+  /** The snapshots that have reached the milestone. */
   readonly reached: ReadonlyMap<string, KubeObject>;
-  /** By key, why one has not. */
+  /** By key, why a snapshot has not. */
   readonly problems: ReadonlyMap<string, string>;
 }
 
-/** Returns when all have reached the milestone or cannot any more. @throws what `look` throws */
-export async function follow(following: Following, signal: AbortSignal): Promise<Followed> {
-  const { look, keys, since, clock } = following;
+/** Returns when every snapshot has reached the milestone or failed. @throws what the read throws */
+export function follow(wait: Following, signal: AbortSignal): Promise<Followed> {
+  const { read, keys, since, clock } = wait;
   const failingSince = new Map<string, Tick>();
-  const met = new Set<string>();
-  for (let pause: Millis = FIRST_PAUSE; ; pause = millis(Math.min(pause * 1.5, LONGEST_PAUSE))) {
-    const seen = await look(signal);
+  const everSeen = new Set<string>();
+  let polls = 0;
+  const interval = (): Millis => millis(Math.min(INITIAL_POLL_INTERVAL * 1.5 ** polls++, MAX_POLL_INTERVAL));
+  return pollUntil({ clock, interval }, signal, async () => {
+    const current = await read(signal);
     const now = clock.tick();
     const reached = new Map<string, KubeObject>();
     const problems = new Map<string, string>();
     for (const key of keys) {
-      const object = seen.get(key);
-      if (object !== undefined) met.add(key);
-      if (object !== undefined && hasReached(object, following.milestone)) {
+      const object = current.get(key);
+      if (object !== undefined) everSeen.add(key);
+      if (object !== undefined && hasReached(object, wait.milestone)) {
         reached.set(key, object);
         continue;
       }
       const error = errorOf(object);
-      const patience = patienceFor(key, object, following);
-      const overdue = between(since, now) >= patience;
+      const timeout = timeoutFor(key, object, wait);
+      const overdue = between(since, now) >= timeout;
       if (error === undefined) failingSince.delete(key);
       else if (!failingSince.has(key)) failingSince.set(key, now);
-      const lasts = between(failingSince.get(key) ?? now, now) >= ERROR_LASTS;
-      if (error !== undefined && (lasts || overdue)) problems.set(key, error);
+      const isPersistent = between(failingSince.get(key) ?? now, now) >= ERROR_GRACE_PERIOD;
+      if (error !== undefined && (isPersistent || overdue)) problems.set(key, error);
       else if (overdue) {
-        const what = object === undefined ? absent(met.has(key)) : missing(object, following.milestone);
-        problems.set(key, `${what} after ${formatDuration(patience)}`);
+        const what =
+          object === undefined
+            ? describeAbsent(everSeen.has(key))
+            : describeNotReached(object, wait.milestone);
+        problems.set(key, `${what} after ${formatDuration(timeout)}`);
       }
     }
-    if (reached.size + problems.size >= keys.length) return { reached, problems };
-    await clock.sleep(pause, signal);
-  }
+    return reached.size + problems.size >= keys.length ? { reached, problems } : undefined;
+  });
 }
 
-function patienceFor(key: string, object: KubeObject | undefined, { patience, slow }: Following): Millis {
-  const isUnderWay = object !== undefined && hasReached(object, 'cut') && errorOf(object) === undefined;
-  return isUnderWay && slow?.keys.has(key) === true ? millis(Math.max(patience, slow.patience)) : patience;
+function timeoutFor(key: string, object: KubeObject | undefined, { timeout, slow }: Following): Millis {
+  const isInProgress = object !== undefined && hasReached(object, 'cut') && errorOf(object) === undefined;
+  return isInProgress && slow?.keys.has(key) === true ? millis(Math.max(timeout, slow.timeout)) : timeout;
 }
 
-/** Whether the storage has done that part for a snapshot object. */
+/** Whether a snapshot object has reached the milestone. */
 export function hasReached(object: KubeObject, milestone: Milestone): boolean {
   if (at(object, 'status', 'readyToUse') === true) return true;
   if (milestone === 'ready') return false;
@@ -94,16 +98,16 @@ export function hasReached(object: KubeObject, milestone: Milestone): boolean {
 export const errorOf = (object: KubeObject | undefined): string | undefined =>
   textAt(object, 'status', 'error', 'message');
 
-const absent = (wasThere: boolean): string =>
-  wasThere
-    ? 'its snapshot was deleted by somebody; it is not there'
-    : 'nobody has made a snapshot of it: see whether the snapshot controller and the snapshotter of its CSI driver run';
+const describeAbsent = (existed: boolean): string =>
+  existed
+    ? 'its VolumeSnapshot was deleted externally and is still missing'
+    : 'no VolumeSnapshot was created for it (check that the snapshot controller and the CSI snapshotter are running)';
 
-function missing(object: KubeObject, milestone: Milestone): string {
+function describeNotReached(object: KubeObject, milestone: Milestone): string {
   if (
     numberAt(object, 'status', 'creationTime') === undefined &&
     textAt(object, 'status', 'creationTime') === undefined
   )
-    return 'no snapshot was cut: see whether the CSI driver and its snapshotter run';
-  return milestone === 'cut' ? 'no snapshot was cut' : 'its snapshot was cut, but is not ready to use';
+    return 'no snapshot was taken (check that the CSI driver and its snapshotter are running)';
+  return milestone === 'cut' ? 'no snapshot was taken' : 'its snapshot was taken, but is not ready to use';
 }

@@ -1,7 +1,6 @@
 /**
- * Snapshots of several claims at one instant, where the source has a class for
- * that and labels of the user's choose exactly those claims. What cannot be a
- * group is left to single snapshots.
+ * Snapshots several PVCs at one instant, if the source has a VolumeGroupSnapshotClass and the user's labels select
+ * exactly those PVCs. All other PVCs get single snapshots.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -27,19 +26,19 @@ import {
 } from '../kinds.ts';
 import { isRefusal, keyOfClaim, type Wanted } from './snapshots.ts';
 
-const PARALLEL = 8;
+const CONCURRENCY = 8;
 const NAME_LIMIT = 63;
 
 export interface AskedGroup {
   readonly namespace: string;
-  /** Of the VolumeGroupSnapshot. */
+  /** Name of the VolumeGroupSnapshot. */
   readonly name: string;
   readonly members: readonly Wanted[];
 }
 
 /**
- * Asks for the groups that are possible; what is in none of them is left to single snapshots.
- * @throws KubeError when a region does not answer; code `AlreadyExists` when another capture makes a point of this name
+ * Creates a VolumeGroupSnapshot for each possible group. The caller snapshots the remaining PVCs individually.
+ * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
 export async function askForGroups(
   wanted: readonly Wanted[],
@@ -48,33 +47,33 @@ export async function askForGroups(
   { source, recovery }: Regions,
   signal: AbortSignal,
 ): Promise<readonly AskedGroup[]> {
-  // A snapshot of a group can be restored only where groups are known.
-  const unknownThere =
+  // A group member can be restored only in a cluster that serves the group snapshot API.
+  const isUnsupportedInRecovery =
     recovery !== undefined && (await typeOf(recovery, GROUP_CONTENT, signal)) === undefined;
-  if (unknownThere) return [];
+  if (isUnsupportedInRecovery) return [];
   const classes = await listOf(source, GROUP_CLASS, {}, signal);
   if (classes.length === 0) return [];
-  const together = new Map<string, Wanted[]>();
-  for (const one of wanted) {
-    const key = JSON.stringify([one.claim.metadata.namespace, one.driver]);
-    together.set(key, [...(together.get(key) ?? []), one]);
+  const candidates = new Map<string, Wanted[]>();
+  for (const item of wanted) {
+    const key = JSON.stringify([item.claim.metadata.namespace, item.driver]);
+    candidates.set(key, [...(candidates.get(key) ?? []), item]);
   }
-  const asked = await inParallel([...together.values()], PARALLEL, (members) =>
-    askForGroup(members, classes, { point, maker, source }, signal),
+  const created = await inParallel([...candidates.values()], CONCURRENCY, (members) =>
+    requestGroup(members, classes, { point, maker, source }, signal),
   );
-  return asked.filter((group) => group !== undefined);
+  return created.filter((group) => group !== undefined);
 }
 
-interface Asking {
+interface GroupContext {
   readonly point: string;
   readonly maker: Maker;
   readonly source: Cluster;
 }
 
-async function askForGroup(
+async function requestGroup(
   members: readonly Wanted[],
   classes: readonly KubeObject[],
-  { point, maker, source }: Asking,
+  { point, maker, source }: GroupContext,
   signal: AbortSignal,
 ): Promise<AskedGroup | undefined> {
   const [first] = members;
@@ -98,20 +97,20 @@ async function askForGroup(
     return { namespace, name, members };
   } catch (error) {
     if (!isRefusal(error)) throw error;
-    // Not allowed, or not as we think: single snapshots are as good but for their instants.
+    // The request was forbidden or invalid. Single snapshots are just as good, except that their times differ.
     return undefined;
   }
 }
 
 /**
- * Whether an earlier group was removed uncut and does not go. Where nobody cuts
- * groups, nobody takes their finalizers off either, and with each one asked for
- * one more would stay. They go when somebody does, and then groups are cut.
+ * Whether an earlier group was deleted before it was taken and is stuck terminating. If no sidecar handles groups,
+ * their finalizers are never removed, and every new request would leave another one. They disappear once a sidecar
+ * handles them, and then groups are requested again.
  */
 async function isAnyStuck(
   groupClass: string,
   namespace: string,
-  { maker, source }: Pick<Asking, 'maker' | 'source'>,
+  { maker, source }: Pick<GroupContext, 'maker' | 'source'>,
   signal: AbortSignal,
 ): Promise<boolean> {
   const ours = await listOf(source, GROUP, { namespace, labelSelector: selectorOf(maker, 'point') }, signal);
@@ -131,18 +130,17 @@ async function labelsOf(
 ): Promise<Labels | undefined> {
   const keys = new Set(members.map(({ claim }) => keyOfClaim(claim)));
   const all = await listOf(source, CLAIM, { namespace }, signal);
-  // As they are now: labels may have changed since the claims were chosen.
-  const now = all.filter((claim) => keys.has(keyOfClaim(claim)));
-  if (now.length !== members.length) return undefined;
+  // Use the current PVCs, because their labels may have changed since they were selected.
+  const current = all.filter((claim) => keys.has(keyOfClaim(claim)));
+  if (current.length !== members.length) return undefined;
   return groupLabels(
-    now,
+    current,
     all.filter((claim) => !keys.has(keyOfClaim(claim))),
   );
 }
 
 /**
- * The members' VolumeSnapshots, by claim. While there are none, the group's own
- * error stands in for each of them.
+ * Returns the members' VolumeSnapshots by PVC. Until they exist, any error of the group is reported for each member.
  * @throws KubeError
  */
 export async function lookAtGroups(
@@ -150,11 +148,11 @@ export async function lookAtGroups(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
-  const looked = await inParallel(groups, PARALLEL, (group) => lookAtGroup(group, source, signal));
-  return new Map(looked.flatMap((members) => [...members]));
+  const results = await inParallel(groups, CONCURRENCY, (group) => readGroup(group, source, signal));
+  return new Map(results.flatMap((members) => [...members]));
 }
 
-async function lookAtGroup(
+async function readGroup(
   { namespace, name, members }: AskedGroup,
   source: Cluster,
   signal: AbortSignal,
@@ -163,15 +161,15 @@ async function lookAtGroup(
   if (ours.length === 0) return withError(await getOne(source, GROUP, { namespace, name }, signal), members);
   return new Map(
     members.flatMap(({ claim }) => {
-      const found = ours.find(
+      const snapshot = ours.find(
         (object) => textAt(object, 'spec', 'source', 'persistentVolumeClaimName') === claim.metadata.name,
       );
-      return found === undefined ? [] : [[keyOfClaim(claim), found] as const];
+      return snapshot === undefined ? [] : [[keyOfClaim(claim), snapshot] as const];
     }),
   );
 }
 
-/** The VolumeSnapshots that a controller has made for a VolumeGroupSnapshot. @throws KubeError */
+/** Lists the VolumeSnapshots that the controller has created for a VolumeGroupSnapshot. @throws KubeError */
 export async function membersOf(
   { namespace, name }: { readonly namespace: string; readonly name: string },
   source: Cluster,
@@ -191,7 +189,7 @@ function withError(
   return new Map(members.map(({ claim }) => [keyOfClaim(claim), failed] as const));
 }
 
-/** As {@link protect}, for what stands for the groups as a whole. @throws KubeError */
+/** Labels the VolumeGroupSnapshotContents as ours and sets their policy to Retain. @throws KubeError */
 export async function protectGroups(
   groups: readonly AskedGroup[],
   point: string,
@@ -202,7 +200,7 @@ export async function protectGroups(
   const type = await typeOf(source, GROUP_CONTENT, signal);
   if (type === undefined) return;
   const patch = { metadata: marksOf(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
-  await inParallel(groups, PARALLEL, async ({ namespace, name }) => {
+  await inParallel(groups, CONCURRENCY, async ({ namespace, name }) => {
     const group = await getOne(source, GROUP, { namespace, name }, signal);
     const content = textAt(group, 'status', 'boundVolumeGroupSnapshotContentName');
     if (content !== undefined) await source.mergePatch(type, { name: content }, patch, signal);

@@ -1,7 +1,6 @@
 /**
- * Plans the copies of a point's claims: what is read in both regions, and the
- * way that is chosen for each. It takes its time and may refuse the point, so
- * it is done before hooks freeze anything.
+ * Plans how a recovery point's PVCs are copied: reads both regions and chooses a method for each PVC. This is slow
+ * and may reject the capture, so it runs before hooks freeze anything.
  */
 import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
@@ -34,28 +33,28 @@ export interface VolumeDeps {
 }
 
 export interface CutRequest extends Omit<FactsRequest, 'maker' | 'mover'> {
-  /** Name of the point to be. */
+  /** Name of the recovery point being captured. */
   readonly point: string;
 }
 
-/** Without the data of these claims there is no point. */
+/** The data of some PVCs could not be copied, so no recovery point is published. */
 export interface Incomplete {
   readonly kind: 'incomplete';
-  /** One for each claim, naming it. */
+  /** One message for each PVC, naming it. */
   readonly messages: readonly string[];
 }
 
-/** How each claim is to be copied. */
+/** How each PVC will be copied. */
 export interface PlannedCut extends CutRequest, VolumeDeps {
   readonly kind: 'planned';
   readonly facts: VolumeFacts;
   readonly choices: Choices;
   readonly wanted: readonly Wanted[];
-  readonly patience: Millis;
+  readonly timeout: Millis;
   readonly prepared: ReadonlyMap<MethodName, PreparedCopy>;
 }
 
-/** Does all that can be done before anything is cut. @throws KubeError */
+/** Does everything that can be done before the snapshots are taken. @throws KubeError */
 export async function planCut(
   request: CutRequest,
   deps: VolumeDeps,
@@ -67,15 +66,15 @@ export async function planCut(
   const choices = chooseAll(facts, spec, pairOf(spec, regions), deps.trials);
   const impossible = impossibilities(choices);
   if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
-  const patience = snapshotPatience(spec.replication.volumes);
-  const plan = { ...request, ...deps, regions, facts, choices, wanted: wantedOf(choices), patience };
+  const timeout = snapshotPatience(spec.replication.volumes);
+  const context = { ...request, ...deps, regions };
   const prepared = new Map<MethodName, PreparedCopy>();
   for (const { name, method, items } of assignedBy(choices)) {
-    const copy = await method.prepare(items, plan, signal);
+    const copy = await method.prepare(items, { ...context, patience: timeout }, signal);
     if (copy.problems.size > 0) return incomplete(copy.problems);
     prepared.set(name, copy);
   }
-  return { kind: 'planned', ...plan, prepared };
+  return { kind: 'planned', ...context, facts, choices, wanted: wantedOf(choices), timeout, prepared };
 }
 
 export const assignedBy = (choices: Choices) =>

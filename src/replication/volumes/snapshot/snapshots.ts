@@ -1,8 +1,7 @@
 /**
- * Snapshots of claims in the source: asked for all at once, so that their
- * instants are close, and protected from then on. A snapshot lives in the
- * storage; what is made here are the objects that stand for it, and those must
- * not take it along when somebody deletes the namespace they are in.
+ * Creates and protects the VolumeSnapshots of PVCs in the source region. They are requested all at once, so that
+ * their times are close. Their contents are then set to Retain, so that deleting the namespace does not delete the
+ * snapshots in the storage.
  */
 import { numberAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -26,39 +25,39 @@ import {
   typeOf,
 } from '../kinds.ts';
 
-/** Requests under way at once: the fewer rounds, the closer the instants. */
-const PARALLEL = 32;
+/** High, because fewer rounds of requests bring the snapshot times closer together. */
+const CONCURRENCY = 32;
 
-/** A claim of which a snapshot is wanted. */
+/** A PVC that needs a snapshot. */
 export interface Wanted {
   readonly claim: KubeObject;
   readonly snapshotClass: string;
   readonly driver: string;
 }
 
-/** One snapshot of the storage, and the objects that stand for it in the source. */
+/** A snapshot in the storage, and its objects in the source region. */
 export interface Taken {
-  /** refKey of the claim. */
+  /** refKey of the PVC. */
   readonly claim: string;
   readonly namespace: string;
-  /** Of the VolumeSnapshot. */
+  /** Name of the VolumeSnapshot. */
   readonly name: string;
-  /** Of the VolumeSnapshotContent. */
+  /** Name of the VolumeSnapshotContent. */
   readonly content: string;
   readonly handle: string;
   readonly cutAt: Instant;
   readonly restoreSize: string | undefined;
-  /** Of the VolumeGroupSnapshot, in the same namespace. */
+  /** Name of the VolumeGroupSnapshot, in the same namespace. */
   readonly group?: string;
-  /** The group in the storage's terms; not every driver tells it. */
+  /** The group's handle in the storage. Not every driver reports it. */
   readonly groupHandle?: string;
 }
 
 export const keyOfClaim = (claim: KubeObject): string => objectKey(claim);
 
 /**
- * @returns by claim, why its snapshot could not be asked for
- * @throws KubeError when the source does not answer; code `AlreadyExists` when another capture makes a point of this name
+ * @returns by PVC, why its snapshot request was rejected
+ * @throws KubeError if the source is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
 export async function askForSnapshots(
   wanted: readonly Wanted[],
@@ -67,7 +66,7 @@ export async function askForSnapshots(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  const refusals = await inParallel(wanted, PARALLEL, async ({ claim, snapshotClass }) => {
+  const refusals = await inParallel(wanted, CONCURRENCY, async ({ claim, snapshotClass }) => {
     const { namespace = '', name } = claim.metadata;
     const object = {
       apiVersion: SNAPSHOT_API,
@@ -86,11 +85,11 @@ export async function askForSnapshots(
   return new Map(refusals.filter((refusal) => refusal !== undefined));
 }
 
-/** Whether a request can do no better when it is sent again, and says nothing of another capture. */
+/** Whether an error is permanent and not caused by another capture. */
 export const isRefusal = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.retry !== 'backoff' && error.code !== 'AlreadyExists';
 
-/** The snapshots asked for, by claim, as they are now. @throws KubeError */
+/** Returns the current state of the requested snapshots, by PVC. @throws KubeError */
 export async function lookAtSnapshots(
   wanted: readonly Wanted[],
   point: string,
@@ -115,8 +114,8 @@ export async function lookAtSnapshots(
 }
 
 /**
- * What the storage says of snapshots that are cut. The VolumeSnapshot itself
- * tells only the second; its content has the instant.
+ * Reads the details of taken snapshots from their contents. A VolumeSnapshot has its creation time only to the
+ * second; the content has the exact time.
  * @throws KubeError
  */
 export async function detailsOf(
@@ -124,20 +123,20 @@ export async function detailsOf(
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Taken>> {
-  const found = await inParallel([...snapshots], PARALLEL, async ([claim, snapshot]) => {
+  const found = await inParallel([...snapshots], CONCURRENCY, async ([claim, snapshot]) => {
     const name = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
     const content = name === undefined ? undefined : await getOne(source, CONTENT, { name }, signal);
     const taken = content && takenOf(claim, snapshot, content);
     return taken === undefined ? undefined : ([claim, taken] as const);
   });
-  return new Map(found.filter((one) => one !== undefined));
+  return new Map(found.filter((entry) => entry !== undefined));
 }
 
-/** The snapshot in the storage's terms; undefined while a content does not tell. */
+/** Returns the snapshot's handle in the storage; undefined until the content reports it. */
 export const handleOf = (content: KubeObject): string | undefined =>
   textAt(content, 'status', 'snapshotHandle') ?? textAt(content, 'spec', 'source', 'snapshotHandle');
 
-/** @returns undefined when the content does not say which snapshot it is */
+/** @returns undefined if the content has no handle or creation time yet */
 export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject): Taken | undefined {
   const handle = handleOf(content);
   const nanos = numberAt(content, 'status', 'creationTime');
@@ -159,8 +158,8 @@ export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject
 }
 
 /**
- * Marks the contents as ours, and lets none of them take its snapshot along:
- * who deletes the namespace would delete the copies with it.
+ * Labels the contents as ours and sets their policy to Retain. Otherwise deleting the namespace would delete the
+ * copies too.
  * @param cluster where the snapshots are
  * @throws KubeError
  */
@@ -174,12 +173,15 @@ export async function protect(
   const type = await typeOf(cluster, CONTENT, signal);
   if (type === undefined) return;
   const patch = { metadata: marksOf(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
-  await inParallel(taken, PARALLEL, ({ content }) =>
+  await inParallel(taken, CONCURRENCY, ({ content }) =>
     cluster.mergePatch(type, { name: content }, patch, signal),
   );
 }
 
-/** A snapshot as the copy of a PVC. @param isSampled the recovery region has provisioned a volume from this driver's snapshots */
+/**
+ * Describes a snapshot as the copy of a PVC.
+ * @param isSampled whether the recovery region has provisioned a volume from this driver's snapshots
+ */
 export function snapshotVolume(
   claim: KubeObject,
   {

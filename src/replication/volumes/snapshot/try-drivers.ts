@@ -1,6 +1,6 @@
 /**
- * Finds out whether the recovery region reads the snapshots of a driver, with the first that are taken. A driver
- * without LIST_SNAPSHOTS reports every handle as ready, so only a provisioned volume counts as yes.
+ * Tests whether the recovery region can read a driver's snapshots, using the first ones that are taken. A driver
+ * without LIST_SNAPSHOTS reports every handle as ready, so only a provisioned volume counts as success.
  */
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { type Clock, type Millis, seconds } from '../../../domain/time.ts';
@@ -21,18 +21,18 @@ export interface Trial {
   readonly trials: Trials;
   readonly recovery: Cluster | undefined;
   /** How long the recovery region may take to answer. */
-  readonly patience: Millis;
+  readonly timeout: Millis;
   readonly clock: Clock;
   readonly log: Log;
   readonly transforms: readonly TransformSpec[];
 }
 
-/** The provisioner retries after 1, 3 and 7 seconds, so a refusal that is still there is not a passing one. */
-const REFUSAL_LASTS = seconds(8);
+/** The provisioner retries after 1, 3 and 7 seconds, so an error that lasts longer is not transient. */
+const ERROR_GRACE_PERIOD = seconds(8);
 
 /**
- * Has the recovery region read one snapshot of each driver of which it is not known.
- * @returns why it cannot be known now; undefined when it is
+ * Makes the recovery region read one snapshot of each untested driver.
+ * @returns why the test cannot run now; undefined once every driver has a result
  * @throws KubeError
  */
 export async function tryDrivers(
@@ -41,13 +41,15 @@ export async function tryDrivers(
   taken: ReadonlyMap<string, Taken>,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const { pair, trials, recovery, point, maker, patience, clock } = trial;
+  const { pair, trials, recovery, point, maker, timeout, clock } = trial;
   const untried = new Map(
-    wanted.filter(({ driver }) => trials.of(pair, driver).kind === 'untried').map((one) => [one.driver, one]),
+    wanted
+      .filter(({ driver }) => trials.of(pair, driver).kind === 'untried')
+      .map((item) => [item.driver, item]),
   );
   if (untried.size === 0) return undefined;
   if (recovery === undefined)
-    return `${pair.recovery} cannot be reached, so it is not known whether it reads snapshots of ${pair.source}; they are taken once it can be asked`;
+    return `${pair.recovery} cannot be reached, so it is unknown whether it can read snapshots from ${pair.source}; snapshots resume once it is reachable`;
   const classes = await classesIn(recovery, signal);
   const imports = [...untried].flatMap(([driver, { claim }]) => {
     const snapshot = taken.get(keyOfClaim(claim));
@@ -65,16 +67,16 @@ export async function tryDrivers(
     };
   });
   const labelSelector = selectorOf(maker, 'check', point);
-  const problems = await unreadable(imports, recovery, { labelSelector, patience, clock }, signal);
+  const problems = await unreadable(imports, recovery, { labelSelector, timeout, clock }, signal);
   const volumes = wanted.flatMap(({ claim, driver }) => {
     const snapshot = taken.get(keyOfClaim(claim));
     return snapshot === undefined ? [] : [snapshotVolume(claim, { driver, reason: '' }, false, snapshot)];
   });
   const provision = async (claim: Wanted['claim']): Promise<Exclude<HandlesRead, { kind: 'untried' }>> => {
-    const volume = volumes.find((one) => one.claim === keyOfClaim(claim));
+    const volume = volumes.find((item) => item.claim === keyOfClaim(claim));
     if (volume === undefined) return { kind: 'unconfirmed' };
     const manifest = { name: point, volumes };
-    const sample = { ...trial, manifest, volume, claim, recovery, classes, refusalAfter: REFUSAL_LASTS };
+    const sample = { ...trial, manifest, volume, claim, recovery, classes, refusalAfter: ERROR_GRACE_PERIOD };
     const sampled = await loggedSample(sample, trial.log, signal);
     if (sampled.kind === 'failed') return { kind: 'no', message: sampled.message };
     trials.samples.ended(sampleKey(maker.owner, recovery.name, volume), sampled);

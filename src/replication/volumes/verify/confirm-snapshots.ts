@@ -1,8 +1,9 @@
 /**
- * This file confirms that the recovery region reads the data of a point: a point whose
- * snapshots only the source knows protects from nothing.
+ * Verifies that the recovery region can read a recovery point's snapshots. Snapshots that only the source region can
+ * read offer no protection.
  */
 import { parseRefKey } from '../../../api/object.ts';
+import { counted } from '../../../domain/counted.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -35,14 +36,14 @@ export async function confirmSnapshots(
   const { spec, recovery } = context;
   const unreachable = (why: string): Confirmation =>
     confirmation([
-      `${spec.recovery.region} cannot be reached${why}, so it is not confirmed that it reads the data of ${copied.length} claims`,
+      `${spec.recovery.region} cannot be reached${why}, so it is not verified that it can read the data of ${counted(copied.length, 'PVC')}`,
     ]);
   if (recovery === undefined) return unreachable('');
-  const look = () => confirmIn(recovery, copied, context, signal);
-  return unlessUnreachable(recovery.name, look, (why) => unreachable(` (${why})`));
+  const verify = () => verifyIn(recovery, copied, context, signal);
+  return unlessUnreachable(recovery.name, verify, (why) => unreachable(` (${why})`));
 }
 
-async function confirmIn(
+async function verifyIn(
   recovery: Cluster,
   copied: readonly PointVolume[],
   deps: VerifyContext,
@@ -51,37 +52,37 @@ async function confirmIn(
   const { manifest, spec } = deps;
   const { name } = manifest;
   const { clock, maker } = deps;
-  const [left] = await removeChecks(maker, () => false, recovery, signal);
-  if (left !== undefined) throw left;
+  const [cleanupError] = await removeChecks(maker, () => false, recovery, signal);
+  if (cleanupError !== undefined) throw cleanupError;
   const classes = await classesIn(recovery, signal);
   const imports = new Map(copied.flatMap((volume) => importFor(volume, name, maker, classes)));
-  const patience = snapshotPatience(spec.replication.volumes);
-  const options = { labelSelector: selectorOf(maker, 'check', name), patience, clock };
-  const unreadables = await unreadable([...imports.values()], recovery, options, signal);
+  const timeout = snapshotPatience(spec.replication.volumes);
+  const options = { labelSelector: selectorOf(maker, 'check', name), timeout, clock };
+  const readProblems = await unreadable([...imports.values()], recovery, options, signal);
   const unread = [...imports].flatMap(([claim, { content }]) => {
-    const problem = unreadables.get(content);
-    return problem === undefined ? [] : [`${claim}: ${recovery.name} does not read its snapshot: ${problem}`];
+    const problem = readProblems.get(content);
+    return problem === undefined ? [] : [`${claim}: ${recovery.name} cannot read its snapshot: ${problem}`];
   });
   const problems = [...unread, ...(await missingImages(copied, name, maker, recovery, signal))];
   if (problems.length > 0) return confirmation(problems);
-  const sampling = { manifest, recovery, classes, patience, transforms: spec.replication.transforms };
+  const sampling = { manifest, recovery, classes, timeout, transforms: spec.replication.transforms };
   const keyOf = (volume: PointVolume): string => sampleKey(maker.owner, recovery.name, volume);
-  const found: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
-  // That one driver restores says nothing about another.
+  const outcome: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
+  // A successful restore with one driver proves nothing about another.
   for (const key of new Set(copied.map(keyOf))) {
     const volumes = copied.filter((volume) => keyOf(volume) === key);
-    const standing = await sample(key, volumes, sampling, deps, signal);
-    if (standing?.kind === 'failed') found.problems.push(standing.message);
-    if (standing?.kind === 'unknown') found.warnings.push(`${UNSEEN}: ${standing.message}`);
-    if (standing?.kind === 'filled') found.restored.push(...volumes.map(({ claim }) => claim));
+    const result = await sampleIfDue(key, volumes, sampling, deps, signal);
+    if (result?.kind === 'failed') outcome.problems.push(result.message);
+    if (result?.kind === 'unknown') outcome.warnings.push(`${SAMPLE_INCONCLUSIVE}: ${result.message}`);
+    if (result?.kind === 'filled') outcome.restored.push(...volumes.map(({ claim }) => claim));
   }
-  return found;
+  return outcome;
 }
 
-type Sampling = Pick<Sample, 'manifest' | 'recovery' | 'classes' | 'patience' | 'transforms'>;
+type Sampling = Pick<Sample, 'manifest' | 'recovery' | 'classes' | 'timeout' | 'transforms'>;
 
-/** Takes a sample if one is due. @returns what all samples until now have shown */
-async function sample(
+/** Runs a sample restore if one is due. @returns the result that is currently in effect */
+async function sampleIfDue(
   key: string,
   volumes: readonly PointVolume[],
   sampling: Sampling,
@@ -89,15 +90,15 @@ async function sample(
   signal: AbortSignal,
 ): Promise<Sampled | undefined> {
   const { samples, maker, clock, log } = deps;
-  const turn = samples.due(key);
-  const volume = sampleOf({ volumes: [...volumes] }, turn ?? 0);
+  const round = samples.due(key);
+  const volume = sampleOf({ volumes: [...volumes] }, round ?? 0);
   const claim = volume && deps.claim(volume.claim);
-  if (turn !== undefined && volume !== undefined && claim !== undefined)
+  if (round !== undefined && volume !== undefined && claim !== undefined)
     samples.ended(key, await loggedSample({ ...sampling, volume, claim, maker, clock }, log, signal));
-  return samples.standing(key);
+  return samples.result(key);
 }
 
-const UNSEEN = 'it could not be seen whether a volume can be made of its snapshots';
+const SAMPLE_INCONCLUSIVE = 'could not verify that a volume can be restored from its snapshots';
 
 function importFor(
   { claim, snapshot }: PointVolume,
@@ -108,19 +109,19 @@ function importFor(
   const { namespace, name } = parseRefKey(claim) ?? {};
   if (snapshot === undefined || namespace === undefined || name === undefined) return [];
   const id = { namespace, name };
-  const one = {
+  const snapshotImport = {
     snapshot,
     content: contentName('check', point, id),
     ref: { namespace, name: snapshotName(point, id) },
     marks: marksOf(maker, 'check', point),
     snapshotClass: classes.get(snapshot.driver),
   };
-  return [[claim, one]];
+  return [[claim, snapshotImport]];
 }
 
 /**
- * An image is restored from by its handle, so the content that was kept is enough.
- * Not every driver can be asked whether it has a handle still, hence this look.
+ * Finds VolSync images that have disappeared. A restore uses the handle, so the retained content is enough. This
+ * check is needed because not every driver can report whether a handle still exists.
  */
 async function missingImages(
   copied: readonly PointVolume[],
@@ -137,15 +138,15 @@ async function missingImages(
     signal,
   );
   const kept = new Set(contents.filter((content) => pointOf(content, maker) === point).map(handleOf));
-  const found = await Promise.all(
+  const outcome = await Promise.all(
     copied.map(async ({ claim, image, snapshot }) => {
       if (image === undefined || (snapshot !== undefined && kept.has(snapshot.handle))) return undefined;
       const [namespace = '', name = ''] = image.split('/');
       const object = await getOne(recovery, SNAPSHOT, { namespace, name }, signal);
       return object === undefined
-        ? `${claim}: ${recovery.name} has neither VolumeSnapshot ${image} any more nor the content that stood for it`
+        ? `${claim}: VolumeSnapshot ${image} and its VolumeSnapshotContent no longer exist in ${recovery.name}`
         : undefined;
     }),
   );
-  return found.filter((problem) => problem !== undefined);
+  return outcome.filter((problem) => problem !== undefined);
 }

@@ -48,12 +48,12 @@ const kept = anObject('VolumeSnapshotContent', 'image-content', {
   status: { snapshotHandle: 'snap-7', readyToUse: true },
 });
 
-/** What becomes of a volume that is made of a snapshot in the recovery region. */
+/** How the recovery region responds when a volume is provisioned from a snapshot. */
 let volumes: 'made' | 'never made' | 'refused';
 let recovery: MemoryCluster;
 let clock: ManualClock;
 let samples: Samples;
-let told: unknown[];
+let logged: unknown[];
 
 function settle(key: string): void {
   const object = recovery.objects.get(key);
@@ -79,18 +79,18 @@ const aWarning = ({ metadata: { uid } }: KubeObject): KubeObject =>
 
 beforeEach(() => {
   volumes = 'made';
-  told = [];
+  logged = [];
   clock = manualClock();
   samples = createSamples(clock);
   recovery = memoryCluster('eu-north', SERVED, settle);
   recovery.put(anObject('Namespace', CHECK_NAMESPACE), anObject('StorageClass', 'fast'));
 });
 
-/** Confirms a point, letting the time pass that it waits for. */
-async function confirmed(point = manifest): Promise<Confirmation> {
+/** Verifies a recovery point, advancing the clock while it waits. */
+async function verify(point = manifest): Promise<Confirmation> {
   const log = {
     debug: ignore,
-    info: (...line: unknown[]) => void told.push(line),
+    info: (...line: unknown[]) => void logged.push(line),
     warn: ignore,
     error: ignore,
   };
@@ -102,20 +102,20 @@ async function confirmed(point = manifest): Promise<Confirmation> {
   return running;
 }
 
-const nothingIsLeft = (): void => {
+const expectNoLeftovers = (): void => {
   for (const kind of [CLAIM, SNAPSHOT, CONTENT]) expect(recovery.all(kind)).toEqual([]);
 };
 
-test('a point counts when a volume was made of one of its snapshots, and nothing of it is left', async () => {
-  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
-  expect(told).toMatchObject([
-    [{ claim: KEY, cluster: 'eu-north' }, expect.stringContaining('was restored')],
+test('a recovery point is verified by a sample restore, which leaves nothing behind', async () => {
+  expect(await verify()).toEqual({ problems: [], warnings: [], restored: [KEY] });
+  expect(logged).toMatchObject([
+    [{ claim: KEY, cluster: 'eu-north' }, expect.stringContaining('sample restore succeeded')],
   ]);
   expect(recovery.calls.filter((call) => call === 'create PersistentVolumeClaim')).toHaveLength(1);
-  nothingIsLeft();
+  expectNoLeftovers();
 });
 
-test('snapshots of claims whose namespaces and names join to the same text are each looked at', async () => {
+test('checks the snapshot of each PVC even if their namespaces and names join to the same text', async () => {
   const snapshot = { driver: 'csi.example.com', handle: 'snap-lost', name: '' };
   const volume = { strategy: 'SnapshotHandle', reason: '' } as const;
   const both = [
@@ -127,8 +127,8 @@ test('snapshots of claims whose namespaces and names join to the same text are e
     { ...volume, claim: 'PersistentVolumeClaim/shop-cache/data', snapshot },
   ];
   const problem =
-    'PersistentVolumeClaim/shop-cache/data: eu-north does not read its snapshot: no such snapshot';
-  expect(await confirmed({ ...manifest, volumes: both })).toEqual({
+    'PersistentVolumeClaim/shop-cache/data: eu-north cannot read its snapshot: no such snapshot';
+  expect(await verify({ ...manifest, volumes: both })).toEqual({
     problems: [problem],
     warnings: [],
     restored: [],
@@ -136,68 +136,68 @@ test('snapshots of claims whose namespaces and names join to the same text are e
 });
 
 test.each([
-  ['its VolumeSnapshot is there', [image], true],
-  ['only its content is, because the namespace was deleted', [kept], true],
-  ['neither is', [], false],
+  ['its VolumeSnapshot exists', [image], true],
+  ['only its content exists, because the namespace was deleted', [kept], true],
+  ['neither exists', [], false],
   [
-    'only the content of another point is',
+    'only the content of another point exists',
     [{ ...kept, metadata: { ...kept.metadata, ...marksOf(maker, 'point', 'other') } }],
     false,
   ],
-])('a copy of VolSync counts as there when %s: %#', async (_when, there, counts) => {
-  recovery.put(...there);
+])('checks for a VolSync image when %s: %#', async (_when, objects, counts) => {
+  recovery.put(...objects);
   const snapshot = { driver: 'csi.example.com', handle: 'snap-7', name: 'shop/image' };
   const volume = { claim: KEY, strategy: 'VolSync', reason: '', image: 'shop/image', snapshot } as const;
-  const gone = `${KEY}: eu-north has neither VolumeSnapshot shop/image any more nor the content that stood for it`;
-  expect(await confirmed({ ...manifest, volumes: [volume] })).toEqual({
+  const gone = `${KEY}: VolumeSnapshot shop/image and its VolumeSnapshotContent no longer exist in eu-north`;
+  expect(await verify({ ...manifest, volumes: [volume] })).toEqual({
     problems: counts ? [] : [gone],
     warnings: [],
     restored: counts ? [KEY] : [],
   });
 });
 
-test('no point counts after a volume could not be made, until one is', async () => {
+test('after a failed sample restore, no recovery point is verified until one succeeds', async () => {
   volumes = 'refused';
   const problem = expect.stringMatching(
     /^PersistentVolumeClaim\/shop\/db: .*failed: the key of the snapshot/,
   );
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
-  nothingIsLeft();
+  expect(await verify()).toEqual({ problems: [problem], warnings: [], restored: [] });
+  expect(await verify()).toEqual({ problems: [problem], warnings: [], restored: [] });
+  expectNoLeftovers();
   volumes = 'made';
-  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
+  expect(await verify()).toEqual({ problems: [], warnings: [], restored: [KEY] });
   volumes = 'refused';
-  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
+  expect(await verify()).toEqual({ problems: [], warnings: [], restored: [KEY] });
 });
 
-test('a region without the place to try it in is warned of with every point, until it could be tried', async () => {
+test('warns about a missing sample namespace for every recovery point, until a sample can run', async () => {
   recovery = memoryCluster('eu-north', SERVED, settle);
   const warning = expect.stringContaining(`eu-north has no namespace ${CHECK_NAMESPACE}`);
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
+  expect(await verify()).toEqual({ problems: [], warnings: [warning], restored: [] });
+  expect(await verify()).toEqual({ problems: [], warnings: [warning], restored: [] });
   recovery.put(anObject('Namespace', CHECK_NAMESPACE), anObject('StorageClass', 'fast'));
   await clock.advance(minutes(10));
-  expect(await confirmed()).toEqual({ problems: [], warnings: [], restored: [KEY] });
+  expect(await verify()).toEqual({ problems: [], warnings: [], restored: [KEY] });
 });
 
-test('storage that takes longer than it may is warned of, and not waited for by every capture', async () => {
+test('warns about a sample that times out, and does not repeat it for every capture', async () => {
   volumes = 'never made';
   const warning = expect.stringContaining('was not ready after 5m');
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
-  nothingIsLeft();
+  expect(await verify()).toEqual({ problems: [], warnings: [warning], restored: [] });
+  expectNoLeftovers();
   const since = clock.tick();
-  expect(await confirmed()).toEqual({ problems: [], warnings: [warning], restored: [] });
+  expect(await verify()).toEqual({ problems: [], warnings: [warning], restored: [] });
   expect(clock.tick() - since).toBeLessThanOrEqual(minutes(1));
 });
 
-test('a recovery region that does not answer is said to be out of reach, and the point is not confirmed', async () => {
+test('reports an unreachable recovery region, and does not verify the recovery point', async () => {
   const unreachable = new KubeError('Unreachable', 'eu-north: no answer', { cluster: 'eu-north' });
   recovery = {
     ...recovery,
     cluster: partialCluster('eu-north', { discover: () => Promise.reject(unreachable) }),
   };
   const problem = expect.stringContaining(
-    'eu-north cannot be reached (eu-north: no answer), so it is not confirmed',
+    'eu-north cannot be reached (eu-north: no answer), so it is not verified',
   );
-  expect(await confirmed()).toEqual({ problems: [problem], warnings: [], restored: [] });
+  expect(await verify()).toEqual({ problems: [problem], warnings: [], restored: [] });
 });

@@ -1,4 +1,4 @@
-/** Has each replication method check its copies in a recovery point. */
+/** Verifies the volume copies of a recovery point, each with its replication method. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import { methodNameOf } from '../../../domain/volumes/methods.ts';
@@ -7,7 +7,7 @@ import type { Confirmation, VerifyContext } from '../methods/method.ts';
 import { byMethod } from '../methods/methods.ts';
 
 /**
- * @param recovery undefined while it is known that it cannot be reached
+ * @param recovery undefined while it is known to be unreachable
  * @throws KubeError when it refuses a request, StoreError
  */
 export async function confirmData(
@@ -17,13 +17,13 @@ export async function confirmData(
   deps: Omit<VerifyContext, 'manifest' | 'spec' | 'recovery'>,
   signal: AbortSignal,
 ): Promise<Confirmation> {
-  const found: Confirmation[] = [];
+  const results: Confirmation[] = [];
   for (const { method, items } of byMethod(manifest.volumes ?? [], methodNameOf))
     if (items.length > 0)
-      found.push(await method.verify(items, { ...deps, manifest, spec, recovery }, signal));
+      results.push(await method.verify(items, { ...deps, manifest, spec, recovery }, signal));
   return {
-    problems: found.flatMap(({ problems }) => problems),
-    warnings: found.flatMap(({ warnings }) => warnings),
-    restored: found.flatMap(({ restored }) => restored),
+    problems: results.flatMap(({ problems }) => problems),
+    warnings: results.flatMap(({ warnings }) => warnings),
+    restored: results.flatMap(({ restored }) => restored),
   };
 }

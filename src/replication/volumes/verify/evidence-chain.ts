@@ -1,6 +1,6 @@
 /**
- * Reads what evidence of a claim's data is classified by: for one claim alone, as it
- * is now, or for many by a few lists.
+ * Reads the objects that show whether a PVC has its data: the PVC, its VolumeSnapshot and content, its StorageClass
+ * and Events. It reads them either fresh for one PVC, or from a few shared lists for many.
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -12,30 +12,30 @@ import { keyText } from '../../../kube/reconciler.ts';
 import { CLAIM, CONTENT, EVENT, getOne, listOf, SNAPSHOT, STORAGE_CLASS } from '../kinds.ts';
 import type { SharedLists } from './shared-lists.ts';
 
-/** Characters that are told of a message; some drivers say very much. */
+/** Event messages are truncated to this length, because some drivers write very long ones. */
 export const SAID_LIMIT = 500;
 
-/** @param claim as it is in the recovery region. @throws KubeError */
+/** @param pvc the PVC in the recovery region. @throws KubeError */
 export async function chainOf(
-  claim: KubeObject,
+  pvc: KubeObject,
   expected: Expected,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Chain> {
-  const { namespace = '' } = claim.metadata;
+  const { namespace = '' } = pvc.metadata;
   const snapshot = await getOne(target, SNAPSHOT, { namespace, name: expected.snapshot }, signal);
   const content = await getOne(target, CONTENT, { name: expected.content }, signal);
-  const isBound = textAt(claim, 'status', 'phase') === 'Bound';
+  const isBound = textAt(pvc, 'status', 'phase') === 'Bound';
   const [storageClass, warnings] = isBound
     ? [undefined, []]
-    : await Promise.all([classOf(claim, target, signal), warningsAbout(claim, target, signal)]);
-  return chain(claim, snapshot, content, storageClass, warnings);
+    : await Promise.all([classOf(pvc, target, signal), warningsAbout(pvc, target, signal)]);
+  return chain(pvc, snapshot, content, storageClass, warnings);
 }
 
 /**
- * The chain of a claim that is not bound, as it was a moment ago.
- * @param contents chooses those of the point
- * @returns undefined when there is no such claim, or it is bound
+ * Reads the chain of an unbound PVC from the shared lists, which may be slightly stale.
+ * @param contents label selector for the recovery point's contents
+ * @returns undefined if the PVC does not exist or is bound
  * @throws KubeError
  */
 export async function unboundChain(
@@ -45,8 +45,8 @@ export async function unboundChain(
   lists: SharedLists,
   signal: AbortSignal,
 ): Promise<Chain | undefined> {
-  const claim = (await lists.list(CLAIM, { namespace }, signal)).get(keyText({ namespace, name }));
-  if (claim === undefined || textAt(claim, 'status', 'phase') === 'Bound') return undefined;
+  const pvc = (await lists.list(CLAIM, { namespace }, signal)).get(keyText({ namespace, name }));
+  if (pvc === undefined || textAt(pvc, 'status', 'phase') === 'Bound') return undefined;
   const [snapshots, imported, classes, events] = await Promise.all([
     lists.list(SNAPSHOT, { namespace }, signal),
     lists.list(CONTENT, { labelSelector: contents }, signal),
@@ -55,51 +55,60 @@ export async function unboundChain(
   ]);
   const snapshot = snapshots.get(keyText({ namespace, name: expected.snapshot }));
   return chain(
-    claim,
+    pvc,
     snapshot,
     imported.get(expected.content),
-    classes.get(className(claim)),
-    aboutIt(claim, [...events.values()]),
+    classes.get(className(pvc)),
+    eventsFor(pvc, [...events.values()]),
   );
 }
 
 function chain(
-  claim: KubeObject,
+  pvc: KubeObject,
   snapshot: KubeObject | undefined,
   content: KubeObject | undefined,
   storageClass: KubeObject | undefined,
   warnings: readonly KubeObject[],
 ): Chain {
-  const said = textAt(warnings.at(-1), 'message')?.slice(0, SAID_LIMIT);
-  return { claim, snapshot, content, waitsForConsumer: waitsForConsumer(storageClass), said };
+  const lastWarning = textAt(warnings.at(-1), 'message')?.slice(0, SAID_LIMIT);
+  return {
+    claim: pvc,
+    snapshot,
+    content,
+    waitsForConsumer: waitsForConsumer(storageClass),
+    said: lastWarning,
+  };
 }
 
-const className = (claim: KubeObject): string => storageClassOf(claim)?.name ?? '';
+const className = (pvc: KubeObject): string => storageClassOf(pvc)?.name ?? '';
 
 async function classOf(
-  claim: KubeObject,
+  pvc: KubeObject,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
-  const name = className(claim);
+  const name = className(pvc);
   return name === '' ? undefined : getOne(target, STORAGE_CLASS, { name }, signal);
 }
 
 const WARNINGS = 'involvedObject.kind=PersistentVolumeClaim,type=Warning';
 
-/** Why no volume is made of a snapshot is told in Events only. @returns those about the claim, oldest first. @throws KubeError */
+/** Lists a PVC's Warning Events, oldest first. Provisioning errors appear only there. @throws KubeError */
 export async function warningsAbout(
-  claim: KubeObject,
+  pvc: KubeObject,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const { namespace = '', name } = claim.metadata;
+  const { namespace = '', name } = pvc.metadata;
   const fieldSelector = `${WARNINGS},involvedObject.name=${name}`;
-  return aboutIt(claim, await listOf(target, EVENT, { namespace, fieldSelector }, signal));
+  return eventsFor(pvc, await listOf(target, EVENT, { namespace, fieldSelector }, signal));
 }
 
-/** Another claim may have had its name. */
-function aboutIt({ metadata: { uid } }: KubeObject, warnings: readonly KubeObject[]): readonly KubeObject[] {
+/** Filters by uid, because an earlier PVC may have had the same name. */
+function eventsFor(
+  { metadata: { uid } }: KubeObject,
+  warnings: readonly KubeObject[],
+): readonly KubeObject[] {
   return warnings
     .filter((event) => textAt(event, 'involvedObject', 'uid') === uid)
     .toSorted((a, b) => timeOf(a).localeCompare(timeOf(b)));

@@ -1,14 +1,13 @@
 /**
- * What became of claims whose data is not in the point: whether each has its own
- * volume, is empty, or waits, and that none was given a volume that was there before
- * it, which Kubernetes does with whatever fits.
+ * Checks the PVCs whose data is not in the recovery point: whether each has its own volume, is empty, or is waiting.
+ * It also detects a PVC that Kubernetes has bound to an unrelated existing volume.
  */
 import { at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import { type Evidence, WAITED_FOR_LABEL } from '../../../domain/volumes/evidence.ts';
-import { describeMissing } from '../../../domain/volumes/missing-volume.ts';
+import { describeMissing, type MissingVolume } from '../../../domain/volumes/missing-volume.ts';
 import { storageOf } from '../../../domain/volumes/storage.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
@@ -17,101 +16,102 @@ import { CLAIM, getOne, VOLUME } from '../kinds.ts';
 import { placeClaim } from '../place/place-claim.ts';
 import type { ProofTarget } from './shared-lists.ts';
 
-const PARALLEL = 16;
+const CONCURRENCY = 16;
 
-/** @param keys of claims without data in the point. @throws KubeError */
+/** @param keys refKeys of the PVCs without data in the recovery point. @throws KubeError */
 export async function ownVolumes(
   manifest: PointManifest,
   keys: readonly string[],
-  to: ProofTarget,
+  context: ProofTarget,
   signal: AbortSignal,
 ): Promise<readonly (readonly [string, Evidence])[]> {
-  const found = await inParallel(keys, PARALLEL, async (key) => {
-    const evidence = await ownVolume(manifest, key, to, signal);
-    return evidence === undefined ? [] : [[key, evidence] as const];
+  const results = await inParallel(keys, CONCURRENCY, async (key) => {
+    const dataState = await checkPvc(manifest, key, context, signal);
+    return dataState === undefined ? [] : [[key, dataState] as const];
   });
-  return found.flat();
+  return results.flat();
 }
 
-async function ownVolume(
+async function checkPvc(
   manifest: PointManifest,
   key: string,
   { target, lists }: ProofTarget,
   signal: AbortSignal,
 ): Promise<Evidence | undefined> {
   const { namespace = '', name = '' } = parseRefKey(key) ?? {};
-  const claim = (await lists.list(CLAIM, { namespace }, signal)).get(keyText({ namespace, name }));
-  if (claim === undefined) return undefined;
-  const volume = manifest.volumes?.find((one) => one.claim === key);
-  if (textAt(claim, 'status', 'phase') === 'Bound') return ofBound(claim, volume, target, signal);
-  const waitedFor = textAt(claim, 'spec', 'selector', 'matchLabels', WAITED_FOR_LABEL);
+  const pvc = (await lists.list(CLAIM, { namespace }, signal)).get(keyText({ namespace, name }));
+  if (pvc === undefined) return undefined;
+  const volume = manifest.volumes?.find((entry) => entry.claim === key);
+  if (textAt(pvc, 'status', 'phase') === 'Bound') return classifyBound(pvc, volume, target, signal);
+  const waitedFor = textAt(pvc, 'spec', 'selector', 'matchLabels', WAITED_FOR_LABEL);
   if (waitedFor === undefined) return undefined;
-  const { placement } = await placeClaim({ claim, volume }, lists, signal);
+  const { placement } = await placeClaim({ claim: pvc, volume }, lists, signal);
   const why = placement.kind === 'waits' ? placement.why : undefined;
-  const missing = { had: volume?.volume, name: waitedFor, why };
+  const missing: MissingVolume = { had: volume?.volume, name: waitedFor, why };
   const { cause, remedy } = describeMissing(missing, manifest.sourceRegion, target.name);
   return { kind: 'pending', message: `${cause}: ${remedy}` };
 }
 
-async function ofBound(
-  claim: KubeObject,
+async function classifyBound(
+  pvc: KubeObject,
   volume: PointVolume | undefined,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Evidence> {
-  const there = await volumeOf(claim, target, signal);
-  const name = there?.metadata.name;
-  if (there !== undefined && isOwn(there, volume))
+  const boundVolume = await volumeOf(pvc, target, signal);
+  const name = boundVolume?.metadata.name;
+  if (boundVolume !== undefined && isOwn(boundVolume, volume))
     return { kind: 'kept', message: `it has its own volume, PersistentVolume ${name}`, isShared: true };
-  if (there === undefined || !wasThereBefore(there, claim))
+  if (boundVolume === undefined || !predates(boundVolume, pvc))
     return { kind: 'empty', message: volume?.reason ?? 'its data is not in the recovery point' };
-  return isMeant(claim, there)
+  return isIntended(pvc, boundVolume)
     ? {
         kind: 'kept',
         message: `it has PersistentVolume ${name}, which was reserved for it`,
         isShared: false,
       }
-    : givenAnother(there, target);
+    : wrongVolume(boundVolume, target);
 }
 
-/** Of the same storage, or made there again for it. */
-function isOwn(there: KubeObject, volume: PointVolume | undefined): boolean {
+/** Whether the volume is on the same storage as in the source, or Antipode recreated it for the PVC. */
+function isOwn(boundVolume: KubeObject, volume: PointVolume | undefined): boolean {
   const id = storageOf(volume?.volume?.spec)?.id;
-  const isSame = id !== undefined && id === storageOf(fieldsAt(there, 'spec'))?.id;
-  return isSame || there.metadata.labels?.[SCENARIO_LABEL] !== undefined;
+  const isSame = id !== undefined && id === storageOf(fieldsAt(boundVolume, 'spec'))?.id;
+  return isSame || boundVolume.metadata.labels?.[SCENARIO_LABEL] !== undefined;
 }
 
-/** The volume of a bound claim; undefined for one that was made for it, as its name says. @throws KubeError */
+/** Reads a bound PVC's volume; undefined if its name shows that it was provisioned for the PVC. @throws KubeError */
 async function volumeOf(
-  claim: KubeObject,
+  pvc: KubeObject,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
-  const name = textAt(claim, 'spec', 'volumeName') ?? '';
-  if (name === '' || name === `pvc-${claim.metadata.uid}`) return undefined;
+  const name = textAt(pvc, 'spec', 'volumeName') ?? '';
+  if (name === '' || name === `pvc-${pvc.metadata.uid}`) return undefined;
   return getOne(target, VOLUME, { name }, signal);
 }
 
-const wasThereBefore = ({ metadata }: KubeObject, claim: KubeObject): boolean =>
-  (metadata.creationTimestamp ?? '') < (claim.metadata.creationTimestamp ?? '');
+const predates = ({ metadata }: KubeObject, pvc: KubeObject): boolean =>
+  (metadata.creationTimestamp ?? '') < (pvc.metadata.creationTimestamp ?? '');
 
-/** That a claim was given a volume that nobody meant for it; undefined when it was not. @throws KubeError */
+/** Returns a failure if the PVC was bound to an unrelated existing volume. @throws KubeError */
 export async function strangerOf(
-  claim: KubeObject,
+  pvc: KubeObject,
   target: Cluster,
   signal: AbortSignal,
 ): Promise<Evidence | undefined> {
-  const there = await volumeOf(claim, target, signal);
-  const isStranger = there !== undefined && wasThereBefore(there, claim) && !isMeant(claim, there);
-  return isStranger ? givenAnother(there, target) : undefined;
+  const boundVolume = await volumeOf(pvc, target, signal);
+  const isUnrelated =
+    boundVolume !== undefined && predates(boundVolume, pvc) && !isIntended(pvc, boundVolume);
+  return isUnrelated ? wrongVolume(boundVolume, target) : undefined;
 }
 
-/** Whether somebody has said that the claim is to have it: by the volume's claimRef, or by the label that it waited for. */
-const isMeant = (claim: KubeObject, volume: KubeObject): boolean =>
+/** Whether the binding was intended: by the volume's claimRef, or by the label that the PVC waited for. */
+const isIntended = (pvc: KubeObject, volume: KubeObject): boolean =>
   volume.metadata.annotations?.['pv.kubernetes.io/bound-by-controller'] === undefined ||
-  at(claim, 'spec', 'selector', 'matchLabels', WAITED_FOR_LABEL) !== undefined;
+  at(pvc, 'spec', 'selector', 'matchLabels', WAITED_FOR_LABEL) !== undefined;
 
-const givenAnother = ({ metadata }: KubeObject, { name }: Cluster): Evidence => ({
+const wrongVolume = ({ metadata }: KubeObject, { name }: Cluster): Evidence => ({
   kind: 'refuted',
-  message: `${name} gave it PersistentVolume ${metadata.name}, which was there before and is not its own: stop what uses the claim, delete it there, and start again`,
+  message: `${name} bound the PVC to the unrelated, existing PersistentVolume ${metadata.name}: stop the workloads that use the PVC, delete the PVC there, and start again`,
 });

@@ -1,7 +1,6 @@
 /**
- * This file reads from the recovery region whether a claim that was restored from a snapshot has
- * its data, notes on a claim that it has, and then removes what it was filled from. Until then
- * those objects are the proof, so they stay.
+ * Verifies that a PVC restored from a snapshot has its data. On success it annotates the PVC and deletes the imported
+ * snapshot objects. Until then they are kept, because verification depends on them.
  */
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
@@ -24,13 +23,16 @@ import type { ProofTarget } from './shared-lists.ts';
 export async function proveSnapshot(
   volume: PointVolume,
   manifest: PointManifest,
-  to: ProofTarget,
+  context: ProofTarget,
   signal: AbortSignal,
 ): Promise<Evidence> {
-  return (await stillPending(volume, manifest, to, signal)) ?? prove(volume, manifest, to.target, signal);
+  return (
+    (await stillPending(volume, manifest, context, signal)) ??
+    verifyFresh(volume, manifest, context.target, signal)
+  );
 }
 
-/** @returns undefined when the point has no snapshot for the claim */
+/** @returns undefined if the recovery point has no snapshot of the PVC */
 function expectedOf(
   { claim, snapshot }: PointVolume,
   manifest: PointManifest,
@@ -48,8 +50,8 @@ function expectedOf(
 }
 
 /**
- * Says that a claim has to be waited for, which is nearly always so and is seen for many by a
- * few lists. Whatever ends the wait must be so now, and is looked at by itself.
+ * Fast path for the common case that a PVC is still pending, which a few shared lists can show for many PVCs. Any
+ * result that ends the wait must come from fresh reads instead.
  */
 async function stillPending(
   volume: PointVolume,
@@ -63,11 +65,11 @@ async function stillPending(
   if (expected === undefined || namespace === undefined || name === undefined) return undefined;
   const contents = selectorOf({ owner: scenario }, 'restore', point);
   const chain = await unboundChain({ namespace, name }, expected, contents, lists, signal);
-  const evidence = chain && classifyEvidence(chain, expected);
-  return evidence?.kind === 'pending' ? evidence : undefined;
+  const dataState = chain && classifyEvidence(chain, expected);
+  return dataState?.kind === 'pending' ? dataState : undefined;
 }
 
-async function prove(
+async function verifyFresh(
   volume: PointVolume,
   manifest: PointManifest,
   target: Cluster,
@@ -78,24 +80,24 @@ async function prove(
   const { namespace = '', name = '' } = parseRefKey(volume.claim) ?? {};
   const claim = await getOne(target, CLAIM, { namespace, name }, signal);
   if (expected === undefined || claim === undefined)
-    return { kind: 'pending', message: 'was applied and is gone: something deletes it' };
+    return { kind: 'pending', message: 'the PVC was applied but no longer exists: something is deleting it' };
   const chain = await chainOf(claim, expected, target, signal);
-  const evidence = classifyEvidence(chain, expected);
-  if (evidence.kind !== 'proven') return evidence;
+  const dataState = classifyEvidence(chain, expected);
+  if (dataState.kind !== 'proven') return dataState;
   if (claim.metadata.annotations?.[DATA_ANNOTATION] !== expected.note) {
-    // A claim that asks for a snapshot is given a free volume like any other.
-    const stranger = await strangerOf(claim, target, signal);
-    if (stranger !== undefined) return stranger;
-    await noteOn(claim, expected, target, signal);
+    // Kubernetes may bind even a PVC with a data source to an existing volume.
+    const wrongVolume = await strangerOf(claim, target, signal);
+    if (wrongVolume !== undefined) return wrongVolume;
+    await markVerified(claim, expected, target, signal);
   }
   const { content, snapshot } = expected;
   const ref = { namespace, name: snapshot };
-  // Its policy is Retain, so the snapshot itself stays: the point has it still.
+  // The policy is Retain, so the recovery point keeps its snapshot in the storage.
   await removeImport({ content, ref, group: groupOf(volume, volumes) }, target, signal);
-  return evidence;
+  return dataState;
 }
 
-async function noteOn(
+async function markVerified(
   claim: KubeObject,
   expected: Expected,
   target: Cluster,
@@ -104,7 +106,7 @@ async function noteOn(
   const type = await typeOf(target, CLAIM, signal);
   const { namespace = '', name, uid, resourceVersion } = claim.metadata;
   if (type === undefined) return;
-  // It is bound to the claim that was looked at: another one of this name was not.
+  // The uid and resourceVersion ensure that a recreated PVC with the same name is not marked as verified.
   const metadata = { uid, resourceVersion, annotations: { [DATA_ANNOTATION]: expected.note } };
   await target.mergePatch(type, { namespace, name }, { metadata }, signal);
 }

@@ -35,7 +35,7 @@ beforeEach(() => {
   lists = sharedLists(region.cluster, clock);
 });
 
-/** The snapshot controller; a volume takes its time. */
+/** Simulates the snapshot controller. PVCs stay Pending. */
 function settle(key: string): void {
   const object = region.objects.get(key);
   if (object === undefined || object['status'] !== undefined) return;
@@ -47,7 +47,7 @@ function settle(key: string): void {
   region.say(key, { readyToUse: true, boundVolumeSnapshotContentName: content?.metadata.name });
 }
 
-/** Restores the claims, each for a unit of its own. */
+/** Restores the PVCs, each as its own unit. */
 async function restoreAll(): Promise<void> {
   const data = claimData(manifest, maker, region.cluster);
   const restoreOne = async (name: string): Promise<void> => {
@@ -60,12 +60,14 @@ async function restoreAll(): Promise<void> {
   await Promise.all(NAMES.map(restoreOne));
 }
 
-/** What each of the units is told in one look of an execution. */
-async function look(): Promise<readonly (Evidence['kind'] | undefined)[]> {
+/** Returns each unit's result in one poll of an execution. */
+async function poll(): Promise<readonly (Evidence['kind'] | undefined)[]> {
   await clock.advance(millis(500));
-  const proof = { target: region.cluster, lists };
-  const told = await Promise.all(NAMES.map((name) => proveClaims(manifest, [keyOf(name)], proof, signal)));
-  return told.map((evidence, index) => evidence.get(keyOf(NAMES[index] ?? ''))?.kind);
+  const context = { target: region.cluster, lists };
+  const results = await Promise.all(
+    NAMES.map((name) => proveClaims(manifest, [keyOf(name)], context, signal)),
+  );
+  return results.map((evidence, index) => evidence.get(keyOf(NAMES[index] ?? ''))?.kind);
 }
 
 const all = (kind: Evidence['kind']) => NAMES.map(() => kind);
@@ -75,7 +77,7 @@ const bind = (name: string): void => {
   if (claim !== undefined) region.put({ ...claim, status: { phase: 'Bound' } });
 };
 
-test('claims of a hundred units are restored with each kind listed once', async () => {
+test('restoring the PVCs of 100 units lists each kind once', async () => {
   await restoreAll();
   const listed = region.calls.filter((call) => call.startsWith('list'));
   expect(listed.toSorted()).toEqual([
@@ -85,29 +87,29 @@ test('claims of a hundred units are restored with each kind listed once', async 
   ]);
 });
 
-test('claims of a hundred units that wait for their volumes are seen by a few lists, in every look anew', async () => {
+test('checking the pending PVCs of 100 units takes a few fresh lists for each poll', async () => {
   await restoreAll();
   for (const _ of [1, 2]) {
     region.calls.length = 0;
-    expect(await look()).toEqual(all('pending'));
+    expect(await poll()).toEqual(all('pending'));
     expect(region.calls.length).toBeLessThanOrEqual(5);
   }
 });
 
-test('a claim that is bound is looked at by itself, noted, and parted from what it was filled from', async () => {
+test('a bound PVC is read individually and annotated, and its imported snapshot is deleted', async () => {
   await restoreAll();
-  await look();
+  await poll();
   bind('db-7');
-  expect(await look()).toEqual(all('pending').toSpliced(7, 1, 'proven'));
+  expect(await poll()).toEqual(all('pending').toSpliced(7, 1, 'proven'));
   const claim = region.all(CLAIM).find(({ metadata }) => metadata.name === 'db-7');
   expect(claim?.metadata.annotations?.[DATA_ANNOTATION]).toBe('csi.example.com/snap-db-7');
   expect(region.all(SNAPSHOT)).toHaveLength(99);
 });
 
-test('what was listed before a claim was there does not speak against it', async () => {
-  const proof = { target: region.cluster, lists };
+test('a list cached before the PVC existed does not fail its verification', async () => {
+  const context = { target: region.cluster, lists };
   await lists.list(SNAPSHOT, { namespace: 'shop' }, signal);
   await restoreAll();
-  const evidence = await proveClaims(manifest, [keyOf('db-1')], proof, signal);
+  const evidence = await proveClaims(manifest, [keyOf('db-1')], context, signal);
   expect(evidence.get(keyOf('db-1'))?.kind).toBe('pending');
 });

@@ -6,22 +6,22 @@ import { methodOf } from '../methods/methods.ts';
 import { ownVolumes } from './own-volume.ts';
 import type { ProofTarget } from './shared-lists.ts';
 
-const PARALLEL = 16;
+const CONCURRENCY = 16;
 
-/** @param manifest as it reads in the recovery region. @throws KubeError */
+/** @param manifest with the recovery region's names. @throws KubeError */
 export async function proveClaims(
   manifest: PointManifest,
   keys: readonly string[],
-  to: ProofTarget,
+  context: ProofTarget,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Evidence>> {
   const wanted = new Set(keys);
   const volumes = (manifest.volumes ?? []).filter(({ claim }) => wanted.has(claim));
-  const proven = await inParallel(volumes, PARALLEL, async (volume) => {
-    const evidence = await methodOf(volume)?.prove(volume, manifest, to, signal);
-    return evidence === undefined ? [] : [[volume.claim, evidence] as const];
+  const results = await inParallel(volumes, CONCURRENCY, async (volume) => {
+    const dataState = await methodOf(volume)?.prove(volume, manifest, context, signal);
+    return dataState === undefined ? [] : [[volume.claim, dataState] as const];
   });
-  const copied = new Map(proven.flat());
+  const copied = new Map(results.flat());
   const others = keys.filter((key) => !copied.has(key));
-  return new Map([...copied, ...(await ownVolumes(manifest, others, to, signal))]);
+  return new Map([...copied, ...(await ownVolumes(manifest, others, context, signal))]);
 }

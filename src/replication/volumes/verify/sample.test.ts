@@ -25,11 +25,11 @@ const claim = anObject('PersistentVolumeClaim', 'shop/db', { spec: { storageClas
 
 let recovery: MemoryCluster;
 let clock: ManualClock;
-/** What the cluster says of the claim while it has no volume. */
+/** The Warning Events for the PVC while it has no volume. */
 let warnings: readonly { readonly reason: string; readonly message: string }[];
 let selected: (string | undefined)[];
 
-/** The controllers: a claim has its volume when nothing speaks against it. */
+/** Simulates the controllers: a PVC is bound unless there are warnings. */
 function settle(key: string): void {
   const object = recovery.objects.get(key);
   if (object === undefined || object['status'] !== undefined) return;
@@ -78,7 +78,7 @@ async function sampled(): Promise<Sampled> {
     recovery: recovery.cluster,
     classes: new Map<string, string>(),
     maker,
-    patience: minutes(5),
+    timeout: minutes(5),
     clock,
   };
   const running = sampleClaim(sample, signal);
@@ -89,17 +89,17 @@ async function sampled(): Promise<Sampled> {
   return running;
 }
 
-test('a claim whose class the recovery region gets with the point only is not tried, which is said', async () => {
+test('skips the sample, and reports why, if the StorageClass is not restored yet', async () => {
   expect(await sampled()).toEqual({
     kind: 'unknown',
     message: expect.stringContaining(
-      'PersistentVolumeClaim/shop/db: eu-north has no StorageClass fast yet: it comes with a recovery',
+      'PersistentVolumeClaim/shop/db: eu-north has no StorageClass fast yet: a recovery will restore it',
     ),
   });
   expect(selected).toEqual([]);
 });
 
-test('a claim whose class waits for a Pod gets a node that has the driver and takes Pods', async () => {
+test('selects a schedulable node with the driver for a WaitForFirstConsumer class', async () => {
   recovery.put(
     aClass('WaitForFirstConsumer'),
     aNode('control-plane', [{ key: 'node-role.kubernetes.io/control-plane', effect: 'NoSchedule' }]),
@@ -112,16 +112,16 @@ test('a claim whose class waits for a Pod gets a node that has the driver and ta
   expect(selected).toEqual(['good']);
 });
 
-test('a claim whose class waits for a Pod is not tried while no node can have its volume', async () => {
+test('skips the sample for a WaitForFirstConsumer class if no node is eligible', async () => {
   recovery.put(aClass('WaitForFirstConsumer'), aNode('without-driver'));
   expect(await sampled()).toEqual({
     kind: 'unknown',
-    message: expect.stringContaining('PersistentVolumeClaim/shop/db: eu-north has no node for it'),
+    message: expect.stringContaining('PersistentVolumeClaim/shop/db: eu-north has no ready, untainted node'),
   });
   expect(selected).toEqual([]);
 });
 
-test('a claim whose class binds at once gets no node: drivers that make volumes on each node choose one themselves', async () => {
+test('selects no node for an Immediate class, because node-local drivers choose one themselves', async () => {
   recovery.put(aClass('Immediate'), aNode('good'));
   expect(await sampled()).toEqual({ kind: 'filled' });
   expect(selected).toEqual([undefined]);
@@ -134,18 +134,18 @@ const failed = (code: string) => ({
 
 test.each([
   ['a call that timed out while the driver copies', [failed('DeadlineExceeded')]],
-  ['a call that found the one before under way', [failed('Internal'), failed('Aborted')]],
-  ['a policy that has nothing to do with it', [{ reason: 'PolicyViolation', message: 'it has no owner' }]],
-])('a volume that is not ready in time after %s is no failure', async (_, said) => {
+  ['a call that found an earlier call still running', [failed('Internal'), failed('Aborted')]],
+  ['an unrelated policy warning', [{ reason: 'PolicyViolation', message: 'it has no owner' }]],
+])('a volume that is not ready in time after %s is not a failure', async (_, events) => {
   recovery.put(aClass('Immediate'));
-  warnings = said;
+  warnings = events;
   expect(await sampled()).toEqual({
     kind: 'unknown',
     message: expect.stringMatching(/was not ready after 5m: .*(what the driver says|it has no owner)/),
   });
 });
 
-test('a volume that the driver refuses to make is a failure, in its words', async () => {
+test("fails with the driver's error if it refuses to provision the volume", async () => {
   recovery.put(aClass('Immediate'));
   warnings = [failed('DeadlineExceeded'), failed('NotFound')];
   const sample = await sampled();

@@ -1,7 +1,6 @@
 /**
- * Restores one claim of a point into a place of its own in the recovery region,
- * now and then and another one each time: that a snapshot is said to be readable
- * is not yet that a volume can be made of it. All of it is removed again.
+ * Runs a sample restore: restores one PVC of a recovery point into a separate namespace of the recovery region, then
+ * deletes it. A snapshot that is reported as ready does not guarantee that a volume can be provisioned from it.
  */
 import { fieldsAt } from '../../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../../api/object.ts';
@@ -9,11 +8,12 @@ import { distinctName } from '../../../api/ownership.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/time.ts';
-import { classifyEvidence } from '../../../domain/volumes/evidence.ts';
+import { classifyEvidence, type Expected } from '../../../domain/volumes/evidence.ts';
 import { refusalAmong } from '../../../domain/volumes/provisioning.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 import { claimInRecovery } from '../choose/recovery-storage.ts';
 import { CHECK_NAMESPACE, letGo } from '../clean/checks.ts';
 import { fill } from '../fill/claim-data.ts';
@@ -34,47 +34,46 @@ import { chainOf, SAID_LIMIT, warningsAbout } from './evidence-chain.ts';
 import { placeFor } from './place-sample.ts';
 
 const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
-const PAUSE = millis(250);
+const POLL_INTERVAL = millis(250);
 
 export type Sampled =
   | { readonly kind: 'filled' }
-  /** No volume can be made of it; `message` names the claim. */
+  /** No volume can be provisioned from the snapshot. `message` names the PVC. */
   | { readonly kind: 'failed'; readonly message: string }
-  /** It could not be tried, or took too long to wait for. */
+  /** The restore could not be attempted, or timed out. */
   | { readonly kind: 'unknown'; readonly message: string };
 
 export interface Sample {
   readonly manifest: Pick<PointManifest, 'name' | 'volumes'>;
   readonly volume: PointVolume;
-  /** The claim as it is in the source. */
+  /** The PVC in the source region. */
   readonly claim: KubeObject;
   readonly transforms: readonly TransformSpec[];
   readonly recovery: Cluster;
   readonly classes: ReadonlyMap<string, string>;
   readonly maker: Maker;
-  readonly patience: Millis;
-  /** A refusal of the driver ends the wait after this. Default: after `patience`. */
+  readonly timeout: Millis;
+  /** A provisioning error ends the wait after this long. Default: the timeout. */
   readonly refusalAfter?: Millis;
   readonly clock: Clock;
 }
 
-/** {@link sampleClaim}, with its result in the log. */
+/** Runs a sample restore and logs the result. */
 export async function loggedSample(sample: Sample, log: Log, signal: AbortSignal): Promise<Sampled> {
   const sampled = await sampleClaim(sample, signal);
   const fields = { point: sample.manifest.name, claim: sample.volume.claim, cluster: sample.recovery.name };
-  if (sampled.kind === 'filled') log.info(fields, 'a volume was restored to see that it can be, and removed');
-  else
-    log.warn({ ...fields, problem: sampled.message }, 'a volume could not be restored to see that it can be');
+  if (sampled.kind === 'filled') log.info(fields, 'sample restore succeeded; its volume was deleted');
+  else log.warn({ ...fields, problem: sampled.message }, 'sample restore did not succeed');
   return sampled;
 }
 
-/** @throws KubeError when the recovery region does not answer */
+/** @throws KubeError if the recovery region is unreachable */
 export async function sampleClaim(sample: Sample, signal: AbortSignal): Promise<Sampled> {
   const { recovery, volume, maker } = sample;
   if ((await getOne(recovery, NAMESPACE, { name: CHECK_NAMESPACE }, signal)) === undefined)
     return {
       kind: 'unknown',
-      message: `${recovery.name} has no namespace ${CHECK_NAMESPACE} to restore a volume in: install the chart of the region there`,
+      message: `${recovery.name} has no namespace ${CHECK_NAMESPACE} for a sample restore: install the region chart there`,
     };
   const { owner } = maker;
   const name = distinctName(
@@ -82,24 +81,27 @@ export async function sampleClaim(sample: Sample, signal: AbortSignal): Promise<
     [owner.namespace, owner.name],
     63,
   );
-  const one = importFor(sample, name);
-  if (one === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
-  const wanted = claimInRecovery(sample.claim, sample.transforms);
-  const place = await placeFor(wanted, recovery, signal);
-  if (place.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${place.message}` };
-  await removeSample(name, one, recovery, signal);
-  if (!(await untilGone(name, one, sample, signal)))
-    return { kind: 'unknown', message: `what the last check has left in ${CHECK_NAMESPACE} is not gone yet` };
+  const snapshotImport = importFor(sample, name);
+  if (snapshotImport === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
+  const transformed = claimInRecovery(sample.claim, sample.transforms);
+  const target = await placeFor(transformed, recovery, signal);
+  if (target.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${target.message}` };
+  await removeSample(name, snapshotImport, recovery, signal);
+  if (!(await waitUntilDeleted(name, snapshotImport, sample, signal)))
+    return {
+      kind: 'unknown',
+      message: `objects from the previous sample restore in ${CHECK_NAMESPACE} are still being deleted`,
+    };
   try {
-    const occupied = await provideImport(one, recovery, signal);
-    if (occupied !== undefined) return { kind: 'unknown', message: `${occupied.cause}: ${occupied.remedy}` };
-    const claim = await recovery.create(claimFor(sample, wanted, name, place.node), signal);
-    return await untilFilled(sample, claim, one, signal);
+    const conflict = await provideImport(snapshotImport, recovery, signal);
+    if (conflict !== undefined) return { kind: 'unknown', message: `${conflict.cause}: ${conflict.remedy}` };
+    const claim = await recovery.create(samplePvc(sample, transformed, name, target.node), signal);
+    return await waitUntilRestored(sample, claim, snapshotImport, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
     return { kind: 'unknown', message: error.message };
   } finally {
-    if (!signal.aborted) await removeSample(name, one, recovery, signal);
+    if (!signal.aborted) await removeSample(name, snapshotImport, recovery, signal);
   }
 }
 
@@ -116,14 +118,14 @@ function importFor({ manifest, volume, maker, classes }: Sample, name: string): 
   };
 }
 
-/** @param node where its volume is to be made; undefined where its class does not wait for that */
-function claimFor(
+/** @param node the node to provision the volume on; undefined unless the class is WaitForFirstConsumer */
+function samplePvc(
   { volume, manifest, maker }: Sample,
-  wanted: KubeObject,
+  transformed: KubeObject,
   name: string,
   node: string | undefined,
 ): KubeObject {
-  const { volumeName: _, selector: __, ...spec } = fieldsAt(wanted, 'spec') ?? {};
+  const { volumeName: _, selector: __, ...spec } = fieldsAt(transformed, 'spec') ?? {};
   const { labels, annotations } = marksOf(maker, 'check', manifest.name);
   const plain = {
     apiVersion: 'v1',
@@ -132,7 +134,7 @@ function claimFor(
       namespace: CHECK_NAMESPACE,
       name,
       labels,
-      // Chosen by the scheduler for a pod, which there is none of here.
+      // The scheduler normally sets this for a Pod, but a sample restore has no Pod.
       annotations: { ...annotations, ...(node === undefined ? {} : { [SELECTED_NODE]: node }) },
     },
     spec,
@@ -140,42 +142,42 @@ function claimFor(
   return fill(plain, name, volume);
 }
 
-async function untilFilled(
-  { recovery, volume, patience, refusalAfter = patience, clock }: Sample,
+async function waitUntilRestored(
+  { recovery, volume, timeout, refusalAfter = timeout, clock }: Sample,
   created: KubeObject,
-  one: Import,
+  snapshotImport: Import,
   signal: AbortSignal,
 ): Promise<Sampled> {
-  const since = clock.tick();
-  const { snapshot, content, ref } = one;
-  const expected = { snapshot: ref.name, content, handle: snapshot.handle, note: '' };
+  const { snapshot, content, ref } = snapshotImport;
+  const expected: Expected = { snapshot: ref.name, content, handle: snapshot.handle, note: '' };
   const { namespace = '', name } = created.metadata;
-  for (;;) {
+  const subject = `${volume.claim}: the sample restore from its snapshot in ${recovery.name}`;
+  const since = clock.tick();
+  return pollUntil<Sampled>({ clock, interval: POLL_INTERVAL }, signal, async () => {
     const claim = (await getOne(recovery, CLAIM, { namespace, name }, signal)) ?? created;
     const chain = await chainOf(claim, expected, recovery, signal);
-    const evidence = classifyEvidence(chain, expected);
-    if (evidence.kind === 'proven') return { kind: 'filled' };
-    const what = `${volume.claim}: a volume made of its snapshot in ${recovery.name}, to see that it can be,`;
-    if (evidence.kind === 'refuted')
-      return { kind: 'failed', message: `${what} failed: ${evidence.message}` };
+    const dataState = classifyEvidence(chain, expected);
+    if (dataState.kind === 'proven') return { kind: 'filled' };
+    if (dataState.kind === 'refuted')
+      return { kind: 'failed', message: `${subject} failed: ${dataState.message}` };
     const waited = between(since, clock.tick());
-    if (waited >= Math.min(refusalAfter, patience)) {
+    if (waited >= Math.min(refusalAfter, timeout)) {
       const refusal = refusalAmong(await warningsAbout(claim, recovery, signal));
       if (refusal !== undefined)
-        return { kind: 'failed', message: `${what} failed: ${refusal.slice(0, SAID_LIMIT)}` };
+        return { kind: 'failed', message: `${subject} failed: ${refusal.slice(0, SAID_LIMIT)}` };
     }
-    if (waited >= patience) {
-      const late = `was not ready after ${formatDuration(patience)}`;
-      return { kind: 'unknown', message: `${what} ${late}: ${evidence.message}` };
-    }
-    await clock.sleep(PAUSE, signal);
-  }
+    if (waited < timeout) return undefined;
+    return {
+      kind: 'unknown',
+      message: `${subject} was not ready after ${formatDuration(timeout)}: ${dataState.message}`,
+    };
+  });
 }
 
-/** A claim's volume goes with it. @throws KubeError */
+/** Deletes the sample's PVC with its volume, and the imported snapshot objects. @throws KubeError */
 async function removeSample(
   name: string,
-  one: Import,
+  snapshotImport: Import,
   recovery: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -186,41 +188,40 @@ async function removeSample(
     await letGo(claim, recovery, signal);
     await recovery.remove(type, key, signal);
   }
-  await removeImport(one, recovery, signal);
+  await removeImport(snapshotImport, recovery, signal);
 }
 
 /**
- * What controllers let go of goes a moment after it was removed, and would be taken for what the next check makes.
- * @returns false when it outlasts the patience
+ * Waits for the previous sample's objects to finish terminating, so that they are not mistaken for the new ones.
+ * @returns false on timeout
  */
-async function untilGone(
+async function waitUntilDeleted(
   name: string,
   { content, group }: Import,
-  { recovery, clock, patience }: Sample,
+  { recovery, clock, timeout }: Sample,
   signal: AbortSignal,
 ): Promise<boolean> {
   const key = { namespace: CHECK_NAMESPACE, name };
   const since = clock.tick();
-  for (;;) {
-    const left = await Promise.all([
+  return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const remaining = await Promise.all([
       getOne(recovery, CLAIM, key, signal),
       getOne(recovery, SNAPSHOT, key, signal),
       getOne(recovery, CONTENT, { name: content }, signal),
       group && getOne(recovery, GROUP_CONTENT, { name: content }, signal),
     ]);
-    if (left.every((object) => object === undefined)) return true;
-    if (between(since, clock.tick()) >= patience) return false;
-    await clock.sleep(PAUSE, signal);
-  }
+    if (remaining.every((object) => object === undefined)) return true;
+    return between(since, clock.tick()) >= timeout ? false : undefined;
+  });
 }
 
-/** A snapshot of the point that is to be tried, another one with each `turn`. */
+/** Picks the volume for a sample restore, a different one for each `round`. */
 export function sampleOf(
   { volumes = [] }: Pick<PointManifest, 'volumes'>,
-  turn: number,
+  round: number,
 ): PointVolume | undefined {
   const candidates = volumes.filter(
     ({ claim, snapshot }) => snapshot !== undefined && parseRefKey(claim) !== undefined,
   );
-  return candidates[turn % Math.max(1, candidates.length)];
+  return candidates[round % Math.max(1, candidates.length)];
 }

@@ -7,7 +7,7 @@ const failed = { kind: 'failed', message: 'no volume' } as const;
 const unknown = { kind: 'unknown', message: 'too slow' } as const;
 const filled = { kind: 'filled' } as const;
 
-test('the first point of a scenario is sampled, and then another claim every hour', async () => {
+test('samples the first recovery point of a scenario, and then another PVC every hour', async () => {
   const clock = manualClock();
   const samples = createSamples(clock);
   expect(samples.due('dr/shop')).toBe(0);
@@ -19,26 +19,26 @@ test('the first point of a scenario is sampled, and then another claim every hou
   expect(samples.due('dr/shop')).toBe(1);
 });
 
-test('a failure stands until a sample of the same claim is filled, and that is tried with the next point', async () => {
+test('a failure stays in effect until the same PVC is restored, which is retried with the next point', async () => {
   const samples = createSamples(manualClock());
   samples.ended('dr/shop', filled);
   samples.ended('dr/shop', failed);
   expect(samples.due('dr/shop')).toBe(1);
   samples.ended('dr/shop', unknown);
-  expect(samples.standing('dr/shop')).toEqual(failed);
+  expect(samples.result('dr/shop')).toEqual(failed);
   samples.ended('dr/shop', filled);
-  expect(samples.standing('dr/shop')).toEqual(filled);
+  expect(samples.result('dr/shop')).toEqual(filled);
   expect(samples.due('dr/shop')).toBeUndefined();
 });
 
-test('what could not be tried is said until it could, and tried again after ten minutes, the same claim', async () => {
+test('an inconclusive result stays in effect, and the same PVC is retried after ten minutes', async () => {
   const clock = manualClock();
   const samples = createSamples(clock);
   samples.ended('dr/shop', unknown);
   expect(samples.due('dr/shop')).toBeUndefined();
-  expect(samples.standing('dr/shop')).toEqual(unknown);
+  expect(samples.result('dr/shop')).toEqual(unknown);
   await clock.advance(minutes(10));
   expect(samples.due('dr/shop')).toBe(0);
   samples.forget('dr/shop');
-  expect(samples.standing('dr/shop')).toBeUndefined();
+  expect(samples.result('dr/shop')).toBeUndefined();
 });

@@ -1,8 +1,6 @@
 /**
- * When the next claim of a scenario is to be restored to see that it can be, and
- * what stands until then. What a sample has shown holds until another one shows
- * better: that nothing could be restored is not over because time has passed.
- * Lost with the process, and then the first point is sampled.
+ * Schedules a scenario's sample restores and remembers their results. A failure stays in effect until a later sample
+ * succeeds; it does not expire. The state is in memory, so the first recovery point after a restart is sampled.
  */
 
 import type { PointVolume } from '../../../domain/protection/point.ts';
@@ -10,10 +8,10 @@ import { between, type Clock, type Millis, millis, minutes, type Tick } from '..
 import type { ScenarioName } from '../../scenario.ts';
 import type { Sampled } from './sample.ts';
 
-/** A sample costs a whole volume in the recovery region, for a moment. */
-const SAMPLE_EVERY = minutes(60);
-/** What could not be tried may have taken all the time there was for it: not at every capture. */
-const TRY_AGAIN = minutes(10);
+/** A sample briefly costs a whole volume in the recovery region. */
+const SAMPLE_INTERVAL = minutes(60);
+/** An inconclusive sample may have used up its whole timeout, so it is not repeated for every capture. */
+const INCONCLUSIVE_RETRY_INTERVAL = minutes(10);
 
 /** Samples are kept apart for each recovery region, method and driver of a scenario. */
 export const sampleKey = (
@@ -23,53 +21,53 @@ export const sampleKey = (
 ): string => [`${namespace}/${name}`, region, strategy, snapshot?.driver].join(' ');
 
 export interface Samples {
-  /** How many were filled, which says whose turn it is; undefined while none is due. */
+  /** Returns the number of successful samples, which selects the next PVC; undefined if no sample is due. */
   due(key: string): number | undefined;
   ended(key: string, sampled: Sampled): void;
-  /** What the samples until now have shown; undefined when there was none. */
-  standing(key: string): Sampled | undefined;
+  /** Returns the result in effect; undefined before the first sample. */
+  result(key: string): Sampled | undefined;
   forget(scenario: string): void;
 }
 
-interface Known {
-  /** Samples that were filled. */
-  readonly turn: number;
+interface SampleState {
+  /** The number of successful samples. */
+  readonly round: number;
   readonly at: Tick;
-  readonly standing: Sampled;
+  readonly result: Sampled;
 }
 
 export function createSamples(clock: Pick<Clock, 'tick'>): Samples {
-  const known = new Map<string, Known>();
+  const known = new Map<string, SampleState>();
   return {
     due: (key) => {
       const last = known.get(key);
       if (last === undefined) return 0;
-      return between(last.at, clock.tick()) < pauseAfter(last.standing) ? undefined : last.turn;
+      return between(last.at, clock.tick()) < intervalAfter(last.result) ? undefined : last.round;
     },
     ended: (key, sampled) => {
-      const { turn, standing } = known.get(key) ?? { turn: 0, standing: undefined };
-      const stays = sampled.kind === 'unknown' && standing?.kind === 'failed';
+      const { round, result } = known.get(key) ?? { round: 0, result: undefined };
+      const keepsFailure = sampled.kind === 'unknown' && result?.kind === 'failed';
       known.set(key, {
-        // The same claim again, until it is seen that it can be restored.
-        turn: sampled.kind === 'filled' ? turn + 1 : turn,
+        // The same PVC is sampled until its restore succeeds.
+        round: sampled.kind === 'filled' ? round + 1 : round,
         at: clock.tick(),
-        standing: stays ? standing : sampled,
+        result: keepsFailure ? result : sampled,
       });
     },
-    standing: (key) => known.get(key)?.standing,
+    result: (key) => known.get(key)?.result,
     forget: (scenario) => {
       for (const key of known.keys()) if (key.split(' ')[0] === scenario) known.delete(key);
     },
   };
 }
 
-/** No point counts while a failure stands, so that what was mended is to be seen with the next one. */
-function pauseAfter({ kind }: Sampled): Millis {
+/** No recovery point counts while a failure is in effect, so the next one is sampled at once to detect a fix. */
+function intervalAfter({ kind }: Sampled): Millis {
   switch (kind) {
     case 'filled':
-      return SAMPLE_EVERY;
+      return SAMPLE_INTERVAL;
     case 'unknown':
-      return TRY_AGAIN;
+      return INCONCLUSIVE_RETRY_INTERVAL;
     case 'failed':
       return millis(0);
   }

@@ -1,6 +1,6 @@
 /**
- * Lists of one cluster, shared by all who ask for the same within a moment: the
- * hundreds of units of an execution look for their claims at the same time.
+ * Briefly caches list results for one cluster, because the hundreds of units in an execution check their PVCs at
+ * the same time.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { between, type Clock, millis, type Tick } from '../../../domain/time.ts';
@@ -8,37 +8,37 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { keyText } from '../../../kube/reconciler.ts';
 import { type KindName, listOf } from '../kinds.ts';
 
-/** Shorter than the pause between two looks of an execution, so that each of them sees anew. */
-const SHARED_FOR = millis(400);
+/** Shorter than an execution's polling interval, so that each poll sees fresh data. */
+const CACHE_TTL = millis(400);
 
 type Options = Parameters<typeof listOf>[2];
 
 export interface SharedLists {
-  /** What was there a moment ago, by `namespace/name` or name; nothing when the kind is not served. @throws KubeError */
+  /** Lists objects by `namespace/name` or name, slightly stale; none if the kind is not served. @throws KubeError */
   list(kind: KindName, options: Options, signal: AbortSignal): Promise<ReadonlyMap<string, KubeObject>>;
 }
 
 export interface ProofTarget {
   readonly target: Cluster;
-  /** Of the target. */
+  /** Cached lists of the target cluster. */
   readonly lists: SharedLists;
 }
 
-interface Listed {
+interface CacheEntry {
   readonly since: Tick;
   readonly found: Promise<ReadonlyMap<string, KubeObject>>;
 }
 
 export function sharedLists(cluster: Cluster, clock: Pick<Clock, 'tick'>): SharedLists {
-  const lists = new Map<string, Listed>();
+  const lists = new Map<string, CacheEntry>();
   return {
     list: (kind, options, signal) => {
       const id = JSON.stringify([kind.group, kind.kind, options]);
-      const [known, now] = [lists.get(id), clock.tick()];
-      if (known !== undefined && between(known.since, now) < SHARED_FOR) return known.found;
+      const [cached, now] = [lists.get(id), clock.tick()];
+      if (cached !== undefined && between(cached.since, now) < CACHE_TTL) return cached.found;
       const listed = { since: now, found: byName(cluster, kind, options, signal) };
       lists.set(id, listed);
-      // Who asks next asks again.
+      // Failures are not cached.
       listed.found.catch(() => lists.get(id) === listed && lists.delete(id));
       return listed.found;
     },

@@ -1,4 +1,4 @@
-/** This file tells a region that does not answer, for which the caller waits, from one that refuses something. */
+/** Distinguishes an unreachable region, which the caller waits for, from one that rejects a request. */
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 
 const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
@@ -8,14 +8,14 @@ const UNREACHABLE: ReadonlySet<KubeErrorCode> = new Set([
   'UntrustedCertificate',
 ]);
 
-/** Returns the answer, or what `whenUnreachable` makes of the reason why the cluster named `cluster` gives none. @throws what else `asked` throws */
+/** Runs `request`, and falls back to `whenUnreachable` if the named cluster is unreachable. @throws any other error */
 export async function unlessUnreachable<T, A>(
   cluster: string,
-  asked: () => Promise<T>,
+  request: () => Promise<T>,
   whenUnreachable: (why: string) => A,
 ): Promise<T | A> {
   try {
-    return await asked();
+    return await request();
   } catch (error) {
     if (error instanceof KubeError && error.cluster === cluster && UNREACHABLE.has(error.code))
       return whenUnreachable(error.message);

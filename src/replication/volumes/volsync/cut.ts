@@ -1,6 +1,6 @@
 /**
- * Waits for the snapshots that VolSync cuts when it takes up its syncs: what hooks
- * have frozen for them stays frozen so long, and no longer.
+ * Waits for the source snapshots that VolSync takes when it starts a sync. An application that hooks have frozen
+ * stays frozen until then, and no longer.
  */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -8,12 +8,13 @@ import { between, type Clock, formatDuration, type Millis, millis, type Tick } f
 import { syncState } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 import { getOne, listOf, SNAPSHOT } from '../kinds.ts';
 import { errorOf, hasReached } from '../snapshot/follow.ts';
 import { type Key, originKey, REPLICATION_SOURCE } from './kinds.ts';
 
-const PARALLEL = 8;
-const PAUSE = millis(500);
+const CONCURRENCY = 8;
+const POLL_INTERVAL = millis(500);
 
 export interface CutWaiting {
   /** The trigger of the syncs. */
@@ -21,17 +22,17 @@ export interface CutWaiting {
   readonly source: Cluster;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly since: Tick;
-  readonly patience: Millis;
+  readonly timeout: Millis;
 }
 
-/** A sync that was begun. */
+/** A sync that has been triggered. */
 export interface Begun {
   readonly claim: KubeObject;
-  /** Snapshots of earlier syncs that were there before. */
-  readonly cutBefore: readonly KubeObject[];
+  /** Existing snapshots from earlier syncs. */
+  readonly earlierSnapshots: readonly KubeObject[];
 }
 
-/** The snapshots that VolSync has cut for a ReplicationSource. @throws KubeError */
+/** Lists the snapshots that VolSync has taken for a ReplicationSource. @throws KubeError */
 export async function cutsOf(
   { namespace, name }: Key,
   source: Cluster,
@@ -43,57 +44,55 @@ export async function cutsOf(
   );
 }
 
-/** Returns when each is cut or cannot be any more. @returns by claim, why it is not. @throws KubeError */
-export async function untilCut(
+/** Waits until every snapshot is taken or has failed. @returns by PVC, why it was not taken. @throws KubeError */
+export function waitForSourceSnapshots(
   syncs: readonly Begun[],
-  { point, source, clock, since, patience }: CutWaiting,
+  { point, source, clock, since, timeout }: CutWaiting,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
-  for (;;) {
-    const seen = await inParallel(syncs, PARALLEL, async (sync) => ({
+  return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const states = await inParallel(syncs, CONCURRENCY, async (sync) => ({
       claim: objectKey(sync.claim),
-      state: await look(sync, point, source, signal),
+      state: await readSnapshotState(sync, point, source, signal),
     }));
-    const isLate = between(since, clock.tick()) >= patience;
-    if (isLate || seen.every(({ state }) => state.kind !== 'waiting')) {
-      const late = ` after ${formatDuration(patience)}`;
-      const problems = seen.flatMap(({ claim, state }) =>
-        state.kind === 'cut'
-          ? []
-          : [[claim, `${state.message}${state.kind === 'waiting' ? late : ''}`] as const],
-      );
-      return new Map(problems);
-    }
-    await clock.sleep(PAUSE, signal);
-  }
+    const isLate = between(since, clock.tick()) >= timeout;
+    if (!isLate && states.some(({ state }) => state.kind === 'waiting')) return undefined;
+    const late = ` after ${formatDuration(timeout)}`;
+    const problems = states.flatMap(({ claim, state }) =>
+      state.kind === 'cut'
+        ? []
+        : [[claim, `${state.message}${state.kind === 'waiting' ? late : ''}`] as const],
+    );
+    return new Map(problems);
+  });
 }
 
-type CutState =
+type SnapshotState =
   | { readonly kind: 'cut' }
   | { readonly kind: 'waiting'; readonly message: string }
   | { readonly kind: 'failed'; readonly message: string };
 
-async function look(
-  { claim, cutBefore }: Begun,
+async function readSnapshotState(
+  { claim, earlierSnapshots }: Begun,
   point: string,
   source: Cluster,
   signal: AbortSignal,
-): Promise<CutState> {
+): Promise<SnapshotState> {
   const key = originKey(claim);
-  const [origin, cuts] = await Promise.all([
+  const [origin, snapshots] = await Promise.all([
     getOne(source, REPLICATION_SOURCE, key, signal),
     cutsOf(key, source, signal),
   ]);
-  // It may be all over, and its snapshot gone.
+  // The sync may already have finished and deleted its snapshot.
   if (textAt(origin, 'status', 'lastManualSync') === point) return { kind: 'cut' };
-  const before = new Set(cutBefore.map(({ metadata }) => metadata.uid));
-  const snapshot = cuts.find(({ metadata }) => !before.has(metadata.uid));
+  const before = new Set(earlierSnapshots.map(({ metadata }) => metadata.uid));
+  const snapshot = snapshots.find(({ metadata }) => !before.has(metadata.uid));
   if (snapshot !== undefined && hasReached(snapshot, 'cut')) return { kind: 'cut' };
   const sync = syncState(origin, undefined, point);
   if (sync.kind === 'failed') return sync;
   const error = errorOf(snapshot);
   return {
     kind: 'waiting',
-    message: `VolSync has cut no snapshot of it${error === undefined ? '' : `: ${error}`}`,
+    message: `VolSync has not taken a snapshot of it${error === undefined ? '' : `: ${error}`}`,
   };
 }

@@ -1,12 +1,12 @@
 /**
- * Takes away an earlier sync of a claim that has not come to its end, because
- * its capture was killed or it failed: VolSync would finish it with the data of
- * that time, and echo whatever trigger stands there by then.
+ * Removes an earlier sync of a PVC that never finished because it failed or its capture was killed. VolSync would
+ * otherwise complete it with the old data and report it under the new trigger.
  */
 import { objectKey } from '../../../api/object.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
 import { isFree } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 import {
   CLAIM,
   getOne,
@@ -19,9 +19,9 @@ import {
   typeOf,
 } from '../kinds.ts';
 
-const PAUSE = millis(500);
-/** What VolSync makes for an end by names that the next one has too, and would find. */
-const MADE_FOR_AN_END: readonly KindName[] = [
+const POLL_INTERVAL = millis(500);
+/** Kinds that VolSync creates for each end. The next sync uses the same names and would pick up stale objects. */
+const OWNED_KINDS: readonly KindName[] = [
   SNAPSHOT,
   CLAIM,
   SECRET,
@@ -40,52 +40,61 @@ export interface End {
 export interface Waiting {
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly since: Tick;
-  readonly patience: Millis;
+  readonly timeout: Millis;
 }
 
-/** Of one claim. */
+/** The two ends of one PVC's sync. */
 export type Ends = readonly [origin: End, destination: End];
 
 /**
- * @returns why another sync cannot be asked for; undefined when both ends are free for it, or gone with all that was made for them
+ * @returns why no new sync can be requested; undefined once both ends are idle, or deleted with all they owned
  * @throws KubeError
  */
 export async function untilFree(
   ends: Ends,
   maker: Maker,
-  { clock, since, patience }: Waiting,
+  { clock, since, timeout }: Waiting,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const found = await Promise.all([lookAt(ends[0], signal), lookAt(ends[1], signal)]);
-  if (isFree(...found)) return undefined;
-  const others = found.find((object) => object !== undefined && pointOf(object, maker) === undefined);
-  if (others !== undefined)
-    return `${objectKey(others)} copies it for another scenario or store, and one copy at a time is possible`;
+  const existing = await Promise.all([readEnd(ends[0], signal), readEnd(ends[1], signal)]);
+  if (isFree(...existing)) return undefined;
+  const foreign = existing.find((object) => object !== undefined && pointOf(object, maker) === undefined);
+  if (foreign !== undefined)
+    return `${objectKey(foreign)} already copies it for another scenario or store, and only one copy can run at a time`;
   await Promise.all(ends.map((end) => removeEnd(end, signal)));
-  for (;;) {
-    const left = await Promise.all(ends.map((end, index) => leftOf(end, found[index]?.metadata.uid, signal)));
-    const [first] = left.flat();
-    if (first === undefined) return undefined;
-    if (between(since, clock.tick()) >= patience)
-      return `an earlier sync of VolSync was under way and is removed, but ${first} is not gone yet`;
-    await clock.sleep(PAUSE, signal);
-  }
+  const remaining = await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const left = await Promise.all(
+      ends.map((end, index) => remainingObjects(end, existing[index]?.metadata.uid, signal)),
+    );
+    const keys = left.flat();
+    return keys.length === 0 || between(since, clock.tick()) >= timeout ? keys : undefined;
+  });
+  const [first] = remaining;
+  return first === undefined
+    ? undefined
+    : `an unfinished earlier VolSync sync is being deleted, but ${first} still exists`;
 }
 
-const lookAt = ({ cluster, kind, key }: End, signal: AbortSignal) => getOne(cluster, kind, key, signal);
+const readEnd = ({ cluster, kind, key }: End, signal: AbortSignal) => getOne(cluster, kind, key, signal);
 
 async function removeEnd({ cluster, kind, key }: End, signal: AbortSignal): Promise<void> {
   const type = await typeOf(cluster, kind, signal);
   if (type !== undefined) await cluster.remove(type, key, signal);
 }
 
-/** Keys of the end and of what it owns: images of points are kept from it, see `keepImage`. */
-async function leftOf(one: End, uid: string | undefined, signal: AbortSignal): Promise<readonly string[]> {
-  const end = await lookAt(one, signal);
-  const { cluster, key } = one;
+/** Returns the keys of the end and the objects it owns. It does not own recovery point images; see `keepImage`. */
+async function remainingObjects(
+  syncEnd: End,
+  uid: string | undefined,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const end = await readEnd(syncEnd, signal);
+  const { cluster, key } = syncEnd;
   const { namespace } = key;
-  const made = await Promise.all(MADE_FOR_AN_END.map((kind) => listOf(cluster, kind, { namespace }, signal)));
-  const owned = made
+  const candidates = await Promise.all(
+    OWNED_KINDS.map((kind) => listOf(cluster, kind, { namespace }, signal)),
+  );
+  const owned = candidates
     .flat()
     .filter(({ metadata: { ownerReferences = [] } }) => ownerReferences.some((owner) => owner.uid === uid));
   return [...(end === undefined ? [] : [end]), ...owned].map(objectKey);

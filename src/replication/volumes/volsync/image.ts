@@ -1,9 +1,7 @@
 /**
- * The image that a sync of VolSync ends with: a VolumeSnapshot in the recovery
- * region, kept for as long as its point is there. Claims are made from the
- * snapshot of the storage that it stands for, as from any other: by its handle,
- * in whichever namespace the claim is to be. So it is that snapshot which must
- * stay, also when the VolumeSnapshot goes with its namespace.
+ * Retains the image that a VolSync sync produces: a VolumeSnapshot in the recovery region, kept as long as its
+ * recovery point exists. PVCs are restored from its storage snapshot by handle, in any namespace, like any other
+ * snapshot. The storage snapshot must therefore survive even if the VolumeSnapshot is deleted with its namespace.
  */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -17,7 +15,7 @@ import { protect, takenOf } from '../snapshot/snapshots.ts';
 
 export interface Image {
   readonly namespace: string;
-  /** Of the VolumeSnapshot. */
+  /** Name of the VolumeSnapshot. */
   readonly name: string;
 }
 
@@ -25,10 +23,10 @@ export interface ImageRequest {
   readonly point: string;
   readonly maker: Maker;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
-  readonly patience: Millis;
+  readonly timeout: Millis;
 }
 
-/** Marks it as the point's, and as nobody else's: its ReplicationDestination would take it along. @throws KubeError */
+/** Labels the image for the recovery point and detaches it from its ReplicationDestination. @throws KubeError */
 export async function keepImage(
   { namespace, name }: Image,
   point: string,
@@ -48,32 +46,32 @@ export async function keepImage(
 }
 
 /**
- * Waits until volumes can be made of an image, and keeps its snapshot from then on.
- * @param claim in the source
- * @returns how it is in the point, or why there is no way to tell
+ * Waits until an image is ready, then sets its content to Retain.
+ * @param pvc the PVC in the source region
+ * @returns the image's fields for the recovery point, or why it is unusable
  * @throws KubeError
  */
 export async function imageVolume(
-  claim: KubeObject,
+  pvc: KubeObject,
   { namespace, name }: Image,
   recovery: Cluster,
-  { point, maker, clock, patience }: ImageRequest,
+  { point, maker, clock, timeout }: ImageRequest,
   signal: AbortSignal,
 ): Promise<Pick<PointVolume, 'image' | 'snapshot'> | string> {
-  const key = objectKey(claim);
-  const look = async (looking: AbortSignal) => {
-    const found = await getOne(recovery, SNAPSHOT, { namespace, name }, looking);
-    return new Map(found === undefined ? [] : [[key, found] as const]);
+  const key = objectKey(pvc);
+  const read = async (readSignal: AbortSignal) => {
+    const object = await getOne(recovery, SNAPSHOT, { namespace, name }, readSignal);
+    return new Map(object === undefined ? [] : [[key, object] as const]);
   };
-  const following = { look, keys: [key], milestone: 'ready', since: clock.tick(), patience, clock } as const;
-  const { reached, problems } = await follow(following, signal);
+  const wait = { read, keys: [key], milestone: 'ready', since: clock.tick(), timeout, clock } as const;
+  const { reached, problems } = await follow(wait, signal);
   const [problem, snapshot] = [problems.get(key), reached.get(key)];
-  if (snapshot === undefined) return `the copy of VolSync: ${problem ?? 'it is gone'}`;
+  if (snapshot === undefined) return `the VolSync image is unusable: ${problem ?? 'it no longer exists'}`;
   const bound = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
   const content = bound === undefined ? undefined : await getOne(recovery, CONTENT, { name: bound }, signal);
   const taken = content && takenOf(key, snapshot, content);
   const driver = textAt(content, 'spec', 'driver');
-  if (taken === undefined || driver === undefined) return 'the copy of VolSync has no handle';
+  if (taken === undefined || driver === undefined) return 'the VolSync image has no snapshot handle';
   await protect([taken], point, maker, recovery, signal);
   const { handle, restoreSize } = taken;
   const image = `${namespace}/${name}`;
@@ -84,7 +82,7 @@ export async function imageVolume(
       handle,
       name: image,
       ...(restoreSize === undefined ? {} : { restoreSize }),
-      sourceVolumeMode: modeOf(claim),
+      sourceVolumeMode: modeOf(pvc),
     },
   };
 }

@@ -17,14 +17,14 @@ const { source, recovery } = volSyncWorld();
 test.each([
   ['it may be used in both', source.cluster, recovery.cluster, undefined],
   ['the recovery region is unreachable', source.cluster, undefined, undefined],
-  ['one does not have it', source.cluster, source.cluster, 'eu-west does not have it'],
+  ['one region does not have it', source.cluster, source.cluster, 'VolSync is not installed in eu-west'],
   [
-    'the chart gave no rights',
+    'the chart granted no RBAC permissions',
     refusing(source.cluster, 'Forbidden', 'rbac'),
     recovery.cluster,
-    "Antipode's user may not use it in eu-west: install the chart there with volumes.volsync=true",
+    "Antipode's user may not create VolSync objects in eu-west: install the chart there with volumes.volsync=true",
   ],
-  ['the namespace is not there yet', source.cluster, refusing(recovery.cluster, 'NotFound'), undefined],
+  ['the namespace does not exist yet', source.cluster, refusing(recovery.cluster, 'NotFound'), undefined],
 ])('whether VolSync can be used is known before a capture: %s', async (_what, from, to, problem) => {
   expect(await volSyncProblem('shop', from, to, signal)).toBe(problem);
 });

@@ -1,4 +1,4 @@
-/** The kinds of VolSync, the names of ours, and whether both regions let us use them. */
+/** The VolSync kinds, the names of our VolSync objects, and a check that both regions allow us to use them. */
 import type { KubeObject } from '../../../api/object.ts';
 import { bounded } from '../../../api/ownership.ts';
 import { VOLSYNC_API } from '../../../domain/volumes/volsync.ts';
@@ -16,15 +16,15 @@ export interface Key {
   readonly name: string;
 }
 
-/** Of the ReplicationSource of a claim; its destination has the same name. */
+/** Returns the key of a PVC's ReplicationSource. Its ReplicationDestination has the same name. */
 export const originKey = ({ metadata: { namespace = '', name } }: KubeObject): Key => ({
   namespace,
   name: bounded(`antipode-${name}`, NAME_LIMIT),
 });
 
 /**
- * Why VolSync cannot be used, as a clause; undefined when it can.
- * @param namespace of a claim
+ * Returns why VolSync cannot be used, as a clause; undefined if it can.
+ * @param namespace the namespace of any protected PVC
  * @throws KubeError
  */
 export async function volSyncProblem(
@@ -41,7 +41,7 @@ export async function volSyncProblem(
     ends.map(async ({ cluster, kind }) => (await typeOf(cluster, kind, signal)) !== undefined),
   );
   const missing = ends.filter((_, index) => served[index] === false);
-  if (missing.length > 0) return `${namesOf(missing)} ${missing.length === 1 ? 'does' : 'do'} not have it`;
+  if (missing.length > 0) return `VolSync is not installed in ${namesOf(missing)}`;
   const allowed = await Promise.all(
     ends.map(({ cluster, kind }) => {
       const metadata = { namespace, name: TRIAL_NAME };
@@ -51,7 +51,7 @@ export async function volSyncProblem(
   const denied = ends.filter((_, index) => allowed[index] === false);
   return denied.length === 0
     ? undefined
-    : `Antipode's user may not use it in ${namesOf(denied)}: install the chart there with volumes.volsync=true`;
+    : `Antipode's user may not create VolSync objects in ${namesOf(denied)}: install the chart there with volumes.volsync=true`;
 }
 
 const namesOf = (ends: readonly { readonly cluster: Cluster }[]): string =>

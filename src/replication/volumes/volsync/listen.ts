@@ -1,6 +1,6 @@
 /**
- * This file has VolSync listen in the recovery region for one sync of a claim. It does what
- * takes its time before a sync can begin, and needs nothing of the claim to stand still.
+ * Sets up the ReplicationDestination for one sync of a PVC and waits until it listens. This is the slow part before
+ * a sync can start, and it does not need a frozen application.
  */
 import { type KubeObject } from '../../../api/object.ts';
 import { FIELD_MANAGER, isOurs } from '../../../api/ownership.ts';
@@ -10,6 +10,7 @@ import { hasPrivilegedMovers, PRIVILEGED_MOVERS } from '../../../domain/volumes/
 import { type Connection, connectionOf, destinationOf } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { createUnlessThere } from '../../../kube/create-unless-there.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/driver-class.ts';
 import { claimInRecovery } from '../choose/recovery-storage.ts';
@@ -19,18 +20,15 @@ import { type Ends, untilFree } from './former.ts';
 import { type Key, originKey, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
 import { type Mover, moverOf } from './mover-of.ts';
 
-const PAUSE = millis(500);
+const POLL_INTERVAL = millis(500);
 export const APPLY = { fieldManager: FIELD_MANAGER, force: true };
 
 export interface ToSync {
-  /** The claim is that of the source. */
+  /** The PVC in the source region. */
   readonly claim: KubeObject;
-  /** VolSync copies it for this reason. */
+  /** Why VolSync was chosen for it. */
   readonly reason: string;
-  /**
-   * These are the drivers of its volume, and of that which the recovery region makes for it;
-   * undefined where it is not of a CSI driver, or not known.
-   */
+  /** The CSI drivers of its volume in each region; undefined if the volume is not CSI or the driver is unknown. */
   readonly drivers: Readonly<Record<'source' | 'recovery', string | undefined>>;
 }
 
@@ -41,19 +39,19 @@ export interface SyncRequest {
   readonly regions: Regions;
   readonly maker: Maker;
   readonly clock: Clock;
-  /** VolSync may take so long to begin. */
-  readonly patience: Millis;
+  /** How long VolSync may take to start. */
+  readonly timeout: Millis;
 }
 
 export interface Listening {
-  /** This is the key of the ReplicationDestination. */
-  readonly there: Key;
+  /** The key of the ReplicationDestination. */
+  readonly destinationKey: Key;
   readonly connection: Connection;
   /** The movers at both ends run as this user. */
   readonly user: Mover['user'];
 }
 
-/** @returns why it does not listen. @throws KubeError */
+/** @returns the listening destination, or why it is not listening. @throws KubeError */
 export function listen(
   { claim, drivers }: ToSync,
   recovery: Cluster,
@@ -62,42 +60,41 @@ export function listen(
   signal: AbortSignal,
 ): Promise<Listening | string> {
   const { point, spec, maker, regions } = request;
-  const here = originKey(claim);
-  const wanted = claimInRecovery(claim, spec.replication.transforms);
-  const there = { ...here, namespace: wanted.metadata.namespace ?? here.namespace };
+  const sourceKey = originKey(claim);
+  const transformed = claimInRecovery(claim, spec.replication.transforms);
+  const destinationKey = { ...sourceKey, namespace: transformed.metadata.namespace ?? sourceKey.namespace };
   const ends: Ends = [
-    { cluster: regions.source, kind: REPLICATION_SOURCE, key: here },
-    { cluster: recovery, kind: REPLICATION_DESTINATION, key: there },
+    { cluster: regions.source, kind: REPLICATION_SOURCE, key: sourceKey },
+    { cluster: recovery, kind: REPLICATION_DESTINATION, key: destinationKey },
   ];
   return orRefusal(async () => {
-    // The mover is read first, since the end that tells it may be removed below.
+    // Read the mover's user first: it may come from the ReplicationSource, which may be deleted below.
     const mover = await moverOf(claim, regions.source, signal);
-    const obstacle = await untilFree(ends, maker, { ...request, since }, signal);
-    if (obstacle !== undefined) return obstacle;
-    await provideNamespace(there.namespace, mover, request, recovery, signal);
+    const conflict = await untilFree(ends, maker, { ...request, since }, signal);
+    if (conflict !== undefined) return conflict;
+    await ensureNamespace(destinationKey.namespace, mover, request, recovery, signal);
     const metadata = marksOf(maker, 'volsync', point);
     const snapshotClass = await snapshotClassIn(recovery, drivers.recovery, spec, signal);
     const options = { user: mover.user, snapshotClass };
     const service = spec.replication.volumes.volSync;
     const destination = destinationOf({
-      ...there,
-      claim: wanted,
+      ...destinationKey,
+      claim: transformed,
       trigger: point,
       metadata,
       options,
       service,
     });
     await recovery.apply(destination, APPLY, signal);
-    const connection = await untilListening(there, recovery, request, since, signal);
-    if (connection !== undefined) return { there, connection, user: mover.user };
-    return `VolSync in ${recovery.name} gives no address for it: see whether it runs, and the Service of ReplicationDestination ${there.namespace}/${there.name}`;
+    const connection = await untilListening(destinationKey, recovery, request, since, signal);
+    if (connection !== undefined) return { destinationKey, connection, user: mover.user };
+    return `VolSync in ${recovery.name} has not published an address: check that VolSync is running, and check the Service of ReplicationDestination ${destinationKey.namespace}/${destinationKey.name}`;
   });
 }
 
 /**
- * Returns the class that an end is to cut its snapshot by: VolSync itself finds only one that
- * is marked as the default. One that was asked for is of the source; where the recovery region
- * has it as well, it is meant there too.
+ * Returns the VolumeSnapshotClass for one end, because VolSync itself finds only a default class. The class that the
+ * spec names is meant for the source region, but is also used in the recovery region if it exists there.
  */
 export async function snapshotClassIn(
   cluster: Cluster,
@@ -112,11 +109,10 @@ export async function snapshotClassIn(
 }
 
 /**
- * Makes the namespace and marks it as ours: the restore completes it with what the source's
- * has. That its movers are privileged is needed before; a namespace of others says that
- * itself.
+ * Creates the namespace and labels it as ours; a restore later adds the source's metadata. The privileged-movers
+ * annotation is needed before that. It is never set on a namespace that we do not own.
  */
-async function provideNamespace(
+async function ensureNamespace(
   name: string,
   { isPrivileged }: Mover,
   { maker, point }: Pick<SyncRequest, 'maker' | 'point'>,
@@ -137,15 +133,16 @@ async function provideNamespace(
 }
 
 async function untilListening(
-  there: Key,
+  destinationKey: Key,
   recovery: Cluster,
-  { clock, patience }: SyncRequest,
+  { clock, timeout }: SyncRequest,
   since: Tick,
   signal: AbortSignal,
 ): Promise<Connection | undefined> {
-  for (;;) {
-    const connection = connectionOf(await getOne(recovery, REPLICATION_DESTINATION, there, signal));
-    if (connection !== undefined || between(since, clock.tick()) >= patience) return connection;
-    await clock.sleep(PAUSE, signal);
-  }
+  const { connection } = await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const current = connectionOf(await getOne(recovery, REPLICATION_DESTINATION, destinationKey, signal));
+    const isDone = current !== undefined || between(since, clock.tick()) >= timeout;
+    return isDone ? { connection: current } : undefined;
+  });
+  return connection;
 }

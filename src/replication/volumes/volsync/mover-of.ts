@@ -1,4 +1,4 @@
-/** Looks in the source as whom the movers of a claim must run, at both ends of its copy. */
+/** Reads from the source region which user the VolSync movers must run as, at both ends of a PVC's sync. */
 import { type Fields, fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { hasPrivilegedMovers, userOf } from '../../../domain/volumes/mover-user.ts';
@@ -8,18 +8,18 @@ import { originKey, REPLICATION_SOURCE } from './kinds.ts';
 
 export interface Mover {
   readonly isPrivileged: boolean;
-  /** Security context for its Pod; undefined when it is privileged, or when nobody tells. */
+  /** The mover Pod's security context; undefined if it is privileged or no user is known. */
   readonly user: Fields | undefined;
 }
 
 /** @throws KubeError */
-export async function moverOf(claim: KubeObject, source: Cluster, signal: AbortSignal): Promise<Mover> {
-  const { namespace = '', name } = claim.metadata;
-  const found = await getOne(source, NAMESPACE, { name: namespace }, signal);
-  if (hasPrivilegedMovers(found)) return { isPrivileged: true, user: undefined };
+export async function moverOf(pvc: KubeObject, source: Cluster, signal: AbortSignal): Promise<Mover> {
+  const { namespace = '', name } = pvc.metadata;
+  const namespaceObject = await getOne(source, NAMESPACE, { name: namespace }, signal);
+  if (hasPrivilegedMovers(namespaceObject)) return { isPrivileged: true, user: undefined };
   const user = userOf(name, await listOf(source, POD, { namespace }, signal));
   if (user !== undefined) return { isPrivileged: false, user };
-  // An application that is scaled to nothing has the files of the one that ran.
-  const before = await getOne(source, REPLICATION_SOURCE, originKey(claim), signal);
-  return { isPrivileged: false, user: fieldsAt(before, 'spec', 'rsyncTLS', 'moverSecurityContext') };
+  // The files of an application that is scaled to zero still belong to the user of the last sync.
+  const previous = await getOne(source, REPLICATION_SOURCE, originKey(pvc), signal);
+  return { isPrivileged: false, user: fieldsAt(previous, 'spec', 'rsyncTLS', 'moverSecurityContext') };
 }

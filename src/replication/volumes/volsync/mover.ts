@@ -1,4 +1,4 @@
-/** The mover of a ReplicationSource: the Job whose Pod sends the data, and what keeps it from that. */
+/** Inspects the mover Job of a ReplicationSource: whether its Pod is running, and if not, why. */
 import { arrayAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { conditionOf } from '../../../domain/graph/readiness/verdict.ts';
@@ -13,7 +13,7 @@ export async function moverRuns(origin: KubeObject, source: Cluster, signal: Abo
   return jobs.some((job) => (numberAt(job, 'status', 'ready') ?? 0) > 0);
 }
 
-/** Why none runs, as a clause that says where to look. @throws KubeError */
+/** Returns why no mover is running, as a clause that points to what to check. @throws KubeError */
 export async function whyNoMover(origin: KubeObject, source: Cluster, signal: AbortSignal): Promise<string> {
   const { namespace = '' } = origin.metadata;
   for (const { metadata } of await jobsOf(origin, source, signal)) {
@@ -21,7 +21,7 @@ export async function whyNoMover(origin: KubeObject, source: Cluster, signal: Ab
     const [pod] = await listOf(source, POD, { namespace, labelSelector }, signal);
     if (pod !== undefined) return describePod(pod);
   }
-  return 'it has no Pod, see its Events, and the VolumeSnapshot and the PersistentVolumeClaim that VolSync makes for it';
+  return 'it has no Pod; check its Events, and the VolumeSnapshot and PVC that VolSync creates for it';
 }
 
 async function jobsOf(
@@ -42,6 +42,6 @@ function describePod(pod: KubeObject): string {
     (scheduled?.status === 'False' ? scheduled.message : undefined) ??
     textAt(container, 'state', 'waiting', 'message') ??
     textAt(container, 'state', 'waiting', 'reason') ??
-    'see its Events';
+    'check its Events';
   return `its Pod ${pod.metadata.name} is ${textAt(pod, 'status', 'phase') ?? 'not started'}: ${why}`;
 }

@@ -48,9 +48,9 @@ const target = (...objects: readonly KubeObject[]) => {
   return cluster;
 };
 
-test('a copy of VolSync is restored by its handle, as large as it is, wherever the claim is now', async () => {
-  const there = target();
-  const data = claimData(manifestOf(copied), maker, there.cluster);
+test("restores a VolSync image by its handle, at its full size, in the PVC's current namespace", async () => {
+  const recovery = target();
+  const data = claimData(manifestOf(copied), maker, recovery.cluster);
 
   await data.provide(CLAIM, signal);
 
@@ -58,14 +58,14 @@ test('a copy of VolSync is restored by its handle, as large as it is, wherever t
     resources: { requests: { storage: '3Gi' } },
     dataSource: { kind: 'VolumeSnapshot', name: 'db-p1' },
   });
-  const snapshot = there.objects.get(`VolumeSnapshot.${SNAPSHOTS}/store/db-p1`);
+  const snapshot = recovery.objects.get(`VolumeSnapshot.${SNAPSHOTS}/store/db-p1`);
   const content = textAt(snapshot, 'spec', 'source', 'volumeSnapshotContentName') ?? '';
-  expect(there.objects.get(`VolumeSnapshotContent.${SNAPSHOTS}/${content}`)).toMatchObject({
+  expect(recovery.objects.get(`VolumeSnapshotContent.${SNAPSHOTS}/${content}`)).toMatchObject({
     spec: { source: { snapshotHandle: 'snap-7' }, deletionPolicy: 'Retain' },
   });
 });
 
-test('a claim that was made of an image of that name proves nothing', async () => {
+test('a PVC restored directly from an image with the same name fails verification', async () => {
   const dataSource = { kind: 'VolumeSnapshot', name: 'image' };
   const bound = { ...claim, spec: { dataSource }, status: { phase: 'Bound' } };
   const image = anObject('VolumeSnapshot', 'store/image', {

@@ -13,38 +13,38 @@ import type { KubeObject } from '../../../api/object.ts';
 import { minutes } from '../../../domain/time.ts';
 
 const signal = new AbortController().signal;
-/** As VolSync's objects are from the moment they are taken up until their mover is done. */
-const GOING = {
+/** The status of a VolSync object from the start of a sync until its mover is done. */
+const SYNCING = {
   lastSyncStartTime: '2026-11-23T12:00:00Z',
   conditions: [{ type: 'Synchronizing', status: 'True', reason: 'SyncInProgress' }],
 };
-const listening = { ...GOING, rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
+const listening = { ...SYNCING, rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
 
-/** As VolSync in the source does. */
-const takeUp = ({ source }: VolSyncWorld): void => source.say(ORIGIN, GOING);
+/** Simulates VolSync starting the sync in the source region. */
+const startInSource = ({ source }: VolSyncWorld): void => source.say(ORIGIN, SYNCING);
 
-/** The Job of the mover that VolSync makes for the source's end. */
+/** The mover Job that VolSync creates for the ReplicationSource. */
 function aMover({ source }: VolSyncWorld, status: object): KubeObject {
   const origin = source.objects.get(ORIGIN);
   const ownerReferences = origin === undefined ? [] : [ownedBy(origin)];
   return anObject('Job', 'shop/volsync-rsync-tls-src-antipode-db', { metadata: { ownerReferences }, status });
 }
 
-test('a sync that VolSync does not take up in the source ends the capture in time, though its destination listens', async () => {
+test('a sync that never starts in the source times out, even though its destination listens', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
   world.recovery.say(DESTINATION, listening);
 
   expect((await syncs?.finish(signal))?.get(CLAIM)).toBe(
-    'VolSync in eu-west has not taken up ReplicationSource shop/antipode-db: see whether it runs there',
+    'VolSync in eu-west has not started ReplicationSource shop/antipode-db: check that VolSync is running there',
   );
 });
 
-test('a sync whose mover never runs ends the capture, with what its Pod waits for', async () => {
+test('a sync whose mover never runs fails, and reports why its Pod is Pending', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
   world.recovery.say(DESTINATION, listening);
-  takeUp(world);
+  startInSource(world);
   world.source.put(
     aMover(world, { active: 1, ready: 0 }),
     anObject('Pod', 'shop/volsync-rsync-tls-src-antipode-db-x', {
@@ -57,21 +57,21 @@ test('a sync whose mover never runs ends the capture, with what its Pod waits fo
   );
 
   expect((await syncs?.finish(signal))?.get(CLAIM)).toBe(
-    'VolSync in eu-west is at ReplicationSource shop/antipode-db, but no mover of it has run for 30m: its Pod volsync-rsync-tls-src-antipode-db-x is Pending: 0/3 nodes are available',
+    'VolSync in eu-west reports ReplicationSource shop/antipode-db as in progress, but no mover has run for 30m: its Pod volsync-rsync-tls-src-antipode-db-x is Pending: 0/3 nodes are available',
   );
 });
 
-test('a sync for which VolSync makes no mover ends the capture, with where to look', async () => {
+test('a sync for which VolSync creates no mover fails, and reports what to check', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
-  takeUp(world);
+  startInSource(world);
 
   expect((await syncs?.finish(signal))?.get(CLAIM)).toBe(
-    'VolSync in eu-west is at ReplicationSource shop/antipode-db, but no mover of it has run for 30m: it has no Pod, see its Events, and the VolumeSnapshot and the PersistentVolumeClaim that VolSync makes for it',
+    'VolSync in eu-west reports ReplicationSource shop/antipode-db as in progress, but no mover has run for 30m: it has no Pod; check its Events, and the VolumeSnapshot and PVC that VolSync creates for it',
   );
 });
 
-test('a copy is waited for as long as its mover runs, and then its image', async () => {
+test('waits as long as the mover runs, and then for the image', async () => {
   const world = volSyncWorld();
   let [isCopying, isDone] = [false, false];
   const syncs = await sync(world, 'p1', (now) => {
@@ -87,18 +87,18 @@ test('a copy is waited for as long as its mover runs, and then its image', async
     if (now >= minutes(325)) complete(world);
   });
   world.recovery.say(DESTINATION, listening);
-  takeUp(world);
+  startInSource(world);
 
   expect((await syncs?.finish(signal))?.get(CLAIM)).toMatchObject({ image: 'shop/image' });
 });
 
-test('a destination that makes no image of what it has received ends the capture', async () => {
+test('a destination that creates no image of the received data fails the sync', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
   world.recovery.say(DESTINATION, listening);
   world.source.say(ORIGIN, { lastManualSync: 'p1' });
 
   expect((await syncs?.finish(signal))?.get(CLAIM)).toBe(
-    'VolSync in eu-north has made no image for 30m of what ReplicationDestination shop/antipode-db has received: see its Events, and its VolumeSnapshot',
+    'VolSync in eu-north has not created an image of the data that ReplicationDestination shop/antipode-db received, after 30m: check its Events and its VolumeSnapshot',
   );
 });

@@ -21,7 +21,7 @@ import { marksOf } from '../kinds.ts';
 
 const signal = new AbortController().signal;
 const late = lateContents(manualClock());
-const UNDER_WAY = { lastSyncStartTime: '2026-11-23T12:00:00Z', lastManualSync: 'p0' };
+const RUNNING = { lastSyncStartTime: '2026-11-23T12:00:00Z', lastManualSync: 'p0' };
 
 const end = (kind: string, trigger: string, status: object, of = maker): KubeObject =>
   anObject(kind, 'shop/antipode-db', {
@@ -31,7 +31,7 @@ const end = (kind: string, trigger: string, status: object, of = maker): KubeObj
     status,
   });
 
-test("the copy is in the point by its handle, with the size that it needs, and is nobody else's", async () => {
+test('records the image with its handle and size, and removes its owner references', async () => {
   const world = volSyncWorld();
 
   const syncs = await sync(world, 'p1');
@@ -48,7 +48,7 @@ test("the copy is in the point by its handle, with the size that it needs, and i
   expect(image?.metadata.labels).toMatchObject({ 'volsync.backube/do-not-delete': 'true' });
 });
 
-test('the copy stays when its namespace is deleted in the recovery region, and goes with its data when its point goes', async () => {
+test('the image survives the deletion of its namespace, and is deleted with its recovery point', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
   complete(world);
@@ -63,10 +63,10 @@ test('the copy stays when its namespace is deleted in the recovery region, and g
   expect(world.recovery.objects.has(IMAGE_CONTENT)).toBe(true);
   await removeSnapshots(maker, () => false, world.recovery.cluster, late, signal);
   expect(world.recovery.objects.has(IMAGE_CONTENT)).toBe(false);
-  expect(world.let).toEqual([IMAGE_CONTENT]);
+  expect(world.deletable).toEqual([IMAGE_CONTENT]);
 });
 
-test('the copy goes with its data when its point goes and its namespace is there', async () => {
+test('the image and its data are deleted with the recovery point while the namespace exists', async () => {
   const world = volSyncWorld();
   const syncs = await sync(world, 'p1');
   complete(world);
@@ -75,10 +75,10 @@ test('the copy goes with its data when its point goes and its namespace is there
   await removeSnapshots(maker, () => false, world.recovery.cluster, late, signal);
 
   expect(world.recovery.objects.has(`VolumeSnapshot.${SNAPSHOTS}/shop/image`)).toBe(false);
-  expect(world.let).toEqual([IMAGE_CONTENT]);
+  expect(world.deletable).toEqual([IMAGE_CONTENT]);
 });
 
-test('both ends cut their snapshots by the only class of the driver, which VolSync does not find by itself', async () => {
+test("both ends use the driver's only snapshot class, which VolSync would not find itself", async () => {
   const world = volSyncWorld();
   const classNamed = (name: string, driver: string) =>
     anObject('VolumeSnapshotClass', name, { apiVersion: `${SNAPSHOTS}/v1`, driver });
@@ -93,7 +93,7 @@ test('both ends cut their snapshots by the only class of the driver, which VolSy
   expect(classes).toEqual(['fast', 'cheap']);
 });
 
-test('objects whose last sync has ended are asked for the next one', async () => {
+test('reuses objects whose last sync has finished', async () => {
   const world = volSyncWorld();
   world.source.put(end('ReplicationSource', 'p0', { lastManualSync: 'p0' }));
   const listening = { lastManualSync: 'p0', rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
@@ -109,10 +109,10 @@ test('objects whose last sync has ended are asked for the next one', async () =>
   expect(objects.map((object) => at(object, 'spec', 'trigger', 'manual'))).toEqual(['p1', 'p1']);
 });
 
-test('a sync that an earlier capture has left under way cannot end as that of this one', async () => {
+test('recreates objects with an unfinished sync from an earlier capture', async () => {
   const world = volSyncWorld();
-  world.source.put(end('ReplicationSource', 'p1', UNDER_WAY));
-  world.recovery.put(end('ReplicationDestination', 'p1', UNDER_WAY));
+  world.source.put(end('ReplicationSource', 'p1', RUNNING));
+  world.recovery.put(end('ReplicationDestination', 'p1', RUNNING));
 
   await sync(world, 'p2');
 
@@ -123,18 +123,18 @@ test('a sync that an earlier capture has left under way cannot end as that of th
   }
 });
 
-test('a sync that failed does not fail the next one, and what it has cut is gone before', async () => {
+test('a failed sync does not fail the next one, once its snapshot is deleted', async () => {
   const world = volSyncWorld();
-  const failed = { ...UNDER_WAY, latestMoverStatus: { result: 'Failed', logs: 'no route' } };
+  const failed = { ...RUNNING, latestMoverStatus: { result: 'Failed', logs: 'no route' } };
   const former = end('ReplicationSource', 'p1', failed);
-  const cut = anObject('VolumeSnapshot', 'shop/volsync-antipode-db-src', {
+  const snapshot = anObject('VolumeSnapshot', 'shop/volsync-antipode-db-src', {
     metadata: { ownerReferences: [ownedBy(former)] },
   });
-  world.source.put(former, cut);
+  world.source.put(former, snapshot);
 
   const waited = await sync(world, 'p2');
   expect((await waited?.finish(signal))?.get(CLAIM)).toBe(
-    'an earlier sync of VolSync was under way and is removed, but VolumeSnapshot.snapshot.storage.k8s.io/shop/volsync-antipode-db-src is not gone yet',
+    'an unfinished earlier VolSync sync is being deleted, but VolumeSnapshot.snapshot.storage.k8s.io/shop/volsync-antipode-db-src still exists',
   );
   expect(world.source.objects.get(ORIGIN)).toBeUndefined();
   world.source.take(`VolumeSnapshot.${SNAPSHOTS}/shop/volsync-antipode-db-src`);
@@ -144,10 +144,10 @@ test('a sync that failed does not fail the next one, and what it has cut is gone
   expect((await syncs?.finish(signal))?.get(CLAIM)).toMatchObject({ image: 'shop/image' });
 });
 
-test('a sync that another scenario has under way is not taken away', async () => {
+test("does not delete another scenario's running sync", async () => {
   const world = volSyncWorld();
   const other = { owner: { namespace: 'dr', name: 'other', uid: 'u2' }, store: 'a store' };
-  world.source.put(end('ReplicationSource', 'p1', UNDER_WAY, other));
+  world.source.put(end('ReplicationSource', 'p1', RUNNING, other));
 
   const syncs = await sync(world, 'p2');
 
@@ -155,7 +155,7 @@ test('a sync that another scenario has under way is not taken away', async () =>
   expect(world.source.objects.get(ORIGIN)?.metadata.uid).toBe('ReplicationSource-of-p1');
 });
 
-test('both movers run as the user whose files they copy, also while the application is scaled to nothing', async () => {
+test('both movers run as the user whose files they copy, even while the application is scaled to zero', async () => {
   const world = volSyncWorld();
   const files = { name: 'files', persistentVolumeClaim: { claimName: 'db' } };
   world.source.put(
@@ -175,7 +175,7 @@ test('both movers run as the user whose files they copy, also while the applicat
   expect(users()).toEqual([{ runAsUser: 999 }, { runAsUser: 999 }]);
 });
 
-test('movers that are root in the source are root in the namespace that is made for the copy', async () => {
+test('movers that are root in the source are root in the namespace that is created for the copy', async () => {
   const world = volSyncWorld();
   const annotations = { 'volsync.backube/privileged-movers': 'true' };
   world.source.put(anObject('Namespace', 'shop', { metadata: { name: 'shop', annotations } }));

@@ -1,6 +1,6 @@
 /**
- * Copies claims by VolSync, whose objects are made here and whose controllers do
- * the work: one sync for each point, the image of which is kept for that point.
+ * Copies PVCs with VolSync. This module creates the VolSync objects, and VolSync's controllers do the work. Each
+ * recovery point is one sync, whose image is kept for that point.
  */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
@@ -11,40 +11,40 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { getOne, marksOf, SECRET } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
-import { cutsOf, untilCut } from './cut.ts';
+import { cutsOf, waitForSourceSnapshots } from './cut.ts';
 import { imageVolume, keepImage } from './image.ts';
 import { type Key, originKey } from './kinds.ts';
 import { APPLY, type Listening, listen, type SyncRequest, snapshotClassIn, type ToSync } from './listen.ts';
 import { type SyncEnds, untilSynced } from './synced.ts';
 
-const PARALLEL = 8;
+const CONCURRENCY = 8;
 
 export interface ReadySyncs {
-  /** By claim, why it cannot be copied. */
+  /** By PVC, why it cannot be copied. */
   readonly problems: ReadonlyMap<string, string>;
-  /** Asks VolSync for one sync of each claim. @throws KubeError */
+  /** Triggers one sync for each PVC. @throws KubeError */
   start(signal: AbortSignal): Promise<Syncs>;
 }
 
 export interface Syncs {
   /** Not later than the instant of any copy. */
   readonly at: Instant;
-  /** Waits until VolSync has cut what it is to send. @returns by claim, why it has not. @throws KubeError */
-  untilCut(signal: AbortSignal): Promise<ReadonlyMap<string, string>>;
-  /** @returns by claim, its copy or why there is none. @throws KubeError */
+  /** Waits until VolSync has taken its source snapshots. @returns by PVC, why it has not. @throws KubeError */
+  waitForSourceSnapshots(signal: AbortSignal): Promise<ReadonlyMap<string, string>>;
+  /** @returns by PVC, its copy or why there is none. @throws KubeError */
   finish(signal: AbortSignal): Promise<ReadonlyMap<string, PointVolume | string>>;
 }
 
-/** Has VolSync listen in the recovery region for each claim; undefined when there is none to copy. @throws KubeError */
+/** Sets up a destination for each PVC; undefined without PVCs or a reachable recovery region. @throws KubeError */
 export async function readySyncs(request: SyncRequest, signal: AbortSignal): Promise<ReadySyncs | undefined> {
   const { claims, regions, clock } = request;
   const { recovery } = regions;
   if (claims.length === 0 || recovery === undefined) return undefined;
   const since = clock.tick();
-  const ready = await inParallel(claims, PARALLEL, async (one) => ({
-    ...one,
-    listening: await listen(one, recovery, request, since, signal),
-    cutBefore: await cutsOf(originKey(one.claim), regions.source, signal),
+  const ready = await inParallel(claims, CONCURRENCY, async (item) => ({
+    ...item,
+    listening: await listen(item, recovery, request, since, signal),
+    earlierSnapshots: await cutsOf(originKey(item.claim), regions.source, signal),
   }));
   return {
     problems: new Map(
@@ -52,13 +52,13 @@ export async function readySyncs(request: SyncRequest, signal: AbortSignal): Pro
         typeof listening === 'string' ? [[objectKey(claim), listening]] : [],
       ),
     ),
-    start: (starting) => startSyncs(ready, recovery, request, starting),
+    start: (startSignal) => startSyncs(ready, recovery, request, startSignal),
   };
 }
 
 interface Ready extends ToSync {
   readonly listening: Listening | string;
-  readonly cutBefore: readonly KubeObject[];
+  readonly earlierSnapshots: readonly KubeObject[];
 }
 
 async function startSyncs(
@@ -69,26 +69,27 @@ async function startSyncs(
 ): Promise<Syncs> {
   const { regions, clock, point } = request;
   const [at, since] = [clock.now(), clock.tick()];
-  const started = await inParallel(ready, PARALLEL, async (one) => ({
-    ...one,
-    begun: await start(one, recovery, request, signal),
+  const started = await inParallel(ready, CONCURRENCY, async (item) => ({
+    ...item,
+    begun: await start(item, recovery, request, signal),
   }));
-  const underWay = started.filter(({ begun }) => typeof begun !== 'string');
+  const running = started.filter(({ begun }) => typeof begun !== 'string');
   return {
     at,
-    untilCut: (cutting) => untilCut(underWay, { ...request, source: regions.source, since }, cutting),
-    finish: async (finishing) => {
+    waitForSourceSnapshots: (waitSignal) =>
+      waitForSourceSnapshots(running, { ...request, source: regions.source, since }, waitSignal),
+    finish: async (finishSignal) => {
       const finish = async ({ claim, reason, begun }: (typeof started)[number]) => {
         if (typeof begun === 'string') return begun;
-        const image = await untilSynced(begun, recovery, request, since, finishing);
+        const image = await untilSynced(begun, recovery, request, since, finishSignal);
         if (image.kind === 'failed') return image.message;
         const { maker } = request;
-        const kept = { namespace: begun.there.namespace, name: image.name };
-        await keepImage(kept, point, maker, recovery, finishing);
-        const found = await imageVolume(claim, kept, recovery, request, finishing);
-        return typeof found === 'string' ? found : volumeOf(claim, reason, at, found);
+        const kept = { namespace: begun.destinationKey.namespace, name: image.name };
+        await keepImage(kept, point, maker, recovery, finishSignal);
+        const fields = await imageVolume(claim, kept, recovery, request, finishSignal);
+        return typeof fields === 'string' ? fields : volumeOf(claim, reason, at, fields);
       };
-      const ended = await inParallel(started, PARALLEL, finish);
+      const ended = await inParallel(started, CONCURRENCY, finish);
       return new Map(started.flatMap(({ claim }, index) => entryOf(claim, ended[index])));
     },
   };
@@ -114,7 +115,7 @@ function entryOf(
   return ended === undefined ? [] : [[objectKey(claim), ended]];
 }
 
-/** @returns why it could not be begun */
+/** @returns the ends of the sync, or why it could not be started */
 async function start(
   { claim, drivers, listening }: Ready,
   recovery: Cluster,
@@ -122,25 +123,25 @@ async function start(
   signal: AbortSignal,
 ): Promise<SyncEnds | string> {
   if (typeof listening === 'string') return listening;
-  const { there, connection, user } = listening;
-  const here = originKey(claim);
+  const { destinationKey, connection, user } = listening;
+  const sourceKey = originKey(claim);
   const metadata = marksOf(maker, 'volsync', point);
-  const keySecret = here.name;
+  const keySecret = sourceKey.name;
   return orRefusal(async () => {
     const snapshotClass =
       spec.replication.volumes.snapshotClass ??
       (await snapshotClassIn(regions.source, drivers.source, spec, signal));
     const options = { user, snapshotClass };
-    const asked = { claim: claim.metadata.name, trigger: point, metadata, connection, keySecret, options };
-    const applied = await regions.source.apply(originOf({ ...here, ...asked }), APPLY, signal);
-    const key = { namespace: there.namespace, name: connection.keySecret };
-    await handOverKey(key, applied, recovery, regions.source, signal);
-    return { here, there };
+    const input = { claim: claim.metadata.name, trigger: point, metadata, connection, keySecret, options };
+    const applied = await regions.source.apply(originOf({ ...sourceKey, ...input }), APPLY, signal);
+    const key = { namespace: destinationKey.namespace, name: connection.keySecret };
+    await copyTlsKey(key, applied, recovery, regions.source, signal);
+    return { sourceKey, destinationKey };
   });
 }
 
-/** The key is made by VolSync in the recovery region; the source's end, which waits for it, needs the same. */
-async function handOverKey(
+/** Copies the TLS key that VolSync generated in the recovery region to the source, whose end is waiting for it. */
+async function copyTlsKey(
   key: Key,
   origin: KubeObject,
   recovery: Cluster,
@@ -150,7 +151,7 @@ async function handOverKey(
   const secret = await getOne(recovery, SECRET, key, signal);
   if (secret === undefined) return;
   const { namespace = '', name, uid = '' } = origin.metadata;
-  // Goes with what needs it.
+  // The Secret is garbage-collected with its ReplicationSource.
   const ownerReferences = [{ apiVersion: origin.apiVersion, kind: origin.kind, name, uid }];
   const metadata = { namespace, name, ownerReferences };
   const copy = { apiVersion: 'v1', kind: SECRET.kind, metadata, data: secret['data'] };
