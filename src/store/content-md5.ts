@@ -1,23 +1,22 @@
 /**
- * The `Content-MD5` of an upload. A bucket with a default retention (Object
- * Lock) takes no object without it or a checksum of newer kinds, which older
- * servers do not know; this one every server does.
+ * Computes the `Content-MD5` header of an upload. A bucket with a default retention (Object Lock) rejects objects
+ * without a checksum. Older servers do not support the newer checksum types, but every server supports MD5.
  */
 import { createHash, type Hash } from 'node:crypto';
 
 /**
- * The digest of a body, for the input of an upload; nothing where MD5 is
- * refused, as in FIPS mode: only buckets of that kind miss it.
+ * Returns the digest as an upload parameter. Omits it if MD5 is unavailable, as in FIPS mode; only buckets with a
+ * default retention require it.
  */
 export function contentMd5(
   body: Uint8Array,
   md5: () => Hash = () => createHash('md5'),
 ): { readonly ContentMD5?: string } {
-  const hash = allowed(md5);
+  const hash = tryCreateHash(md5);
   return hash === undefined ? {} : { ContentMD5: hash.update(body).digest('base64') };
 }
 
-function allowed(md5: () => Hash): Hash | undefined {
+function tryCreateHash(md5: () => Hash): Hash | undefined {
   try {
     return md5();
   } catch {

@@ -4,11 +4,11 @@ import { millis, minutes, seconds } from '../domain/time.ts';
 import { createFileTurns, threadsFrom } from './file-turns.ts';
 
 const never = new AbortController().signal;
-const LIMIT = minutes(1);
-/** Of 16 threads. */
+const TIMEOUT = minutes(1);
+/** With 16 threads. */
 const PER_DIRECTORY = 2;
 
-/** A file operation that ends when the test says so. */
+/** A file operation that the test finishes explicitly. */
 function operation() {
   let end: (value: string) => void = () => undefined;
   let isBegun = false;
@@ -22,7 +22,7 @@ function operation() {
   return { work, end: (value = 'done') => end(value), isBegun: () => isBegun };
 }
 
-/** What became of a promise, so far. */
+/** Tracks how a promise has settled so far. */
 function outcomeOf(promise: Promise<unknown>) {
   const outcome: { value?: unknown; error?: unknown } = {};
   promise.then(
@@ -36,18 +36,18 @@ function outcomeOf(promise: Promise<unknown>) {
   return outcome;
 }
 
-function aWorld(threads = 16) {
+function setup(threads = 16) {
   const clock = manualClock();
-  const turns = createFileTurns(threads, clock);
+  const slots = createFileTurns(threads, clock);
   const run = (directory: string, work: () => Promise<string>, signal = never) =>
-    turns.of(directory).run(work, { signal, limit: LIMIT });
-  return { clock, turns, run };
+    slots.of(directory).run(work, { signal, timeout: TIMEOUT });
+  return { clock, turns: slots, run };
 }
 
 const settle = (clock: ReturnType<typeof manualClock>): Promise<void> => clock.advance(millis(0));
 
-test('operations of one directory wait until those before them have ended, and go in their order', async () => {
-  const { clock, run } = aWorld();
+test('operations on one directory queue for a slot and start in order', async () => {
+  const { clock, run } = setup();
   const operations = Array.from({ length: PER_DIRECTORY + 2 }, operation);
   const outcomes = operations.map(({ work }) => outcomeOf(run('/a', work)));
   await settle(clock);
@@ -63,8 +63,8 @@ test('operations of one directory wait until those before them have ended, and g
   expect(clock.sleeping()).toBe(0);
 });
 
-test('an operation that fails gives its turn to the next', async () => {
-  const { clock, run } = aWorld();
+test('a failed operation releases its slot', async () => {
+  const { clock, run } = setup();
   for (let index = 0; index < 2 * PER_DIRECTORY; index += 1) {
     const failed = outcomeOf(run('/a', () => Promise.reject(new Error('no such file'))));
     await settle(clock);
@@ -72,8 +72,8 @@ test('an operation that fails gives its turn to the next', async () => {
   }
 });
 
-test('whoever is told to stop does not wait for an operation that hangs, nor for a turn', async () => {
-  const { clock, run } = aWorld();
+test('an aborted caller waits neither for a hanging operation nor for a slot', async () => {
+  const { clock, run } = setup();
   const stop = new AbortController();
   const hanging = Array.from({ length: PER_DIRECTORY }, operation);
   const waiting = operation();
@@ -82,7 +82,7 @@ test('whoever is told to stop does not wait for an operation that hangs, nor for
   stop.abort(new Error('stopped'));
   await settle(clock);
   expect(outcomes).toEqual([...hanging, waiting].map(() => ({ error: new Error('stopped') })));
-  // Its thread is still taken up.
+  // The hanging operations still hold their threads.
   const next = operation();
   const after = outcomeOf(run('/a', next.work));
   await settle(clock);
@@ -94,23 +94,23 @@ test('whoever is told to stop does not wait for an operation that hangs, nor for
   expect(after).toEqual({ value: 'done' });
 });
 
-test('an operation that takes too long is told of as a directory that does not answer', async () => {
-  const { clock, run } = aWorld();
+test('an operation that times out reports the directory as unresponsive', async () => {
+  const { clock, run } = setup();
   const outcome = outcomeOf(run('/a', operation().work));
-  await clock.advance(millis(LIMIT - 1));
+  await clock.advance(millis(TIMEOUT - 1));
   expect(outcome).toEqual({});
   await clock.advance(millis(1));
   expect(outcome).toMatchObject({
     error: {
       code: 'StoreUnavailable',
       message:
-        'store directory /a does not answer: see whether its volume is mounted and the server of the volume can be reached',
+        "store directory /a is not responding: check that its volume is mounted and that the volume's server is reachable",
     },
   });
 });
 
-test('once a directory answers nothing any more, nobody waits for it, until it answers again', async () => {
-  const { clock, run } = aWorld();
+test('operations on an unresponsive directory fail immediately until it responds again', async () => {
+  const { clock, run } = setup();
   const hanging = Array.from({ length: PER_DIRECTORY }, operation);
   for (const { work } of hanging) outcomeOf(run('/a', work));
   await clock.advance(seconds(30));
@@ -129,8 +129,8 @@ test('once a directory answers nothing any more, nobody waits for it, until it a
   expect(answered).toEqual({ value: 'there' });
 });
 
-test('a directory that did not answer those who have gone meanwhile keeps nobody waiting either', async () => {
-  const { clock, run } = aWorld();
+test('abandoned operations also mark a directory as unresponsive', async () => {
+  const { clock, run } = setup();
   const stop = new AbortController();
   for (let index = 0; index < PER_DIRECTORY; index += 1) outcomeOf(run('/a', operation().work, stop.signal));
   await clock.advance(seconds(30));
@@ -140,8 +140,8 @@ test('a directory that did not answer those who have gone meanwhile keeps nobody
   expect(waiting).toMatchObject({ error: { code: 'StoreUnavailable' } });
 });
 
-test('a directory that does not answer keeps no other waiting', async () => {
-  const { clock, run } = aWorld();
+test('an unresponsive directory does not block other directories', async () => {
+  const { clock, run } = setup();
   for (let index = 0; index < 10; index += 1) outcomeOf(run('/dead', operation().work));
   const other = outcomeOf(run('/alive', () => Promise.resolve('there')));
   await settle(clock);
@@ -152,24 +152,27 @@ test.each([
   [4, 2, 3],
   [16, 2, 12],
   [32, 4, 24],
-])('of %i threads a directory takes %i at most, and all together %i', async (threads, perDirectory, most) => {
-  const { clock, run } = aWorld(threads);
-  const dead = Array.from({ length: 100 }, operation);
-  const begun = (): number => dead.filter(({ isBegun }) => isBegun()).length;
-  dead.slice(0, 50).forEach(({ work }) => outcomeOf(run('/dead', work)));
-  await settle(clock);
-  expect(begun()).toBe(perDirectory);
-  dead.slice(50).forEach(({ work }, index) => outcomeOf(run(`/dead-${index % 25}`, work)));
-  await settle(clock);
-  expect(begun()).toBe(most);
-});
+])(
+  'of %i threads a directory takes %i at most, and all together %i',
+  async (threads, perDirectory, total) => {
+    const { clock, run } = setup(threads);
+    const dead = Array.from({ length: 100 }, operation);
+    const begun = (): number => dead.filter(({ isBegun }) => isBegun()).length;
+    dead.slice(0, 50).forEach(({ work }) => outcomeOf(run('/dead', work)));
+    await settle(clock);
+    expect(begun()).toBe(perDirectory);
+    dead.slice(50).forEach(({ work }, index) => outcomeOf(run(`/dead-${index % 25}`, work)));
+    await settle(clock);
+    expect(begun()).toBe(total);
+  },
+);
 
-test('when all threads for files are lost, other directories are told so, and by whom', async () => {
-  const { clock, run } = aWorld(4);
+test('when all file threads are blocked, other directories fail with the names of the blocking ones', async () => {
+  const { clock, run } = setup(4);
   const dead = Array.from({ length: 3 }, operation);
   dead.forEach(({ work }, index) => outcomeOf(run(`/dead-${index}`, work)));
   const alive = outcomeOf(run('/alive', () => Promise.resolve('there')));
-  await clock.advance(LIMIT);
+  await clock.advance(TIMEOUT);
   expect(alive).toMatchObject({
     error: {
       code: 'StoreUnavailable',
@@ -189,12 +192,12 @@ test.each([
   ['0', 1],
   ['many', 1],
   ['5000', 1024],
-])('UV_THREADPOOL_SIZE %s makes as many threads as libuv does, %i', (setting, threads) => {
+])('UV_THREADPOOL_SIZE %s gives the same thread count as libuv, %i', (setting, threads) => {
   expect(threadsFrom(setting)).toBe(threads);
 });
 
-test('what nobody waits for any more is handed over, and keeps its turn until that has ended', async () => {
-  const { clock, turns, run } = aWorld();
+test('an abandoned operation is passed to its callback, and holds its slot until that has finished', async () => {
+  const { clock, turns: slots, run } = setup();
   const [opening, closing, other, next] = [operation(), operation(), operation(), operation()];
   const closed: string[] = [];
   const abandoned = async (handle: Promise<string>): Promise<void> => {
@@ -203,7 +206,7 @@ test('what nobody waits for any more is handed over, and keeps its turn until th
   };
   const stop = new AbortController();
   const outcome = outcomeOf(
-    turns.of('/a').run(opening.work, { signal: stop.signal, limit: LIMIT, abandoned }),
+    slots.of('/a').run(opening.work, { signal: stop.signal, timeout: TIMEOUT, abandoned }),
   );
   outcomeOf(run('/a', other.work));
   await settle(clock);
@@ -220,32 +223,34 @@ test('what nobody waits for any more is handed over, and keeps its turn until th
   expect(next.isBegun()).toBe(true);
 });
 
-test('what has come is never handed over as well', async () => {
-  const { clock, turns } = aWorld();
+test('a completed operation is never treated as abandoned', async () => {
+  const { clock, turns: slots } = setup();
   const stop = new AbortController();
   let isAbandoned = false;
   const abandoned = async (): Promise<void> => {
     isAbandoned = true;
   };
-  const opened = turns
+  const opened = slots
     .of('/a')
-    .run(() => Promise.resolve('a handle'), { signal: stop.signal, limit: LIMIT, abandoned });
+    .run(() => Promise.resolve('a handle'), { signal: stop.signal, timeout: TIMEOUT, abandoned });
   expect(await opened).toBe('a handle');
   stop.abort(new Error('stopped'));
-  await clock.advance(LIMIT);
+  await clock.advance(TIMEOUT);
   expect(isAbandoned).toBe(false);
 });
 
-test('what has time waits for a directory until it answers again', async () => {
-  const { clock, turns, run } = aWorld();
+test('an operation can opt to wait until the directory responds again', async () => {
+  const { clock, turns: slots, run } = setup();
   const hanging = Array.from({ length: PER_DIRECTORY }, operation);
   for (const { work } of hanging) outcomeOf(run('/a', work));
   const patient = () =>
     outcomeOf(
-      turns.of('/a').run(() => Promise.resolve('closed'), { signal: never, limit: LIMIT, isPatient: true }),
+      slots
+        .of('/a')
+        .run(() => Promise.resolve('closed'), { signal: never, timeout: TIMEOUT, waitsIndefinitely: true }),
     );
   const before = patient();
-  await clock.advance(LIMIT);
+  await clock.advance(TIMEOUT);
   const after = patient();
   await clock.advance(minutes(60));
   expect([before, after]).toEqual([{}, {}]);

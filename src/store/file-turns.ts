@@ -1,67 +1,66 @@
 /**
- * Turns at the file operations of stores. Each operation takes up one of the few
- * threads that Node has for files and for looking up the names of hosts, and
- * keeps it for as long as the volume does not answer, which may be for ever: no
- * signal ends it. So a directory gets a few threads at a time and all of them
- * together leave some free, and whoever waits is told instead of waiting along.
+ * Limits concurrent file operations of stores. Each operation occupies one of the few libuv threads that Node.js
+ * uses for files and DNS lookups. If the volume hangs, the thread may be blocked forever, and no signal can free it.
+ * Each directory therefore gets only a few slots, some threads always stay free, and queued callers get an error
+ * instead of hanging too.
  */
 import type { Clock, Millis } from '../domain/time.ts';
 import { follow, onAbort, orAborted } from '../kube/deadline.ts';
 import { StoreError } from './store.ts';
 
-/** Of libuv, when UV_THREADPOOL_SIZE is not set. */
+/** libuv's default when UV_THREADPOOL_SIZE is not set. */
 export const DEFAULT_THREADS = 4;
-const MOST_THREADS = 1024;
+const MAX_THREADS = 1024;
 
 export interface FileTurns {
-  /** Those of one directory. */
+  /** Returns the slots of one directory. */
   of(directory: string): Turns;
 }
 
 export interface TurnOptions<T> {
-  /** Ends the waiting; an operation that has begun goes on by itself. */
+  /** Ends the wait. An operation that has started continues in the background. */
   readonly signal: AbortSignal;
-  /** Longer than the operation takes on any volume that works. */
-  readonly limit: Millis;
-  /** Told when nobody waits any more for an operation that has begun, whose turn lasts until this has ended. */
+  /** The timeout. It must be longer than the operation takes on any working volume. */
+  readonly timeout: Millis;
+  /** Called if the caller stops waiting for a started operation. The slot is held until this has finished. */
   readonly abandoned?: (outcome: Promise<T>) => Promise<unknown>;
-  /** Waits for its turn also when the directory does not answer. Default: it does not. */
-  readonly isPatient?: boolean;
+  /** Keep waiting for a slot even if the directory is unresponsive. Default: false. */
+  readonly waitsIndefinitely?: boolean;
 }
 
 export interface Turns {
-  /** @throws what `work` throws, the signal's reason, StoreError when the directory does not answer */
+  /** @throws what `work` throws, the signal's reason, StoreError if the directory is unresponsive */
   run<T>(work: () => Promise<T>, options: TurnOptions<T>): Promise<T>;
 }
 
-interface Turn {
+interface Slot {
   readonly directory: string;
-  /** Takes longer than it may. */
+  /** The operation has exceeded its timeout. */
   isOverdue: boolean;
 }
 
-interface Waiting {
+interface Waiter {
   readonly directory: string;
-  readonly isPatient: boolean;
-  readonly begin: (turn: Turn) => void;
+  readonly waitsIndefinitely: boolean;
+  readonly begin: (slot: Slot) => void;
   readonly fail: (problem: StoreError) => void;
 }
 
-/** How many threads libuv makes of the environment variable UV_THREADPOOL_SIZE. */
+/** Returns the thread pool size that libuv derives from the environment variable UV_THREADPOOL_SIZE. */
 export function threadsFrom(setting: string | undefined): number {
   if (setting === undefined) return DEFAULT_THREADS;
   const count = Number.parseInt(setting, 10);
-  return Math.min(Math.max(1, Number.isNaN(count) ? 1 : count), MOST_THREADS);
+  return Math.min(Math.max(1, Number.isNaN(count) ? 1 : count), MAX_THREADS);
 }
 
 /**
- * A quarter of the threads, one at least, stays free for everything but files;
- * an eighth, two at least, is for one directory.
- * @param threads of the process, see {@link threadsFrom}
+ * A quarter of the threads (at least one) is reserved for work other than files. One directory may use an eighth
+ * (at least two).
+ * @param threads the process's thread pool size, see {@link threadsFrom}
  */
 export function createFileTurns(threads: number, clock: Clock): FileTurns {
   const state: State = {
-    most: Math.max(1, threads - Math.max(1, Math.floor(threads / 4))),
+    maxSlots: Math.max(1, threads - Math.max(1, Math.floor(threads / 4))),
     perDirectory: Math.max(2, Math.floor(threads / 8)),
     taken: new Set(),
     waiting: new Set(),
@@ -69,143 +68,143 @@ export function createFileTurns(threads: number, clock: Clock): FileTurns {
   return {
     of: (directory) => ({
       run: async (work, options) => {
-        const turn = await take(state, directory, options);
-        if (options.signal.aborted) giveBack(state, turn);
+        const slot = await acquire(state, directory, options);
+        if (options.signal.aborted) release(state, slot);
         options.signal.throwIfAborted();
-        return begun(state, turn, work, options, clock);
+        return runInSlot(state, slot, work, options, clock);
       },
     }),
   };
 }
 
 interface State {
-  /** Turns at once. */
-  readonly most: number;
+  /** The maximum number of concurrent operations. */
+  readonly maxSlots: number;
   readonly perDirectory: number;
-  readonly taken: Set<Turn>;
-  /** In the order they came. */
-  readonly waiting: Set<Waiting>;
+  readonly taken: Set<Slot>;
+  /** In arrival order. */
+  readonly waiting: Set<Waiter>;
 }
 
-function begun<T>(
+function runInSlot<T>(
   state: State,
-  turn: Turn,
+  slot: Slot,
   work: () => Promise<T>,
-  { signal, limit, abandoned }: TurnOptions<T>,
+  { signal, timeout, abandoned }: TurnOptions<T>,
   clock: Clock,
 ): Promise<T> {
   const outcome = work();
-  const givenUp = new AbortController();
+  const gaveUp = new AbortController();
   const ended = new AbortController();
   let rest: Promise<unknown> = outcome;
   const end = (): Promise<unknown> => {
     ended.abort(ENDED);
     return rest;
   };
-  // Who waits for it is told of it; what came too late nobody wants to know.
+  // A waiting caller gets the outcome below. An outcome that arrives after the caller has left is dropped.
   outcome
     .then(end, end)
     .catch(() => undefined)
-    .finally(() => giveBack(state, turn));
-  onAbort(givenUp.signal, () => {
+    .finally(() => release(state, slot));
+  onAbort(gaveUp.signal, () => {
     if (!ended.signal.aborted && abandoned !== undefined) rest = abandoned(outcome);
   });
-  // Also when nobody waits for it any more: others wait for its turn.
-  clock.sleep(limit, ended.signal).then(
+  // The timeout runs even after the caller has left, because others are waiting for the slot.
+  clock.sleep(timeout, ended.signal).then(
     () => {
-      turn.isOverdue = true;
-      refuseHopeless(state);
-      givenUp.abort(silent(turn.directory));
+      slot.isOverdue = true;
+      rejectBlockedWaiters(state);
+      gaveUp.abort(unresponsive(slot.directory));
     },
     () => undefined,
   );
-  const unfollow = follow(signal, givenUp);
-  return orAborted(outcome, givenUp.signal).finally(unfollow);
+  const unfollow = follow(signal, gaveUp);
+  return orAborted(outcome, gaveUp.signal).finally(unfollow);
 }
 
-/** One for all: a reason made anew, with its stack, would cost as much as the rest of a turn. */
+/** A shared abort reason. Creating an Error with its stack each time would cost as much as all other bookkeeping. */
 const ENDED = new Error('ended');
 
-async function take(
+async function acquire(
   state: State,
   directory: string,
-  { signal, isPatient = false }: Pick<TurnOptions<never>, 'signal' | 'isPatient'>,
-): Promise<Turn> {
+  { signal, waitsIndefinitely = false }: Pick<TurnOptions<never>, 'signal' | 'waitsIndefinitely'>,
+): Promise<Slot> {
   signal.throwIfAborted();
-  const problem = isPatient ? undefined : problemOf(state, directory);
+  const problem = waitsIndefinitely ? undefined : problemOf(state, directory);
   if (problem !== undefined) throw problem;
-  if (isFree(state, directory)) return aTurn(state, directory);
-  let leave = (): void => undefined;
-  const coming = new Promise<Turn>((begin, fail) => {
-    const waiting = { directory, isPatient, begin, fail };
-    state.waiting.add(waiting);
-    leave = () => void state.waiting.delete(waiting);
+  if (hasFreeSlot(state, directory)) return newSlot(state, directory);
+  let dequeue = (): void => undefined;
+  const granted = new Promise<Slot>((begin, fail) => {
+    const waiter = { directory, waitsIndefinitely, begin, fail };
+    state.waiting.add(waiter);
+    dequeue = () => void state.waiting.delete(waiter);
   });
   try {
-    return await orAborted(coming, signal);
+    return await orAborted(granted, signal);
   } catch (error) {
-    leave();
-    // It may have come at the very moment of the abort: then it is somebody else's now.
-    coming.then(
-      (turn) => giveBack(state, turn),
+    dequeue();
+    // The slot may have been granted at the moment of the abort. If so, release it.
+    granted.then(
+      (slot) => release(state, slot),
       () => undefined,
     );
     throw error;
   }
 }
 
-function aTurn({ taken }: State, directory: string): Turn {
-  const turn = { directory, isOverdue: false };
-  taken.add(turn);
-  return turn;
+function newSlot({ taken }: State, directory: string): Slot {
+  const slot = { directory, isOverdue: false };
+  taken.add(slot);
+  return slot;
 }
 
-function giveBack(state: State, turn: Turn): void {
-  state.taken.delete(turn);
+function release(state: State, slot: Slot): void {
+  state.taken.delete(slot);
   admit(state);
 }
 
-function isFree({ most, perDirectory, taken }: State, directory: string): boolean {
-  return taken.size < most && of(taken, directory).length < perDirectory;
+function hasFreeSlot({ maxSlots, perDirectory, taken }: State, directory: string): boolean {
+  return taken.size < maxSlots && slotsOf(taken, directory).length < perDirectory;
 }
 
-const of = (taken: ReadonlySet<Turn>, directory: string): Turn[] =>
-  [...taken].filter((turn) => turn.directory === directory);
+const slotsOf = (taken: ReadonlySet<Slot>, directory: string): Slot[] =>
+  [...taken].filter((slot) => slot.directory === directory);
 
 function admit(state: State): void {
-  for (const waiting of state.waiting) {
-    if (!isFree(state, waiting.directory)) continue;
-    state.waiting.delete(waiting);
-    waiting.begin(aTurn(state, waiting.directory));
+  for (const waiter of state.waiting) {
+    if (!hasFreeSlot(state, waiter.directory)) continue;
+    state.waiting.delete(waiter);
+    waiter.begin(newSlot(state, waiter.directory));
   }
 }
 
-function refuseHopeless(state: State): void {
-  for (const waiting of state.waiting) {
-    const problem = waiting.isPatient ? undefined : problemOf(state, waiting.directory);
+function rejectBlockedWaiters(state: State): void {
+  for (const waiter of state.waiting) {
+    const problem = waiter.waitsIndefinitely ? undefined : problemOf(state, waiter.directory);
     if (problem === undefined) continue;
-    state.waiting.delete(waiting);
-    waiting.fail(problem);
+    state.waiting.delete(waiter);
+    waiter.fail(problem);
   }
 }
 
-/** Why no turn can be waited for: all that there could be are taken by operations that do not end. */
-function problemOf({ most, perDirectory, taken }: State, directory: string): StoreError | undefined {
+/** Returns an error if waiting is pointless, because every usable slot is held by an overdue operation. */
+function problemOf({ maxSlots, perDirectory, taken }: State, directory: string): StoreError | undefined {
   const overdue = new Set([...taken].filter(({ isOverdue }) => isOverdue));
-  if (of(overdue, directory).length >= Math.min(perDirectory, most)) return silent(directory);
-  return overdue.size >= most ? crowdedOut(directory, overdue) : undefined;
+  if (slotsOf(overdue, directory).length >= Math.min(perDirectory, maxSlots)) return unresponsive(directory);
+  return overdue.size >= maxSlots ? threadsExhausted(directory, overdue) : undefined;
 }
 
-const silent = (directory: string): StoreError =>
+const unresponsive = (directory: string): StoreError =>
   new StoreError(
     'StoreUnavailable',
-    `store directory ${directory} does not answer: see whether its volume is mounted and the server of the volume can be reached`,
+    `store directory ${directory} is not responding: check that its volume is mounted and that the volume's server is reachable`,
   );
 
-function crowdedOut(directory: string, overdue: ReadonlySet<Turn>): StoreError {
-  const others = [...new Set([...overdue].map((turn) => turn.directory))].toSorted().join(', ');
+function threadsExhausted(directory: string, overdue: ReadonlySet<Slot>): StoreError {
+  const others = [...new Set([...overdue].map((slot) => slot.directory))].toSorted().join(', ');
   return new StoreError(
     'StoreUnavailable',
-    `store directory ${directory} cannot be used, because all threads for files wait for directories that do not answer (${others}): see to their volumes, or set UV_THREADPOOL_SIZE higher`,
+    `store directory ${directory} cannot be used, because all file I/O threads are blocked on unresponsive directories (${others}): fix their volumes, or increase UV_THREADPOOL_SIZE`,
   );
 }

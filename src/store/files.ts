@@ -1,7 +1,6 @@
 /**
- * The file operations of a store, as `node:fs/promises` has them, but each in
- * its turn and given up with the signal: a volume that does not answer keeps a
- * thread, never the caller.
+ * Wraps the `node:fs/promises` operations that a store needs with a concurrency slot, a timeout and a signal. An
+ * unresponsive volume then blocks a thread, but never the caller.
  */
 import type { Dirent, Stats } from 'node:fs';
 import { constants } from 'node:fs';
@@ -20,22 +19,22 @@ import {
 import { type Millis, minutes, seconds } from '../domain/time.ts';
 import type { TurnOptions, Turns } from './file-turns.ts';
 
-/** Of what is no longer the larger the files are. */
-const ANSWER_LIMIT: Millis = minutes(1);
-/** Of what moves the bytes of a file, or waits until they are on the disk. */
-const BYTES_LIMIT: Millis = minutes(5);
-/** Of tidying up, which a caller that was told to stop waits for: less than a lost lease leaves for stopping. */
-const TIDY_LIMIT: Millis = seconds(10);
+/** The timeout for operations whose duration does not depend on the file size. */
+const METADATA_TIMEOUT: Millis = minutes(1);
+/** The timeout for operations that transfer a file's bytes or flush them to disk. */
+const DATA_TIMEOUT: Millis = minutes(5);
+/** The timeout for cleanup after an abort. It is shorter than the time allowed for stopping after a lost lease. */
+const CLEANUP_TIMEOUT: Millis = seconds(10);
 const NEVER = new AbortController().signal;
 
-/** Each throws what its namesake throws, the signal's reason, or StoreError when the directory does not answer. */
+/** Each method throws the `node:fs` error, the signal's reason, or StoreError if the directory is unresponsive. */
 export interface Files {
   readonly signal: AbortSignal;
   open(path: string, flags: string, mode?: number): Promise<OpenFile>;
   stat(path: string): Promise<Stats>;
   readdir(path: string): Promise<string[]>;
   entries(path: string): Promise<Dirent[]>;
-  /** With what is missing above it. @returns the first that was made */
+  /** Also creates missing parents. @returns the first directory that was created */
   mkdir(path: string, mode: number): Promise<string | undefined>;
   rename(from: string, to: string): Promise<void>;
   link(from: string, to: string): Promise<void>;
@@ -43,53 +42,53 @@ export interface Files {
   rmdir(path: string): Promise<void>;
   /** Shares blocks where the file system can. */
   copyFile(from: string, to: string): Promise<void>;
-  /** For what is to be done also after the signal has aborted; not waited for as long. */
-  tidying(): Files;
+  /** Returns operations that ignore the aborted signal and have a shorter timeout, for cleanup. */
+  forCleanup(): Files;
 }
 
 export interface OpenFile {
   stat(): Promise<Stats>;
-  /** All of it. */
+  /** Reads the whole file. */
   read(): Promise<Uint8Array>;
-  /** After what was written before. */
+  /** Appends to what was written before. */
   write(bytes: Uint8Array): Promise<void>;
   sync(): Promise<void>;
-  /** Waits for nothing that was given up: the file is closed when that has come back. */
+  /** Does not wait for an abandoned operation. In that case the file is closed when the operation returns. */
   close(): Promise<void>;
 }
 
-export function filesOf(turns: Turns, signal: AbortSignal, limit = ANSWER_LIMIT): Files {
-  const answer = <T>(work: () => Promise<T>, more: Partial<TurnOptions<T>> = {}): Promise<T> =>
-    turns.run(work, { signal, limit, ...more });
+export function filesOf(slots: Turns, signal: AbortSignal, timeout = METADATA_TIMEOUT): Files {
+  const run = <T>(work: () => Promise<T>, more: Partial<TurnOptions<T>> = {}): Promise<T> =>
+    slots.run(work, { signal, timeout, ...more });
   return {
     signal,
     open: async (path, flags, mode) => {
       const abandoned = (opened: Promise<FileHandle>) => opened.then((handle) => handle.close());
-      return openFile(await answer(() => open(path, flags, mode), { abandoned }), turns, signal);
+      return openFile(await run(() => open(path, flags, mode), { abandoned }), slots, signal);
     },
-    stat: (path) => answer(() => stat(path)),
-    readdir: (path) => answer(() => readdir(path)),
-    entries: (path) => answer(() => readdir(path, { withFileTypes: true })),
-    mkdir: (path, mode) => answer(() => mkdir(path, { recursive: true, mode })),
-    rename: (from, to) => answer(() => rename(from, to)),
-    link: (from, to) => answer(() => link(from, to)),
-    unlink: (path) => answer(() => unlink(path)),
-    rmdir: (path) => answer(() => rmdir(path)),
+    stat: (path) => run(() => stat(path)),
+    readdir: (path) => run(() => readdir(path)),
+    entries: (path) => run(() => readdir(path, { withFileTypes: true })),
+    mkdir: (path, mode) => run(() => mkdir(path, { recursive: true, mode })),
+    rename: (from, to) => run(() => rename(from, to)),
+    link: (from, to) => run(() => link(from, to)),
+    unlink: (path) => run(() => unlink(path)),
+    rmdir: (path) => run(() => rmdir(path)),
     copyFile: (from, to) =>
-      answer(() => copyFile(from, to, constants.COPYFILE_FICLONE), { limit: BYTES_LIMIT }),
-    tidying: () => filesOf(turns, NEVER, TIDY_LIMIT),
+      run(() => copyFile(from, to, constants.COPYFILE_FICLONE), { timeout: DATA_TIMEOUT }),
+    forCleanup: () => filesOf(slots, NEVER, CLEANUP_TIMEOUT),
   };
 }
 
-function openFile(handle: FileHandle, turns: Turns, signal: AbortSignal): OpenFile {
-  let isGivenUp = false;
+function openFile(handle: FileHandle, slots: Turns, signal: AbortSignal): OpenFile {
+  let isAbandoned = false;
   const use = <T>(work: () => Promise<T>): Promise<T> => {
     const close = (): Promise<void> => handle.close();
     const abandoned = (outcome: Promise<T>): Promise<void> => {
-      isGivenUp = true;
+      isAbandoned = true;
       return outcome.then(close, close);
     };
-    return turns.run(work, { signal, limit: BYTES_LIMIT, abandoned });
+    return slots.run(work, { signal, timeout: DATA_TIMEOUT, abandoned });
   };
   return {
     stat: () => use(() => handle.stat()),
@@ -97,23 +96,25 @@ function openFile(handle: FileHandle, turns: Turns, signal: AbortSignal): OpenFi
     write: (bytes) => use(() => handle.writeFile(bytes)),
     sync: () => use(() => handle.sync()),
     close: async () => {
-      if (!isGivenUp) await closeOnce(handle, turns);
+      if (!isAbandoned) await closeOnce(handle, slots);
     },
   };
 }
 
-/** @throws as an operation of {@link Files}; then it is closed when the directory answers again */
-async function closeOnce(handle: FileHandle, turns: Turns): Promise<void> {
-  let isBegun = false;
+/** @throws like an operation of {@link Files}; the file is then closed once the directory responds again */
+async function closeOnce(handle: FileHandle, slots: Turns): Promise<void> {
+  let hasStarted = false;
   const close = (): Promise<void> => {
-    isBegun = true;
+    hasStarted = true;
     return handle.close();
   };
   try {
-    await turns.run(close, { signal: NEVER, limit: TIDY_LIMIT });
+    await slots.run(close, { signal: NEVER, timeout: CLEANUP_TIMEOUT });
   } catch (error) {
-    if (!isBegun)
-      turns.run(close, { signal: NEVER, limit: TIDY_LIMIT, isPatient: true }).catch(() => undefined);
+    if (!hasStarted)
+      slots
+        .run(close, { signal: NEVER, timeout: CLEANUP_TIMEOUT, waitsIndefinitely: true })
+        .catch(() => undefined);
     throw error;
   }
 }

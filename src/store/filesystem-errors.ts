@@ -1,7 +1,4 @@
-/**
- * What an error of the file system means to whoever runs the operator. Apart
- * from the store so that the sentences people read are in one place.
- */
+/** Translates file system errors into store errors that give the cause and the fix. */
 import { StoreError, type StoreErrorCode } from './store.ts';
 
 /** Whether `error` is a system error with one of these codes, e.g. `ENOENT`. */
@@ -9,14 +6,14 @@ export function hasCode(error: unknown, ...codes: readonly string[]): boolean {
   return error instanceof Error && 'code' in error && codes.includes(String(error.code));
 }
 
-interface Meaning {
+interface Explanation {
   readonly codes: readonly string[];
   readonly code: StoreErrorCode;
   readonly what: string;
   readonly remedy: string;
 }
 
-const MEANINGS: readonly Meaning[] = [
+const EXPLANATIONS: readonly Explanation[] = [
   {
     codes: ['ENOSPC', 'EDQUOT'],
     code: 'StoreFull',
@@ -32,8 +29,8 @@ const MEANINGS: readonly Meaning[] = [
   {
     codes: ['EACCES', 'EPERM'],
     code: 'StoreReadOnly',
-    what: 'may not be read or written by the operator',
-    remedy: 'make it owned by the user the operator runs as (fsGroup of its Pod)',
+    what: 'is not readable or writable by the operator',
+    remedy: "give the operator's user access to it (fsGroup of its Pod)",
   },
   {
     codes: ['ENOTSUP', 'EOPNOTSUPP', 'ENOSYS', 'EMLINK'],
@@ -44,19 +41,19 @@ const MEANINGS: readonly Meaning[] = [
   {
     codes: ['ENOENT', 'ENOTDIR'],
     code: 'StoreNotFound',
-    what: 'is missing and cannot be made',
+    what: 'is missing and cannot be created',
     remedy: 'mount a volume there, or correct spec.replication.store.filesystem.path',
   },
 ];
 
-/** The store error for whatever went wrong in the directory `root`; aborts and store errors pass unchanged. */
+/** Converts a system error in the directory `root` to a StoreError. Aborts and store errors pass unchanged. */
 export function explain(error: unknown, root: string): unknown {
   if (!(error instanceof Error) || !('syscall' in error)) return error;
-  const found = MEANINGS.find(({ codes }) => hasCode(error, ...codes));
+  const found = EXPLANATIONS.find(({ codes }) => hasCode(error, ...codes));
   const { code, what, remedy } = found ?? {
     code: 'StoreUnavailable',
     what: 'cannot be used',
-    remedy: "see the volume's own logs",
+    remedy: "check the volume's own logs",
   };
   const detail = 'code' in error ? ` (${String(error.code)})` : '';
   return new StoreError(code, `store directory ${root} ${what}${detail}: ${remedy}`, { cause: error });

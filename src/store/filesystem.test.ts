@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-test('what was put is got back, byte for byte, and replaced by the next put', async () => {
+test('get returns exactly the bytes of the latest put', async () => {
   await fc.assert(
     fc.asyncProperty(fc.uint8Array(), fc.uint8Array(), async (first, second) => {
       await store.put('a/b/c.bin', first, signal);
@@ -44,7 +44,7 @@ test('a store whose directory does not exist yet is empty', async () => {
   await store.remove('a/b', signal);
 });
 
-test('nothing is under a name that no file can have', async () => {
+test('get returns undefined for a name that is too long for a file', async () => {
   await store.put('points/a.json', bytes('a'), signal);
   expect(await store.get(`points/${'a'.repeat(253)}.json`, signal)).toBeUndefined();
 });
@@ -86,7 +86,7 @@ test('no key leads out of the directory or to a hidden file', async () => {
   expect(await readdir(root)).toEqual([]);
 });
 
-test('what a crash leaves is never listed, and removed by a write an hour later by the clock of the volume, not before', async () => {
+test('crash leftovers are never listed, and a write deletes them only after an hour of volume time', async () => {
   const staging = join(root, 'points', '.staging');
   await mkdir(staging, { recursive: true });
   await writeFile(join(staging, '0'), 'half');
@@ -111,14 +111,14 @@ test('an aborted write leaves neither the key nor anything staged', async () => 
   expect(await store.list('', signal)).toEqual([]);
 });
 
-test('writes at the same time do not disturb each other', async () => {
+test('concurrent writes do not interfere', async () => {
   const keys = Array.from({ length: 20 }, (_, index) => `k/${index}`);
   await Promise.all(keys.map((key) => store.put(key, bytes(key), signal)));
   for (const key of keys) expect(text(await store.get(key, signal))).toBe(key);
   expect(await readdir(join(root, 'points', '.staging'))).toEqual([]);
 });
 
-test('keys that come and go at the same time in one folder do not disturb each other', async () => {
+test('concurrent writes and deletions in one folder do not interfere', async () => {
   const comeAndGo = async (writer: number): Promise<void> => {
     for (let turn = 0; turn < 20; turn += 1) {
       await store.put(`a/trials/${writer}`, bytes('x'), signal);
@@ -130,7 +130,7 @@ test('keys that come and go at the same time in one folder do not disturb each o
   expect(await store.list('', signal)).toEqual([]);
 });
 
-test('a write whose staged file somebody has taken away fails, and never gives its key the bytes of the next write', async () => {
+test('a write whose staged file was deleted fails, and never gives its key the bytes of the next write', async () => {
   const slow = manualClock();
   const [first, second] = [Buffer.alloc(2 * LARGEST_CHUNK, 'A'), Buffer.alloc(2 * LARGEST_CHUNK, 'B')];
   const writing = (key: string, body: Uint8Array) =>
@@ -153,14 +153,14 @@ test('a write whose staged file somebody has taken away fails, and never gives i
   expect(text(await store.get('b', signal))).toBe(second.toString());
 });
 
-test('a name that is drawn twice while the first write is under way is given to one', async () => {
+test('two concurrent writes never share a staged file name', async () => {
   const drawn = [0.5, 0.5, 0.25];
   const unlucky = directoryStore(join(root, 'points'), () => drawn.shift() ?? 0);
   await Promise.all([unlucky.put('a', bytes('a'), signal), unlucky.put('b', bytes('b'), signal)]);
   expect([text(await store.get('a', signal)), text(await store.get('b', signal))]).toEqual(['a', 'b']);
 });
 
-test('of many that create the same key at once one does, and its body is what is there', async () => {
+test('exactly one of many concurrent creates succeeds, and its body is stored', async () => {
   const bodies = Array.from({ length: 20 }, (_, index) => `body ${index}`);
   const won = await Promise.all(bodies.map((body) => store.create('claims/a', bytes(body), signal)));
   const winners = bodies.filter((_, index) => won[index]);
@@ -170,7 +170,7 @@ test('of many that create the same key at once one does, and its body is what is
   expect(await readdir(join(root, 'points', '.staging'))).toEqual([]);
 });
 
-test('a copy is a file of its own: what damages the one leaves the other whole', async () => {
+test('a copy is independent of damage to the original', async () => {
   await store.put('points/1', bytes('whole'), signal);
   await store.put('points/2', bytes('older'), signal);
   expect(await store.copy('points/1', 'points/2', signal)).toBe(true);
@@ -180,7 +180,7 @@ test('a copy is a file of its own: what damages the one leaves the other whole',
   expect(text(await store.get('points/2', signal))).toBe('whole');
 });
 
-test('a copy of what is not there changes nothing', async () => {
+test('copying a missing key changes nothing', async () => {
   await store.put('points/2', bytes('older'), signal);
   expect(await store.copy('points/1', 'points/2', signal)).toBe(false);
   expect(text(await store.get('points/2', signal))).toBe('older');
@@ -200,7 +200,7 @@ test('a write at a limited rate is the same write, only slower', async () => {
   expect(Buffer.compare(Buffer.from((await store.get('slow', signal)) ?? []), body)).toBe(0);
 });
 
-test('a slow write that is told to stop leaves nothing', async () => {
+test('an aborted rate-limited write leaves nothing', async () => {
   const stop = new AbortController();
   const slow = manualClock();
   const written = store.put('slow', Buffer.alloc(3 * LARGEST_CHUNK), stop.signal, createRateLimiter(1, slow));
@@ -216,7 +216,7 @@ test('points are readable by the operator only', async () => {
   expect((await stat(join(root, 'points', 'secret'))).mode & 0o077).toBe(0);
 });
 
-test('a path that runs through a file is StoreNotFound, and says what to do', async () => {
+test('a path that runs through a file is StoreNotFound, and gives the fix', async () => {
   await writeFile(join(root, 'file'), '');
   const broken = directoryStore(join(root, 'file', 'points'));
   const error: unknown = await broken.put('a', bytes('x'), signal).catch((thrown: unknown) => thrown);
@@ -247,12 +247,12 @@ test.each([
   expect(explain(problem, '/points')).toMatchObject({ code: expected });
 });
 
-test('an error that is not of the file system passes unchanged', () => {
+test('an error that is not from the file system passes unchanged', () => {
   const error = new Error('stopped');
   expect(explain(error, '/points')).toBe(error);
 });
 
-/** Keys under which there are pipes that nobody writes to: opening one hangs as every operation on a dead mount does. */
+/** Creates keys that are FIFOs without a writer. Opening one hangs, like any operation on a dead mount. */
 async function hangingKeys(count: number): Promise<{ keys: string[]; answer: () => Promise<void> }> {
   const keys = Array.from({ length: count }, (_, index) => `hanging/${index}`);
   await mkdir(join(root, 'points', 'hanging'), { recursive: true });
@@ -267,7 +267,7 @@ async function hangingKeys(count: number): Promise<{ keys: string[]; answer: () 
   return { keys, answer };
 }
 
-test('whoever is told to stop does not wait for a directory that does not answer', async () => {
+test('an aborted caller does not wait for an unresponsive directory', async () => {
   const { keys, answer } = await hangingKeys(10);
   const stop = new AbortController();
   const reads = keys.map((key) => store.get(key, stop.signal).catch((error: unknown) => String(error)));
@@ -276,7 +276,7 @@ test('whoever is told to stop does not wait for a directory that does not answer
   await answer();
 });
 
-test('a directory that does not answer leaves threads for names of hosts and for other directories', async () => {
+test('an unresponsive directory leaves threads for DNS lookups and for other directories', async () => {
   const { keys, answer } = await hangingKeys(10);
   const stop = new AbortController();
   const turns = createFileTurns(DEFAULT_THREADS, manualClock());
@@ -291,7 +291,7 @@ test('a directory that does not answer leaves threads for names of hosts and for
   await answer();
 });
 
-test('that a directory does not answer is an error of the store, until it answers again', async () => {
+test('an unresponsive directory is a store error until it responds again', async () => {
   const { keys, answer } = await hangingKeys(2);
   const clock = manualClock();
   const hung = filesystemStore(join(root, 'points'), Math.random, createFileTurns(DEFAULT_THREADS, clock));
@@ -300,7 +300,7 @@ test('that a directory does not answer is an error of the store, until it answer
   for (const read of reads)
     expect(await read).toMatchObject({
       code: 'StoreUnavailable',
-      message: expect.stringContaining(`${join(root, 'points')} does not answer`),
+      message: expect.stringContaining(`${join(root, 'points')} is not responding`),
     });
   await expect(hung.put('b', bytes('x'), signal)).rejects.toMatchObject({ code: 'StoreUnavailable' });
   await answer();

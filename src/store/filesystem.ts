@@ -1,8 +1,7 @@
 /**
- * This store keeps recovery points in a directory. A reader sees a whole object or none: bytes
- * go to a staging directory on the same file system, reach the disk, and are then renamed into
- * place. What a crash leaves in staging is not under any key, so it is never listed; a later
- * write removes it.
+ * A store that keeps recovery points in a directory. Writes are atomic: the bytes go to a staging directory on the
+ * same file system, are flushed to disk, and are then renamed into place. Files that a crash leaves in staging have
+ * no key, so they are never listed, and a later write deletes them.
  */
 import type { Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
@@ -16,26 +15,23 @@ import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './stor
 
 /** Parts of keys may not start with a dot, so no key can name a file in here. */
 const STAGING = '.staging';
-/** No write of one object takes longer: a younger file may belong to a write that is under way. */
+/** No write takes this long. A newer staged file may belong to a write that is still running. */
 const LEFTOVER_AGE: Millis = minutes(60);
-/**
- * So many staged names are tried before a write gives up; there are so many that two are
- * hardly ever the same.
- */
+/** The number of random names to try for a staged file. Collisions are very rare. */
 const NAME_ATTEMPTS = 10;
-const NAMES = 2 ** 48;
-/** The directory of a key is made so often: others do not remove it that many times in a row. */
+const NAME_RANGE = 2 ** 48;
+/** How often to recreate a key's directory. Concurrent deletions do not remove it this many times in a row. */
 const DIRECTORY_ATTEMPTS = 50;
 
 /**
- * Opens a store on the directory `path`, which is made on the first write.
- * @param random for the names of staged files: no two writes on the same volume may have one,
- *   also when the file of the earlier is gone
- * @param turns shared by all stores of a process
+ * Opens a store on the directory `path`, which is created on the first write.
+ * @param random generates the names of staged files. No two writes on a volume may use the same name, even after
+ *   the earlier file is gone.
+ * @param slots shared by all stores of a process
  */
-export function filesystemStore(path: string, random: Random, turns: FileTurns): Store {
+export function filesystemStore(path: string, random: Random, slots: FileTurns): Store {
   const root = resolve(path);
-  const directory = turns.of(root);
+  const directory = slots.of(root);
   const guarded = async <T>(signal: AbortSignal, work: (files: Files) => Promise<T>): Promise<T> => {
     try {
       return await work(filesOf(directory, signal));
@@ -48,18 +44,20 @@ export function filesystemStore(path: string, random: Random, turns: FileTurns):
     put: async (key, body, signal, limiter) => {
       checkKey(key);
       await guarded(signal, (files) =>
-        write(files, root, key, filledWith(body, signal, limiter), place, random),
+        write(files, root, key, filledWith(body, signal, limiter), publishByRename, random),
       );
     },
     create: async (key, body, signal) => {
       checkKey(key);
-      return guarded(signal, (files) => write(files, root, key, filledWith(body, signal), placeNew, random));
+      return guarded(signal, (files) =>
+        write(files, root, key, filledWith(body, signal), publishIfAbsent, random),
+      );
     },
     copy: async (from, to, signal) => {
       checkKey(from);
       checkKey(to);
       const fill = copiedFrom(join(root, from));
-      return guarded(signal, (files) => write(files, root, to, fill, place, random));
+      return guarded(signal, (files) => write(files, root, to, fill, publishByRename, random));
     },
     get: async (key, signal) => {
       checkKey(key);
@@ -80,7 +78,7 @@ export function filesystemStore(path: string, random: Random, turns: FileTurns):
   };
 }
 
-/** Fills a staged file; false when there is nothing to fill it with. */
+/** Fills a staged file. Returns false if the source does not exist. */
 type Fill = (files: Files, file: OpenFile, path: string) => Promise<boolean>;
 
 const filledWith =
@@ -91,7 +89,7 @@ const filledWith =
     return true;
   };
 
-/** Each file is a copy of its own: what damages one must not damage the other. */
+/** Makes a real copy instead of a hard link, so that damage to one file does not affect the other. */
 const copiedFrom =
   (from: string): Fill =>
   async (files, _, path) => {
@@ -104,34 +102,34 @@ const copiedFrom =
     }
   };
 
-/** Moves a staged file to its place; false when it may not go there and stays staged. */
-type Place = (files: Files, staged: string, target: string) => Promise<boolean>;
+/** Moves a staged file to its target. Returns false if that is not allowed; the file then stays in staging. */
+type Publish = (files: Files, staged: string, target: string) => Promise<boolean>;
 
-/** @returns whether the key is now what was to be written */
+/** @returns whether the key was written */
 async function write(
   files: Files,
   root: string,
   key: string,
   fill: Fill,
-  toPlace: Place,
+  publish: Publish,
   random: Random,
 ): Promise<boolean> {
   const target = join(root, key);
   const staging = join(root, STAGING);
   await makeDirectory(files, staging);
   const { file, path } = await openStaged(files, staging, random);
-  let placed = false;
+  let isPublished = false;
   try {
-    if (await fillAndSync(files, file, path, fill)) placed = await toPlace(files, path, target);
+    if (await fillAndSync(files, file, path, fill)) isPublished = await publish(files, path, target);
   } catch (error) {
-    // A directory that does not answer is asked nothing more: a later write removes what is left there.
-    if (!(error instanceof StoreError)) await unlinkIfThere(files.tidying(), path);
+    // Do not touch an unresponsive directory again. A later write deletes the staged file.
+    if (!(error instanceof StoreError)) await unlinkIfExists(files.forCleanup(), path);
     throw error;
   }
-  if (!placed) await unlinkIfThere(files.tidying(), path);
+  if (!isPublished) await unlinkIfExists(files.forCleanup(), path);
   // Without this the new name, and so the whole object, may be gone after a power loss.
-  if (placed) await syncDirectory(files, dirname(target));
-  return placed;
+  if (isPublished) await syncDirectory(files, dirname(target));
+  return isPublished;
 }
 
 async function fillAndSync(files: Files, file: OpenFile, path: string, fill: Fill): Promise<boolean> {
@@ -145,13 +143,13 @@ async function fillAndSync(files: Files, file: OpenFile, path: string, fill: Fil
   }
 }
 
-async function place(files: Files, staged: string, target: string): Promise<boolean> {
+async function publishByRename(files: Files, staged: string, target: string): Promise<boolean> {
   await inDirectory(files, target, () => files.rename(staged, target));
   return true;
 }
 
-/** This gives the staged file a second name, which the file system allows one writer only. */
-async function placeNew(files: Files, staged: string, target: string): Promise<boolean> {
+/** Hard-links the staged file to the target. The file system lets only one writer succeed. */
+async function publishIfAbsent(files: Files, staged: string, target: string): Promise<boolean> {
   try {
     await inDirectory(files, target, () => files.link(staged, target));
     await files.unlink(staged);
@@ -180,7 +178,7 @@ async function openStaged(
   random: Random,
 ): Promise<{ file: OpenFile; path: string }> {
   for (let attempt = 0; attempt < NAME_ATTEMPTS; attempt += 1) {
-    const path = join(staging, Math.floor(random() * NAMES).toString(36));
+    const path = join(staging, Math.floor(random() * NAME_RANGE).toString(36));
     try {
       return { file: await files.open(path, 'wx', 0o600), path };
     } catch (error) {
@@ -189,29 +187,29 @@ async function openStaged(
   }
   throw new StoreError(
     'StoreUnavailable',
-    `${staging} had a file under each of ${NAME_ATTEMPTS} names drawn at random: see what else writes there`,
+    `${NAME_ATTEMPTS} random file names were all taken in ${staging}: check what else writes to that directory`,
   );
 }
 
 /**
- * Files are dated by the server of the volume, so their age is told by one that
- * was made just now: our own clock may be hours from the server's.
+ * Deletes old staged files. Their age is measured against a newly created file, because the volume's server sets
+ * the timestamps and its clock may be hours off from ours.
  */
-async function removeLeftovers(files: Files, staging: string, justMade: Dated): Promise<void> {
+async function removeLeftovers(files: Files, staging: string, reference: Dated): Promise<void> {
   for (const name of await files.readdir(staging)) {
     const path = join(staging, name);
     const found = await files.stat(path).catch((error: unknown) => {
       if (hasCode(error, 'ENOENT')) return undefined;
       throw error;
     });
-    if (found !== undefined && justMade.mtimeMs - found.mtimeMs > LEFTOVER_AGE)
-      await unlinkIfThere(files, path);
+    if (found !== undefined && reference.mtimeMs - found.mtimeMs > LEFTOVER_AGE)
+      await unlinkIfExists(files, path);
   }
 }
 
 type Dated = Pick<Stats, 'mtimeMs'>;
 
-/** Makes a directory and what is missing above it, each entry durable. */
+/** Creates a directory and its missing parents, and flushes each new entry to disk. */
 async function makeDirectory(files: Files, path: string): Promise<void> {
   const first = await files.mkdir(path, 0o750);
   if (first === undefined) return;
@@ -227,7 +225,7 @@ async function syncDirectory(files: Files, path: string): Promise<void> {
   try {
     directory = await files.open(path, 'r');
   } catch (error) {
-    // Whoever removed its last key removed it in between: nothing of it is left to be kept.
+    // A concurrent deletion of its last key removed the directory, so there is nothing to flush.
     if (hasCode(error, 'ENOENT')) return;
     throw error;
   }
@@ -253,7 +251,7 @@ async function read(files: Files, path: string): Promise<Uint8Array | undefined>
   }
 }
 
-/** Lists the keys below `folder` ('' or ending in '/'); a folder that is not there has none. */
+/** Lists the keys below `folder` ('' or ending in '/'). A missing folder has none. */
 async function walk(files: Files, root: string, folder: string): Promise<string[]> {
   const entries = await files.entries(join(root, folder)).catch((error: unknown) => {
     if (hasCode(error, 'ENOENT')) return [];
@@ -270,13 +268,13 @@ async function walk(files: Files, root: string, folder: string): Promise<string[
 
 async function erase(files: Files, root: string, key: string): Promise<void> {
   const path = join(root, key);
-  if (!(await unlinkIfThere(files, path))) return;
+  if (!(await unlinkIfExists(files, path))) return;
   let folder = dirname(path);
   await syncDirectory(files, folder);
   while (folder !== root && (await removeIfEmpty(files, folder))) folder = dirname(folder);
 }
 
-async function unlinkIfThere(files: Files, path: string): Promise<boolean> {
+async function unlinkIfExists(files: Files, path: string): Promise<boolean> {
   try {
     await files.unlink(path);
     return true;

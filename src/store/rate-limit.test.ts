@@ -4,7 +4,7 @@ import { manualClock } from '../../test/support/manual-clock.ts';
 import { millis, type Tick, tick } from '../domain/time.ts';
 import { createRateLimiter, LARGEST_CHUNK, limitedChunks, parseBandwidth, schedule } from './rate-limit.ts';
 
-test('however writes come, no stretch of time holds more than its share and one of them', () => {
+test('no time span carries more than its share of the rate plus one write', () => {
   const writes = fc.array(fc.record({ after: fc.nat(5000), bytes: fc.integer({ min: 1, max: 100_000 }) }));
   fc.assert(
     fc.property(writes, fc.integer({ min: 1, max: 1_000_000 }), (all, rate) => {
@@ -31,7 +31,7 @@ test('however writes come, no stretch of time holds more than its share and one 
   );
 });
 
-test('a rate that was not used does not make up for it', () => {
+test('idle time earns no credit', () => {
   const first = schedule(undefined, tick(0), 1000, 1000);
   expect(first).toEqual({ wait: 0, free: 1000 });
   expect(schedule(first.free, tick(60_000), 1000, 1000)).toEqual({ wait: 0, free: 61_000 });
@@ -53,7 +53,7 @@ test('chunks follow one another at the rate, and are the body when joined', asyn
   expect(Buffer.concat(seen.map(({ chunk }) => chunk)).equals(body)).toBe(true);
 });
 
-test('a low rate sends less at once, so that a connection is not silent for longer than a second', async () => {
+test('a low rate sends less at once, so that a connection is not idle for longer than a second', async () => {
   const clock = manualClock();
   const signal = new AbortController().signal;
   const seen: { at: number; bytes: number }[] = [];
@@ -74,7 +74,7 @@ test('a low rate sends less at once, so that a connection is not silent for long
   ]);
 });
 
-test('who waits for its turn stops when told to', async () => {
+test('a waiting writer stops when its signal is aborted', async () => {
   const clock = manualClock();
   const limiter = createRateLimiter(10, clock);
   const stop = new AbortController();

@@ -1,27 +1,24 @@
-/**
- * A rate limiter decides how fast bytes may be written. The arithmetic is in a
- * pure function of its own; the limiter only waits as that says.
- */
+/** Limits the rate at which bytes are written to a store. */
+import { parseQuantity } from '../domain/feasibility/capacity-quantity.ts';
 import { type Clock, type Millis, millis, seconds, type Tick, tick } from '../domain/time.ts';
 
-/** At most so many bytes are sent at once; the rate holds over anything longer. */
+/** The largest burst. The rate is enforced across chunks. */
 export const LARGEST_CHUNK = 64 * 1024;
-/** Between two chunks a connection is silent: who is at the other end, or our own end, takes long silence for its end. */
-const LONGEST_SILENCE = seconds(1);
+/** The longest pause between two chunks. Either end may close a connection that is idle for too long. */
+const MAX_IDLE_GAP = seconds(1);
 
 /** Everything that is written with the same limiter shares its rate. */
 export interface RateLimiter {
-  /** The caller is to take so many bytes at once. */
+  /** The number of bytes that the caller should request at a time. */
   readonly chunk: number;
   /** Resolves when `bytes` may be written. @throws the signal's reason when it aborts first */
   take(bytes: number, signal: AbortSignal): Promise<void>;
 }
 
 /**
- * This is the virtual-scheduling form of a leaky bucket (ITU-T I.371): bytes start when those
- * before them are through, and take their share of a second. Nothing is saved up while nothing
- * is written, so no second holds more than the rate and one chunk.
- * @param free when the bytes before these are through; undefined when there were none
+ * The virtual-scheduling form of a leaky bucket (ITU-T I.371): each write starts when the previous one's time slot
+ * ends. Idle time earns no credit, so no second carries more than the rate plus one chunk.
+ * @param free when the previous write's slot ends; undefined for the first write
  * @param rate bytes per second, above 0
  */
 export function schedule(
@@ -38,7 +35,7 @@ export function schedule(
 export function createRateLimiter(rate: number, clock: Clock): RateLimiter {
   let free: Tick | undefined;
   return {
-    chunk: Math.max(1, Math.min(LARGEST_CHUNK, Math.floor((rate * LONGEST_SILENCE) / 1000))),
+    chunk: Math.max(1, Math.min(LARGEST_CHUNK, Math.floor((rate * MAX_IDLE_GAP) / 1000))),
     take: async (bytes, signal) => {
       const next = schedule(free, clock.tick(), bytes, rate);
       free = next.free;
@@ -61,11 +58,10 @@ export async function* limitedChunks(
   }
 }
 
-const UNITS: Readonly<Record<string, number>> = { Ki: 2 ** 10, Mi: 2 ** 20, Gi: 2 ** 30 };
+/** spec.replication.schedule.maxBandwidth accepts only this subset of Kubernetes quantities. */
+const BANDWIDTH = /^\d+(Ki|Mi|Gi)$/;
 
-/** Reads `500Ki`, `20Mi` or `1Gi`, as in spec.replication.schedule.maxBandwidth, as bytes per second; undefined when it is none of these. */
+/** Parses `500Ki`, `20Mi` or `1Gi` as bytes per second; undefined for any other format. */
 export function parseBandwidth(text: string): number | undefined {
-  const [, digits, unit = ''] = /^(\d+)(Ki|Mi|Gi)$/.exec(text) ?? [];
-  const size = UNITS[unit];
-  return digits === undefined || size === undefined ? undefined : Number(digits) * size;
+  return BANDWIDTH.test(text) ? parseQuantity(text) : undefined;
 }

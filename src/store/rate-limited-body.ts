@@ -1,11 +1,11 @@
-/** This body of a rate-limited upload carries its hash: a stream cannot be hashed before it is sent. */
+/** The body of a rate-limited upload. It carries its own hash, because the client cannot hash a stream in advance. */
 import { createHash } from 'node:crypto';
 import { Readable } from 'node:stream';
 import { isFields } from '../api/fields.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 
 export class RateLimitedBody extends Readable {
-  /** This is the sha256 of the whole body, in hex. */
+  /** The SHA-256 of the whole body, in hex. */
   readonly sha256: string;
   readonly #chunks: AsyncGenerator<Uint8Array>;
 
@@ -14,7 +14,7 @@ export class RateLimitedBody extends Readable {
     super();
     this.sha256 = createHash('sha256').update(body).digest('hex');
     this.#chunks = limitedChunks(body, limiter, signal);
-    // The signal also ends the request, which tells its reason; an error nobody listens to would end the process.
+    // The signal also aborts the request, which reports the reason. An unhandled 'error' would end the process.
     this.on('error', () => undefined);
   }
 
@@ -27,8 +27,8 @@ export class RateLimitedBody extends Readable {
 }
 
 /**
- * Signs the request of a rate-limited body with its hash, as any other is: the server refuses one that does not match.
- * The client calls it in its `build` step, before requests are signed.
+ * Sets the payload hash of a rate-limited body, so that the server rejects a corrupted upload like any other.
+ * The client calls this in its `build` step, before the request is signed.
  */
 export function signRateLimitedBody(input: unknown, request: unknown): void {
   const body = isFields(input) ? input['Body'] : undefined;

@@ -6,7 +6,7 @@ import { ATTEMPTS, retrying } from './retry.ts';
 const random = (): number => 0.5;
 const always = (): boolean => true;
 
-/** Fails so many times, then answers which attempt it was. */
+/** Fails `times` times, then returns the attempt number. */
 function failing(times: number) {
   let attempts = 0;
   return {
@@ -19,7 +19,7 @@ function failing(times: number) {
   };
 }
 
-test('what fails for a moment is tried again, later each time', async () => {
+test('retries a transient error with increasing delays', async () => {
   const clock = manualClock();
   const { attempts, work } = failing(2);
   const result = retrying(work, always, { clock, random }, new AbortController().signal);
@@ -31,7 +31,7 @@ test('what fails for a moment is tried again, later each time', async () => {
   expect(await result).toBe(3);
 });
 
-test('what goes on failing is given up with its last error', async () => {
+test('gives up with the last error', async () => {
   const clock = manualClock();
   const { attempts, work } = failing(100);
   const result = retrying(work, always, { clock, random }, new AbortController().signal);
@@ -41,14 +41,14 @@ test('what goes on failing is given up with its last error', async () => {
   expect(attempts()).toBe(ATTEMPTS);
 });
 
-test('what cannot pass is not tried again', async () => {
+test('does not retry a permanent error', async () => {
   const { attempts, work } = failing(100);
   const deps = { clock: manualClock(), random };
   await expect(retrying(work, () => false, deps, new AbortController().signal)).rejects.toThrow('failure 1');
   expect(attempts()).toBe(1);
 });
 
-test('who is told to stop does not wait for the next attempt', async () => {
+test('an abort interrupts the backoff', async () => {
   const clock = manualClock();
   const stop = new AbortController();
   const { attempts, work } = failing(100);

@@ -1,9 +1,9 @@
-/** Trying again what a server failed at for a moment: few attempts, soon given up, since whoever called tries again later. */
+/** Retries transient server errors. It gives up after a few attempts, because the caller retries later anyway. */
 import type { Clock } from '../domain/time.ts';
 import { millis, seconds } from '../domain/time.ts';
 import { backoffDelay, type Random } from '../kube/backoff.ts';
 
-/** Attempts in all, about three seconds together. */
+/** The total number of attempts, which take about three seconds together. */
 export const ATTEMPTS = 4;
 const DELAYS = { base: millis(400), max: seconds(5) };
 
@@ -13,12 +13,12 @@ export interface RetryDeps {
 }
 
 /**
- * The first result of `work`, repeated while it fails in a way that may pass.
+ * Runs `work` and retries it while it fails with a transient error.
  * @throws the last error, or the signal's reason when it aborts between attempts
  */
 export async function retrying<T>(
   work: () => Promise<T>,
-  mayPass: (error: unknown) => boolean,
+  isTransient: (error: unknown) => boolean,
   { clock, random }: RetryDeps,
   signal: AbortSignal,
 ): Promise<T> {
@@ -28,7 +28,7 @@ export async function retrying<T>(
       return await work();
     } catch (error) {
       signal.throwIfAborted();
-      if (failures + 1 === ATTEMPTS || !mayPass(error)) throw error;
+      if (failures + 1 === ATTEMPTS || !isTransient(error)) throw error;
     }
     await clock.sleep(backoffDelay(DELAYS, failures, random), signal);
   }

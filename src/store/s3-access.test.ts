@@ -31,7 +31,7 @@ function setting(first: Fields | undefined) {
   return { clock, state, access: s3Access(spec, secrets, clock) };
 }
 
-test('a client uses the region and the credentials it was told, and no checksums that old servers keep as data', async () => {
+test('a client uses the configured region and credentials, and no checksums that old servers keep as data', async () => {
   const { access } = setting(keys('first', 'session'));
   const { client } = await access.connected(signal);
   expect(await client.config.region()).toBe('eu-central-1');
@@ -44,7 +44,7 @@ test('a client uses the region and the credentials it was told, and no checksums
   expect(await client.config.maxAttempts()).toBe(1);
 });
 
-test('the Secret is read again after a while, and a new client made only when it has changed', async () => {
+test('the Secret is read again after a while, and a new client created only when it has changed', async () => {
   const { access, clock, state } = setting(keys('first'));
   const first = await access.connected(signal);
   state.data = keys('second');
@@ -58,7 +58,7 @@ test('the Secret is read again after a while, and a new client made only when it
   expect(await access.connected(signal)).toBe(second);
 });
 
-test('a refusal has it read at once', async () => {
+test('renewing reads the Secret immediately', async () => {
   const { access, state } = setting(keys('first'));
   const first = await access.connected(signal);
   expect(await access.renewed(signal)).toBe(first);
@@ -74,7 +74,7 @@ test('credentials that worked stay in use while the Secret cannot be read', asyn
   expect(await access.connected(signal)).toBe(first);
 });
 
-test('a Secret that cannot be read at the start is a store that is unavailable', async () => {
+test('a Secret that cannot be read at the start makes the store unavailable', async () => {
   const { access, state } = setting(undefined);
   state.broken = true;
   const error: unknown = await access.connected(signal).catch((thrown: unknown) => thrown);
@@ -83,7 +83,7 @@ test('a Secret that cannot be read at the start is a store that is unavailable',
   expect(String(error)).toContain('the API server is gone');
 });
 
-test('a Secret that was deleted is told, though its credentials may still work', async () => {
+test('a deleted Secret is reported, though its credentials may still work', async () => {
   const { access, clock, state } = setting(keys('first'));
   await access.connected(signal);
   state.data = undefined;

@@ -1,7 +1,6 @@
 /**
- * This file makes the client of one bucket from what the scenario and its Secrets say, and
- * makes it anew when a Secret is rotated. The library is loaded when the first bucket is used:
- * whoever keeps points in a directory never pays for it.
+ * Creates the S3 client for one bucket from the scenario and its Secrets, and recreates it when a Secret is rotated.
+ * The AWS SDK is loaded on first use, so that installations with only filesystem stores never pay for it.
  */
 import { Agent as HttpAgent } from 'node:http';
 import { Agent as HttpsAgent } from 'node:https';
@@ -19,7 +18,7 @@ export type SecretReader = (name: string, signal: AbortSignal) => Promise<Fields
 
 type Library = typeof S3Library;
 
-/** Requests are made with this object; it is another one once a Secret has changed. */
+/** The SDK and client for making requests. A new object is created whenever a Secret changes. */
 export interface Connected {
   readonly library: Library;
   readonly client: S3Client;
@@ -28,19 +27,16 @@ export interface Connected {
 export interface S3Access {
   /** @throws StoreError when a Secret is missing or incomplete */
   connected(signal: AbortSignal): Promise<Connected>;
-  /**
-   * Connects after the Secrets were read anew; the result is the same object as before when
-   * they have not changed.
-   */
+  /** Reads the Secrets again first. Returns the same object as before if they have not changed. */
   renewed(signal: AbortSignal): Promise<Connected>;
 }
 
-/** A rotated Secret is followed after this, or as soon as the old one is refused. */
-const SECRETS_KEPT = seconds(30);
+/** A rotated Secret is picked up after this long, or as soon as the old credentials are rejected. */
+const SECRET_CACHE_TTL = seconds(30);
 const CONNECT_TIMEOUT = seconds(5);
-/** A connection that has something to say may be silent for so long. */
+/** How long a connection may be idle during a request. */
 const IDLE_TIMEOUT = seconds(15);
-/** So many captures can run at once with a connection each, and some are left. */
+/** Enough for one connection for each concurrent capture, with some to spare. */
 const MAX_SOCKETS = 32;
 
 interface Settings {
@@ -51,19 +47,19 @@ interface Settings {
 }
 
 export function s3Access(spec: S3StoreSpec, secrets: SecretReader, clock: Pick<Clock, 'tick'>): S3Access {
-  let known: { readonly text: string; readonly connected: Connected; at: Tick } | undefined;
+  let cached: { readonly text: string; readonly connected: Connected; at: Tick } | undefined;
   const connect = async (signal: AbortSignal): Promise<Connected> => {
     const settings = await readSettings(spec, secrets, signal).catch((error: unknown) => {
       signal.throwIfAborted();
-      // What worked so far may still work; a bucket must not depend on the API server at every moment.
-      if (known !== undefined && !(error instanceof StoreError)) return undefined;
+      // Keep the cached credentials, so that access to the bucket does not depend on the API server being up.
+      if (cached !== undefined && !(error instanceof StoreError)) return undefined;
       throw unreadable(error);
     });
-    if (settings === undefined && known !== undefined) return known.connected;
+    if (settings === undefined && cached !== undefined) return cached.connected;
     const text = JSON.stringify(settings);
-    if (known?.text === text) {
-      known.at = clock.tick();
-      return known.connected;
+    if (cached?.text === text) {
+      cached.at = clock.tick();
+      return cached.connected;
     }
     const library = await import('@aws-sdk/client-s3');
     const client = new library.S3Client(configOf(spec, settings));
@@ -74,13 +70,13 @@ export function s3Access(spec: S3StoreSpec, secrets: SecretReader, clock: Pick<C
       },
       { step: 'build', name: 'signRateLimitedBody' },
     );
-    known = { text, connected: { library, client }, at: clock.tick() };
-    return known.connected;
+    cached = { text, connected: { library, client }, at: clock.tick() };
+    return cached.connected;
   };
   return {
     connected: async (signal) =>
-      known !== undefined && between(known.at, clock.tick()) < SECRETS_KEPT
-        ? known.connected
+      cached !== undefined && between(cached.at, clock.tick()) < SECRET_CACHE_TTL
+        ? cached.connected
         : connect(signal),
     renewed: connect,
   };
@@ -125,7 +121,7 @@ async function readSecret(field: string, name: string, secrets: SecretReader, si
   if (data === undefined)
     throw new StoreError('StoreUnauthorized', `${where} is not in the operator's namespace: create it there`);
   const optional = (key: string): string | undefined => {
-    // The line end of a file made by hand is no part of a key.
+    // A Secret created from a file often has a trailing newline, which is not part of the value.
     const text = decodeText(Buffer.from(textAt(data, key) ?? '', 'base64')).trim();
     return text === '' ? undefined : text;
   };
@@ -150,15 +146,15 @@ function configOf(
     forcePathStyle,
     ...(endpoint === undefined ? {} : { endpoint }),
     ...(settings?.credentials === undefined ? {} : { credentials: settings.credentials }),
-    // Attempts are counted in retry.ts, where a signal ends the wait between them.
+    // Retries happen in retry.ts, where a signal can interrupt the backoff.
     maxAttempts: 1,
-    // Bodies are proven by the payload hash that every request is signed with. Checksums
-    // in trailers are stored as part of the object by servers that do not know them.
+    // The signed payload hash already verifies each body. Servers that do not support trailing checksums
+    // would store them as part of the object.
     requestChecksumCalculation: 'WHEN_REQUIRED',
     responseChecksumValidation: 'WHEN_REQUIRED',
-    // It would open a connection for each upload, and that one does not know the authority.
+    // With `Expect: 100-continue`, the SDK opens a new connection for each upload, without our CA certificate.
     expectContinueHeader: false,
-    // What fails is told to the caller; the library would write it to the console as well.
+    // Errors are thrown to the caller. By default the SDK would also print them to the console.
     logger: { debug: quiet, info: quiet, warn: quiet, error: quiet },
     requestHandler: {
       connectionTimeout: CONNECT_TIMEOUT,

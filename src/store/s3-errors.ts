@@ -1,23 +1,25 @@
 /**
- * What the error of an S3 server, or of the way to it, means to whoever runs
- * the operator. Apart from the store so that the sentences people read are in
- * one place. Servers differ in their codes; those of AWS come first in a row.
+ * Translates S3 and network errors into store errors that give the cause and the fix, and decides which to retry.
+ * Servers differ in their error codes; each row lists those of AWS first.
  */
 import { isFields, numberAt, textAt } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
+import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
 import { StoreError, type StoreErrorCode } from './store.ts';
 
 const FIELD = 'spec.replication.store.s3';
 
-interface Meaning {
-  /** Names of S3 errors, or codes of Node's. */
-  readonly names: readonly string[];
+interface Explanation {
+  /** S3 error names or Node.js error codes. */
+  readonly names?: readonly string[];
+  /** Whole categories of network errors. */
+  readonly categories?: readonly NetworkErrorCategory[];
   readonly code: StoreErrorCode;
   readonly what: string;
   readonly remedy: string;
 }
 
-const MEANINGS: readonly Meaning[] = [
+const EXPLANATIONS: readonly Explanation[] = [
   {
     names: ['NoSuchBucket'],
     code: 'StoreNotFound',
@@ -38,7 +40,7 @@ const MEANINGS: readonly Meaning[] = [
       'UnrecognizedClientException',
     ],
     code: 'StoreUnauthorized',
-    what: 'does not know the access key',
+    what: 'does not recognise the access key',
     remedy: `correct accessKeyId in the Secret of ${FIELD}.credentialsSecret`,
   },
   {
@@ -50,8 +52,8 @@ const MEANINGS: readonly Meaning[] = [
   {
     names: ['ExpiredToken', 'ExpiredTokenException', 'TokenRefreshRequired', 'InvalidToken'],
     code: 'StoreUnauthorized',
-    what: 'says that the session has expired or is invalid',
-    remedy: `renew sessionToken, or leave it out of the Secret of ${FIELD}.credentialsSecret`,
+    what: 'reports that the session has expired or is invalid',
+    remedy: `renew sessionToken, or remove it from the Secret of ${FIELD}.credentialsSecret`,
   },
   {
     names: ['CredentialsProviderError', 'TokenProviderError'],
@@ -62,39 +64,39 @@ const MEANINGS: readonly Meaning[] = [
   {
     names: ['RequestTimeTooSkewed', 'RequestExpired', 'RequestInTheFuture'],
     code: 'StoreUnauthorized',
-    what: 'finds that its clock and the operator\u2019s differ too much',
+    what: 'reports too much clock skew between the server and the operator',
     remedy: "set the clock (NTP) of the operator's node or of the server",
   },
   {
     names: ['AccessDenied', 'AllAccessDisabled', 'AccountProblem', 'Forbidden', 'UnauthorizedAccess'],
     code: 'StoreReadOnly',
-    what: 'may not be used so by these credentials',
+    what: 'denies access to these credentials',
     remedy:
       'allow s3:ListBucket on the bucket and s3:GetObject, s3:PutObject, s3:DeleteObject on its objects',
   },
   {
     names: ['KMS.DisabledException', 'KMS.NotFoundException', 'KMS.KMSInvalidStateException'],
     code: 'StoreMisconfigured',
-    what: 'cannot encrypt with the key it was told to',
+    what: 'cannot encrypt with the configured key',
     remedy: `correct ${FIELD}.encryption.kmsKeyId, or enable the key`,
   },
   {
     names: ['InvalidEncryptionAlgorithmError', 'ServerSideEncryptionConfigurationNotFoundError'],
     code: 'StoreMisconfigured',
-    what: 'does not know this way to encrypt',
+    what: 'does not support this encryption method',
     remedy: `correct or remove ${FIELD}.encryption`,
   },
   {
     names: ['InvalidRequest'],
     code: 'StoreMisconfigured',
-    what: 'finds a request invalid, by a rule of its own',
-    remedy: `see the server's own logs for the rule, and ${FIELD}; a default retention (Object Lock) needs MD5, which Node.js has not in FIPS mode`,
+    what: 'rejected a request as invalid',
+    remedy: `check the server's own logs for the cause, and ${FIELD}; a default retention (Object Lock) needs MD5, which Node.js does not provide in FIPS mode`,
   },
   {
     names: ['InvalidObjectState'],
     code: 'StoreUnavailable',
-    what: 'has moved objects to an archive',
-    remedy: 'restore them from it, and exempt the prefix from such lifecycle rules',
+    what: 'has moved objects to an archive storage class',
+    remedy: 'restore them, and exempt the prefix from such lifecycle rules',
   },
   {
     names: [
@@ -117,39 +119,32 @@ const MEANINGS: readonly Meaning[] = [
       'ThrottlingException',
     ],
     code: 'StoreBusy',
-    what: 'asks for fewer requests',
-    remedy: 'nothing, it is tried again; if it lasts, see what else uses the bucket',
+    what: 'is throttling requests',
+    remedy: 'the request is retried automatically; if this persists, check what else uses the bucket',
   },
   {
-    names: ['ENOTFOUND', 'EAI_AGAIN', 'EAI_NODATA'],
+    categories: ['dns-not-found', 'dns-failure'],
     code: 'StoreUnavailable',
-    what: 'cannot be found: the name of its server is not resolved',
-    remedy: `correct ${FIELD}.endpoint or region, or see the cluster's DNS`,
+    what: 'cannot be found: its host name does not resolve',
+    remedy: `correct ${FIELD}.endpoint or region, or check the cluster's DNS`,
   },
   {
-    names: [
-      'ECONNREFUSED',
-      'ECONNRESET',
-      'ETIMEDOUT',
-      'TimeoutError',
-      'EHOSTUNREACH',
-      'ENETUNREACH',
-      'EPIPE',
-    ],
+    names: ['TimeoutError'],
+    categories: ['refused', 'reset', 'timeout', 'unreachable'],
     code: 'StoreUnavailable',
     what: 'cannot be reached',
-    remedy: `see that the server runs and a NetworkPolicy lets the operator through, or correct ${FIELD}.endpoint`,
+    remedy: `check that the server is running and that no NetworkPolicy blocks the operator, or correct ${FIELD}.endpoint`,
   },
   {
-    names: ['ERR_TLS_CERT_ALTNAME_INVALID'],
+    categories: ['certificate-hostname'],
     code: 'StoreMisconfigured',
     what: 'has a certificate for another host name',
-    remedy: `correct ${FIELD}.endpoint, or set ${FIELD}.forcePathStyle when the bucket became part of the name`,
+    remedy: `correct ${FIELD}.endpoint, or set ${FIELD}.forcePathStyle if the bucket name was added to the host name`,
   },
   {
-    names: ['CERT_HAS_EXPIRED', 'CERT_NOT_YET_VALID'],
+    categories: ['certificate-validity'],
     code: 'StoreMisconfigured',
-    what: 'has a certificate that is not valid now',
+    what: 'has a certificate that has expired or is not yet valid',
     remedy: "renew the server's certificate",
   },
   {
@@ -161,25 +156,25 @@ const MEANINGS: readonly Meaning[] = [
       'UNABLE_TO_GET_ISSUER_CERT_LOCALLY',
     ],
     code: 'StoreMisconfigured',
-    what: 'has a certificate of an unknown authority',
-    remedy: `put the authority's certificate under ca.crt into the Secret of ${FIELD}.caSecret`,
+    what: 'has a certificate from an unknown authority',
+    remedy: `add the CA certificate as ca.crt to the Secret of ${FIELD}.caSecret`,
   },
   {
     names: ['EPROTO', 'ERR_SSL_WRONG_VERSION_NUMBER'],
     code: 'StoreMisconfigured',
-    what: 'does not speak TLS as expected',
+    what: 'failed the TLS handshake',
     remedy: `correct http or https in ${FIELD}.endpoint`,
   },
 ];
 
-/** Passing troubles of a server or of the way to it, beside every 5xx. */
-const PASSING: ReadonlySet<string> = new Set([
+/** Transient server and network errors, in addition to HTTP 429 and 5xx. */
+const TRANSIENT_ERRORS: ReadonlySet<string> = new Set([
   'SlowDown',
   'RequestTimeout',
   'OperationAborted',
   'ConditionalRequestConflict',
   'TooManyRequests',
-  // The client has learnt the server's time from the answer.
+  // The client corrects its clock offset from the response, so a retry can succeed.
   'RequestTimeTooSkewed',
   'TimeoutError',
   'ECONNRESET',
@@ -192,19 +187,19 @@ const PASSING: ReadonlySet<string> = new Set([
   'ENETUNREACH',
 ]);
 
-/** What another set of credentials may mend. */
-const CREDENTIALS: ReadonlySet<StoreErrorCode> = new Set(['StoreUnauthorized', 'StoreReadOnly']);
+/** The errors that different credentials may fix. */
+const CREDENTIAL_ERRORS: ReadonlySet<StoreErrorCode> = new Set(['StoreUnauthorized', 'StoreReadOnly']);
 
-/** The name of an S3 error and the code of Node's, as far as there are any. */
+/** Returns an error's S3 name and its Node.js code, if it has one. */
 function namesOf(error: unknown): readonly string[] {
   if (!(error instanceof Error)) return [];
   const code = 'code' in error ? [String(error.code)] : [];
-  // Several addresses were tried: the first failure stands for all.
+  // If several addresses were tried, the first failure represents them all.
   const first = error instanceof AggregateError ? namesOf(error.errors[0]) : [];
   return [error.name, ...code, ...first];
 }
 
-/** HTTP status of the answer; undefined when there was none. */
+/** Returns the HTTP status of the response; undefined if there was no response. */
 export function statusOf(error: unknown): number | undefined {
   return isFields(error) ? numberAt(error, '$metadata', 'httpStatusCode') : undefined;
 }
@@ -217,30 +212,41 @@ export function isNamed(error: unknown, ...names: readonly string[]): boolean {
 export function mayPass(error: unknown): boolean {
   const status = statusOf(error) ?? 0;
   return (
-    status === 429 || (status >= 500 && status !== 501) || namesOf(error).some((name) => PASSING.has(name))
+    status === 429 ||
+    (status >= 500 && status !== 501) ||
+    namesOf(error).some((name) => TRANSIENT_ERRORS.has(name))
   );
 }
 
-const meaningOf = (error: unknown): Meaning | undefined =>
-  MEANINGS.find(({ names }) => isNamed(error, ...names)) ??
-  (statusOf(error) === 403 ? MEANINGS.find(({ names }) => names.includes('AccessDenied')) : undefined) ??
-  (statusOf(error) === 301 ? MEANINGS.find(({ names }) => names.includes('PermanentRedirect')) : undefined);
-
-export function concernsCredentials(error: unknown): boolean {
-  const meaning = meaningOf(error);
-  return meaning !== undefined && CREDENTIALS.has(meaning.code);
+function matches(error: unknown, { names = [], categories = [] }: Explanation): boolean {
+  return namesOf(error).some((name) => {
+    const category = classifyNetworkError(name)?.category;
+    return names.includes(name) || (category !== undefined && categories.includes(category));
+  });
 }
 
-/** The answer of the server behind an explained error. */
+const explanationOf = (error: unknown): Explanation | undefined =>
+  EXPLANATIONS.find((explanation) => matches(error, explanation)) ??
+  (statusOf(error) === 403 ? EXPLANATIONS.find(({ names }) => names?.includes('AccessDenied')) : undefined) ??
+  (statusOf(error) === 301
+    ? EXPLANATIONS.find(({ names }) => names?.includes('PermanentRedirect'))
+    : undefined);
+
+export function concernsCredentials(error: unknown): boolean {
+  const explanation = explanationOf(error);
+  return explanation !== undefined && CREDENTIAL_ERRORS.has(explanation.code);
+}
+
+/** Returns the original SDK error behind a StoreError. */
 export const answerOf = (error: unknown): unknown => (error instanceof StoreError ? error.cause : error);
 
-/** The store error for whatever went wrong with the bucket; store errors pass unchanged. */
+/** Converts an SDK or network error to a StoreError. Store errors pass unchanged. */
 export function explainS3(error: unknown, { bucket, endpoint }: S3StoreSpec): unknown {
   if (!(error instanceof Error) || error instanceof StoreError) return error;
-  const { code, what, remedy } = meaningOf(error) ?? {
+  const { code, what, remedy } = explanationOf(error) ?? {
     code: 'StoreUnavailable',
     what: 'cannot be used',
-    remedy: `see the server's own logs, and ${FIELD}`,
+    remedy: `check the server's own logs, and ${FIELD}`,
   };
   const where = endpoint === undefined ? `bucket ${bucket}` : `bucket ${bucket} at ${endpoint}`;
   const status = statusOf(error);

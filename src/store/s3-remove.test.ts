@@ -8,7 +8,7 @@ const { signal } = new AbortController();
 const base64 = (text: string): string => Buffer.from(text).toString('base64');
 const keys = { accessKeyId: base64('me'), secretAccessKey: base64('secret') };
 
-/** A server that answers every removal so, as that of Google does where AWS says 204. */
+/** A server that returns 404 for every deletion, as Google Cloud Storage does where AWS returns 204. */
 let server: Server;
 let code: string;
 beforeEach(async () => {
@@ -27,7 +27,7 @@ afterEach(() => {
   server.close();
 });
 
-function storeThere() {
+function testStore() {
   const { port } = server.address() as AddressInfo;
   const where = {
     bucket: 'points',
@@ -39,14 +39,14 @@ function storeThere() {
   return s3Store(spec, { secrets: async () => keys, clock, random: Math.random });
 }
 
-test('removing what is not there is no error, also on a server that says so', async () => {
+test('removing a missing key succeeds even if the server returns NoSuchKey', async () => {
   code = 'NoSuchKey';
-  await expect(storeThere().remove('antipode/points/p.json', signal)).resolves.toBeUndefined();
+  await expect(testStore().remove('antipode/points/p.json', signal)).resolves.toBeUndefined();
 });
 
-test('removing from a bucket that is not there is one', async () => {
+test('removing from a missing bucket fails', async () => {
   code = 'NoSuchBucket';
-  await expect(storeThere().remove('antipode/points/p.json', signal)).rejects.toMatchObject({
+  await expect(testStore().remove('antipode/points/p.json', signal)).rejects.toMatchObject({
     code: 'StoreNotFound',
   });
 });

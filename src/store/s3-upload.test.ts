@@ -16,18 +16,18 @@ const secret = Object.fromEntries(
   Object.entries(KEYS).map(([name, value]) => [name, Buffer.from(value).toString('base64')]),
 );
 
-/** A bucket with a default retention that swallows the second part of every upload, when told to. */
+/** A bucket with a default retention. If `onSecondPart` is set, it never responds to the second part. */
 let server: Server;
-let asked: string[];
+let requests: string[];
 let onSecondPart: (() => void) | undefined;
 
 beforeEach(async () => {
-  asked = [];
+  requests = [];
   onSecondPart = undefined;
   server = createServer((request, response) => {
     const { searchParams } = new URL(request.url ?? '', 'http://bucket');
     const part = searchParams.get('partNumber');
-    asked.push([request.method, part, searchParams.get('uploadId')].filter(Boolean).join(' '));
+    requests.push([request.method, part, searchParams.get('uploadId')].filter(Boolean).join(' '));
     const md5 = createHash('md5');
     request.on('data', (bytes: Uint8Array) => md5.update(bytes));
     request.on('end', () => {
@@ -50,7 +50,7 @@ function answerTo(parameters: URLSearchParams): string {
   return parameters.has('uploadId') && !parameters.has('partNumber') ? COMPLETED : '';
 }
 
-function storeThere(): Store {
+function testStore(): Store {
   const { port } = server.address() as AddressInfo;
   const spec = {
     bucket: 'points',
@@ -62,19 +62,19 @@ function storeThere(): Store {
   return s3Store(spec, { secrets: async () => secret, clock, random: Math.random });
 }
 
-test('an upload that is taken back half-way leaves none of its parts', async () => {
-  const store = storeThere();
+test('an upload that is cancelled halfway leaves none of its parts', async () => {
+  const store = testStore();
   const withdrawn = new AbortController();
   onSecondPart = () => withdrawn.abort(new Error('the capture was withdrawn'));
 
   const sent = store.put('velero/backups/p/p.tar.gz', new Uint8Array(PART_SIZE + 1), withdrawn.signal);
 
   await expect(sent).rejects.toThrow('the capture was withdrawn');
-  expect(asked).toEqual(['POST', 'PUT 1 u1', 'PUT 2 u1', 'DELETE u1']);
+  expect(requests).toEqual(['POST', 'PUT 1 u1', 'PUT 2 u1', 'DELETE u1']);
 });
 
 test('a bucket with a default retention takes bodies whole, at a limited rate, under a condition and in parts', async () => {
-  const store = storeThere();
+  const store = testStore();
   const { signal } = new AbortController();
   const body = Buffer.from('a recovery point');
 
@@ -83,5 +83,5 @@ test('a bucket with a default retention takes bodies whole, at a limited rate, u
   expect(await store.create('c', body, signal)).toBe(true);
   await store.put('d', new Uint8Array(PART_SIZE + 1), signal);
 
-  expect(asked).toEqual(['PUT', 'PUT', 'PUT', 'POST', 'PUT 1 u1', 'PUT 2 u1', 'POST u1']);
+  expect(requests).toEqual(['PUT', 'PUT', 'PUT', 'POST', 'PUT 1 u1', 'PUT 2 u1', 'POST u1']);
 });

@@ -1,6 +1,6 @@
 /**
- * This file sends a body to S3: in one request, or in parts that become an object together; at
- * once, or chunk by chunk at a limited rate. Nothing is visible before it is whole.
+ * Uploads a body to S3, in one request or as a multipart upload, optionally rate-limited. The object is not visible
+ * until it is complete.
  */
 import type { CompletedPart, PutObjectCommandInput } from '@aws-sdk/client-s3';
 import { type Clock, seconds } from '../domain/time.ts';
@@ -13,7 +13,7 @@ import { answerOf, isNamed } from './s3-errors.ts';
 
 /** S3 takes at most 10,000 parts, each but the last of 5 MiB or more. */
 const MAX_PARTS = 10_000;
-/** A larger body goes in parts, so that a failure costs one part and not everything. */
+/** Larger bodies use a multipart upload, so that a failure repeats only one part. */
 export const PART_SIZE = 16 * 1024 * 1024;
 
 export type Target = Pick<
@@ -21,18 +21,18 @@ export type Target = Pick<
   'Bucket' | 'Key' | 'ServerSideEncryption' | 'SSEKMSKeyId' | 'IfNoneMatch'
 >;
 
-/** Runs one request, again if need be. */
+/** Runs one request, with retries. */
 export type Request = <T>(work: (connected: Connected) => Promise<T>) => Promise<T>;
 
-/** An upload reaches the server by these. */
+/** What an upload needs to reach the server. */
 export interface Sending {
-  /** Makes requests that end with `signal`. */
-  readonly asking: (signal: AbortSignal) => Request;
+  /** Returns a request runner that is cancelled by `signal`. */
+  readonly requestWith: (signal: AbortSignal) => Request;
   readonly clock: Clock;
 }
 
-/** Whoever takes an upload back waits for no more than this until its parts are gone. */
-const TO_END_IT = seconds(5);
+/** How long a failed or cancelled upload waits for its parts to be deleted. */
+const ABORT_TIMEOUT = seconds(5);
 
 export interface Upload {
   readonly target: Target;
@@ -40,55 +40,58 @@ export interface Upload {
   readonly limiter?: RateLimiter | undefined;
 }
 
-/** Every attempt gets a new body: what was read once cannot be read again. */
+/** Every attempt gets a new body, because a stream can be read only once. */
 function bodyOf(body: Uint8Array, limiter: RateLimiter | undefined, signal: AbortSignal) {
   return limiter === undefined
     ? { Body: body }
     : { Body: new RateLimitedBody(body, limiter, signal), ContentLength: body.byteLength };
 }
 
-/** @throws what requests throw; then the key is what it was before */
+/** @throws what the requests throw; the key is then unchanged */
 export async function upload(
   { target, body, limiter }: Upload,
-  sending: Sending,
+  deps: Sending,
   signal: AbortSignal,
 ): Promise<void> {
-  if (body.byteLength > PART_SIZE) return uploadParts({ target, body, limiter }, sending, signal);
+  if (body.byteLength > PART_SIZE) return uploadParts({ target, body, limiter }, deps, signal);
   const whole = { ...target, ...contentMd5(body) };
-  await sending.asking(signal)(({ library, client }) =>
+  await deps.requestWith(signal)(({ library, client }) =>
     client.send(new library.PutObjectCommand({ ...whole, ...bodyOf(body, limiter, signal) }), {
       abortSignal: signal,
     }),
   );
 }
 
-async function uploadParts(whole: Upload, sending: Sending, signal: AbortSignal): Promise<void> {
-  const request = sending.asking(signal);
+async function uploadParts(whole: Upload, deps: Sending, signal: AbortSignal): Promise<void> {
+  const request = deps.requestWith(signal);
   const { Bucket, Key, IfNoneMatch, ...encryption } = whole.target;
   const started = await request(({ library, client }) =>
     client.send(new library.CreateMultipartUploadCommand({ Bucket, Key, ...encryption }), {
       abortSignal: signal,
     }),
   );
-  const place = { Bucket, Key, UploadId: started.UploadId };
+  const uploadRef = { Bucket, Key, UploadId: started.UploadId };
   try {
-    const MultipartUpload = { Parts: await sendParts(place, whole, request, signal) };
+    const MultipartUpload = { Parts: await sendParts(uploadRef, whole, request, signal) };
     const condition = IfNoneMatch === undefined ? {} : { IfNoneMatch };
     await request(({ library, client }) =>
-      client.send(new library.CompleteMultipartUploadCommand({ ...place, ...condition, MultipartUpload }), {
-        abortSignal: signal,
-      }),
+      client.send(
+        new library.CompleteMultipartUploadCommand({ ...uploadRef, ...condition, MultipartUpload }),
+        {
+          abortSignal: signal,
+        },
+      ),
     );
   } catch (error) {
-    // Where the answer to the first attempt was lost, the second one finds no upload any more.
-    if (isNamed(answerOf(error), 'NoSuchUpload') && (await isThere(whole, request, signal))) return;
-    // The first error is the one to tell. Parts that stay are invisible, and a rule of the bucket ends them.
-    await endUpload(place, sending).catch(() => undefined);
+    // If the response to a successful first attempt was lost, the retry finds no upload.
+    if (isNamed(answerOf(error), 'NoSuchUpload') && (await isStored(whole, request, signal))) return;
+    // Report the original error. Leftover parts are invisible, and a lifecycle rule of the bucket can delete them.
+    await abortUpload(uploadRef, deps).catch(() => undefined);
     throw error;
   }
 }
 
-async function isThere(
+async function isStored(
   { target: { Bucket, Key }, body }: Upload,
   request: Request,
   signal: AbortSignal,
@@ -102,23 +105,23 @@ async function isThere(
   return found !== undefined && Buffer.compare(found, body) === 0;
 }
 
-/** The request has a signal of its own: an upload that is aborted would leave its parts, for which one pays. */
-function endUpload(place: Place, { asking, clock }: Sending): Promise<unknown> {
-  return withDeadline(clock, TO_END_IT, new AbortController().signal, (abortSignal) =>
-    asking(abortSignal)(({ library, client }) =>
-      client.send(new library.AbortMultipartUploadCommand(place), { abortSignal }),
+/** Aborts the multipart upload with its own signal. A cancelled upload would otherwise leave billable parts. */
+function abortUpload(uploadRef: UploadRef, { requestWith, clock }: Sending): Promise<unknown> {
+  return withDeadline(clock, ABORT_TIMEOUT, new AbortController().signal, (abortSignal) =>
+    requestWith(abortSignal)(({ library, client }) =>
+      client.send(new library.AbortMultipartUploadCommand(uploadRef), { abortSignal }),
     ),
   );
 }
 
-interface Place {
+interface UploadRef {
   readonly Bucket: string | undefined;
   readonly Key: string | undefined;
   readonly UploadId: string | undefined;
 }
 
 async function sendParts(
-  place: Place,
+  uploadRef: UploadRef,
   { body, limiter }: Upload,
   request: Request,
   signal: AbortSignal,
@@ -128,7 +131,7 @@ async function sendParts(
   for (let offset = 0; offset < body.byteLength; offset += size) {
     const part = body.subarray(offset, offset + size);
     const PartNumber = parts.length + 1;
-    const numbered = { ...place, PartNumber, ...contentMd5(part) };
+    const numbered = { ...uploadRef, PartNumber, ...contentMd5(part) };
     const { ETag } = await request(({ library, client }) =>
       client.send(new library.UploadPartCommand({ ...numbered, ...bodyOf(part, limiter, signal) }), {
         abortSignal: signal,

@@ -1,7 +1,6 @@
 /**
- * This store keeps recovery points in a bucket, or in a folder of one. The server keeps whole
- * objects and nothing else, so all there is to do here is to ask it, again when it fails for a
- * moment and with new credentials when it refuses the old.
+ * A store that keeps recovery points in an S3 bucket, or under a prefix in one. S3 already writes objects atomically,
+ * so this module only adds retries for transient errors and reloads the credentials when they are rejected.
  */
 import type { Fields } from '../api/fields.ts';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
@@ -30,19 +29,19 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     return { Bucket: bucket, Key: folder + key };
   };
   const targetOf = (key: string): Target => ({ ...objectOf(key), ...encryptionOf(spec) });
-  const asking = requester(spec, access, deps);
-  const sending = { asking, clock: deps.clock };
+  const requestWith = requester(spec, access, deps);
+  const uploadDeps = { requestWith, clock: deps.clock };
   return {
     location: `s3://${bucket}/${folder}${endpoint === undefined ? '' : ` at ${endpoint}`}`,
     put: async (key, body, signal, limiter) =>
-      upload({ target: targetOf(key), body, limiter }, sending, signal),
-    create: async (key, body, signal) => createNew(targetOf(key), body, sending, signal),
+      upload({ target: targetOf(key), body, limiter }, uploadDeps, signal),
+    create: async (key, body, signal) => createNew(targetOf(key), body, uploadDeps, signal),
     copy: async (from, to, signal) => {
       const { Key } = objectOf(from);
       const target = targetOf(to);
       return unlessMissing(async () => {
         const CopySource = encodeURI(`${bucket}/${Key}`);
-        await asking(signal)(({ library, client }) =>
+        await requestWith(signal)(({ library, client }) =>
           client.send(new library.CopyObjectCommand({ ...target, CopySource }), { abortSignal: signal }),
         );
         return true;
@@ -52,7 +51,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
       const object = objectOf(key);
       return unlessMissing<Uint8Array | undefined>(
         () =>
-          asking(signal)(async ({ library, client }) => {
+          requestWith(signal)(async ({ library, client }) => {
             const { Body } = await client.send(new library.GetObjectCommand(object), { abortSignal: signal });
             return Body?.transformToByteArray();
           }),
@@ -61,7 +60,7 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     },
     list: async (prefix, signal) => {
       checkPrefix(prefix);
-      const keys = await listAll({ Bucket: bucket, Prefix: folder + prefix }, asking(signal), signal);
+      const keys = await listAll({ Bucket: bucket, Prefix: folder + prefix }, requestWith(signal), signal);
       return keys
         .map((key) => key.slice(folder.length))
         .filter((key) => key.split('/').every(isSegment))
@@ -69,10 +68,10 @@ export function s3Store(spec: S3StoreSpec, deps: S3Deps): Store {
     },
     remove: async (key, signal) => {
       const object = objectOf(key);
-      // Some servers say so where AWS says nothing.
+      // Some servers return NoSuchKey here, where AWS returns success.
       await unlessMissing<unknown>(
         () =>
-          asking(signal)(({ library, client }) =>
+          requestWith(signal)(({ library, client }) =>
             client.send(new library.DeleteObjectCommand(object), { abortSignal: signal }),
           ),
         undefined,
@@ -87,7 +86,7 @@ function encryptionOf({ encryption }: S3StoreSpec): Pick<Target, 'ServerSideEncr
   return { ServerSideEncryption: algorithm, ...(kmsKeyId === undefined ? {} : { SSEKMSKeyId: kmsKeyId }) };
 }
 
-/** Runs requests of one operation; what they throw is a StoreError, or the signal's reason. */
+/** Runs the requests of one operation. They throw a StoreError or the signal's reason. */
 function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: AbortSignal) => Request {
   return (signal) => async (work) => {
     try {
@@ -99,7 +98,7 @@ function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: 
   };
 }
 
-/** A Secret that was rotated a moment ago is noticed by the refusal of the old one. */
+/** Detects a Secret that has just been rotated from the rejection of the old credentials. */
 async function withFreshCredentials<T>(
   access: S3Access,
   work: (connected: Connected) => Promise<T>,
@@ -125,34 +124,35 @@ async function unlessMissing<T>(work: () => Promise<T>, missing: T): Promise<T> 
   }
 }
 
-/** What servers answer to a condition that they do not know: AWS would say 501, others find the request invalid. */
-const UNCONDITIONAL: ReadonlySet<number> = new Set([400, 405, 501]);
+/** The statuses for an unsupported conditional write: AWS would return 501, and others call the request invalid. */
+const UNSUPPORTED_CONDITION_STATUSES: ReadonlySet<number> = new Set([400, 405, 501]);
 
 async function createNew(
   target: Target,
   body: Uint8Array,
-  sending: Sending,
+  uploadDeps: Sending,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
-    await upload({ target: { ...target, IfNoneMatch: '*' }, body }, sending, signal);
+    await upload({ target: { ...target, IfNoneMatch: '*' }, body }, uploadDeps, signal);
     return true;
   } catch (error) {
     if (statusOf(answerOf(error)) === 412) return false;
-    if (!UNCONDITIONAL.has(statusOf(answerOf(error)) ?? 0)) throw error;
+    if (!UNSUPPORTED_CONDITION_STATUSES.has(statusOf(answerOf(error)) ?? 0)) throw error;
   }
-  // A server that knows no conditional writes says so in many ways: looking first is the best there is.
-  // What else it may have meant, it says again without the condition.
+  // The server may not support conditional writes, so the best option is to check for the key first.
+  // If the error had another cause, the unconditional upload reports it again.
   const { Bucket = '', Key = '' } = target;
-  if ((await listAll({ Bucket, Prefix: Key }, sending.asking(signal), signal)).includes(Key)) return false;
-  await upload({ target, body }, sending, signal);
+  if ((await listAll({ Bucket, Prefix: Key }, uploadDeps.requestWith(signal), signal)).includes(Key))
+    return false;
+  await upload({ target, body }, uploadDeps, signal);
   return true;
 }
 
-const endlessList = (bucket: string): StoreError =>
+const invalidPagination = (bucket: string): StoreError =>
   new StoreError(
     'StoreUnavailable',
-    `bucket ${bucket} says that its list goes on, and not where: see the server's own logs, and bring it to a release that lists by ListObjectsV2`,
+    `bucket ${bucket} returned a truncated list without a usable continuation token: check the server's own logs, and upgrade it to a release that supports ListObjectsV2`,
   );
 
 async function listAll(
@@ -169,10 +169,10 @@ async function listAll(
       }),
     );
     for (const { Key } of page.Contents ?? []) if (Key !== undefined) keys.push(Key);
-    // Some servers send an empty token with the last page, or repeat the one that they were asked with.
+    // Some servers send an empty token with the last page, or repeat the token from the request.
     const next: string = page.IsTruncated === true ? (page.NextContinuationToken ?? '') : '';
     if (page.IsTruncated === true && (next === '' || next === ContinuationToken))
-      throw endlessList(folder.Bucket);
+      throw invalidPagination(folder.Bucket);
     ContinuationToken = next === '' ? undefined : next;
   } while (ContinuationToken !== undefined);
   return keys;

@@ -1,45 +1,42 @@
 /**
- * A store is a place for recovery points: it has flat keys and whole objects, and no partial
- * reads. It offers what a bucket offers, so that a directory and S3 can both be one.
+ * A store holds recovery points as whole objects under flat keys, without partial reads. The interface offers only
+ * what a bucket offers, so that both a directory and S3 can implement it.
  */
 import type { RateLimiter } from './rate-limit.ts';
 
 export interface Store {
   /**
-   * Messages name the store by this: `file:///var/lib/antipode/points`, `s3://bucket/prefix/
-   * at https://…`. It differs for different places and never has credentials in it.
+   * Names the store in messages: `file:///var/lib/antipode/points` or `s3://bucket/prefix/ at https://…`.
+   * It is unique for each location and never contains credentials.
    */
   readonly location: string;
   /**
    * Writes the whole object or nothing; the object is durable when the promise resolves.
-   * @param limiter how fast its bytes may go. Default: as fast as they can.
+   * @param limiter limits the write rate. Default: unlimited.
    * @throws StoreError
    */
   put(key: string, body: Uint8Array, signal: AbortSignal, limiter?: RateLimiter): Promise<void>;
   /**
-   * Writes as put does, but only when there is none yet, also when several do so at once. On
-   * an S3 server that does not know conditional writes the last of them wins, and all are told
-   * that they did: read it back before relying on it.
-   * @returns false when there is one; it may be this very body, written by an attempt whose
-   *   answer was lost
+   * Like `put`, but writes only if the key does not exist, even with concurrent writers. On an S3 server without
+   * conditional writes the last writer wins and all of them get true, so read the key back before relying on it.
+   * @returns false if the key exists; it may hold this same body, from an attempt whose response was lost
    * @throws StoreError
    */
   create(key: string, body: Uint8Array, signal: AbortSignal): Promise<boolean>;
   /**
-   * Makes `to` the same as `from` without the bytes passing through here; the
-   * two are independent of each other afterwards.
-   * @returns false when there is nothing at `from`. @throws StoreError
+   * Copies `from` to `to` without passing the bytes through this process. The two are independent afterwards.
+   * @returns false if `from` does not exist. @throws StoreError
    */
   copy(from: string, to: string, signal: AbortSignal): Promise<boolean>;
-  /** @returns undefined when there is none. @throws StoreError */
+  /** @returns undefined if the key does not exist. @throws StoreError */
   get(key: string, signal: AbortSignal): Promise<Uint8Array | undefined>;
   /** Lists the keys that start with `prefix`, sorted. @throws StoreError */
   list(prefix: string, signal: AbortSignal): Promise<readonly string[]>;
-  /** Removing what is not there is not an error. @throws StoreError */
+  /** Removing a missing key is not an error. @throws StoreError */
   remove(key: string, signal: AbortSignal): Promise<void>;
 }
 
-/** Returns the same store, which writes no faster than `limiter` allows. */
+/** Wraps a store so that `put` writes no faster than `limiter` allows. */
 export function rateLimited(store: Store, limiter: RateLimiter | undefined): Store {
   if (limiter === undefined) return store;
   return { ...store, put: (key, body, signal) => store.put(key, body, signal, limiter) };
@@ -48,13 +45,13 @@ export function rateLimited(store: Store, limiter: RateLimiter | undefined): Sto
 export type StoreErrorCode =
   | 'StoreFull' // no space or quota left
   | 'StoreReadOnly' // permission denied, read-only file system
-  | 'StoreNotFound' // the directory or bucket itself is missing and cannot be made
+  | 'StoreNotFound' // the directory or bucket itself is missing and cannot be created
   | 'StoreUnauthorized' // credentials are missing, unknown, expired, or the clocks differ too much for them
-  | 'StoreMisconfigured' // what the scenario says of it cannot be right: region, certificate, encryption
-  | 'StoreBusy' // it asks to be spared for a while
+  | 'StoreMisconfigured' // the scenario's settings are wrong: region, certificate, encryption
+  | 'StoreBusy' // the server is throttling requests
   | 'StoreUnavailable'; // it cannot be reached, or any other input/output error
 
-/** Its message names the location and the remedy. */
+/** The message names the location and gives the fix. */
 export class StoreError extends Error {
   override readonly name = 'StoreError';
   readonly code: StoreErrorCode;
@@ -81,11 +78,11 @@ export const isSegment = (name: string): boolean => SEGMENT.test(name);
 export function checkKey(key: string): void {
   if (key === '' || !key.split('/').every(isSegment))
     throw new InvalidKeyError(
-      `"${key}" is no key of a store: use names of letters, digits, ".", "_" and "-", joined by "/"`,
+      `"${key}" is not a valid store key: use names of letters, digits, ".", "_" and "-", joined by "/"`,
     );
 }
 
-/** @throws InvalidKeyError when the folders of `prefix` are none of a key */
+/** @throws InvalidKeyError if the folder part of `prefix` is not a valid key */
 export function checkPrefix(prefix: string): void {
   const folder = prefix.slice(0, prefix.lastIndexOf('/') + 1);
   if (folder !== '') checkKey(folder.slice(0, -1));

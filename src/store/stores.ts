@@ -1,4 +1,4 @@
-/** Which store a scenario's recovery points live in: its own when it names one, else the operator's. */
+/** Resolves and caches the store for a scenario's recovery points: the one it names, or else the operator's. */
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { createFileTurns } from './file-turns.ts';
@@ -7,44 +7,44 @@ import { type S3Deps, s3Store } from './s3.ts';
 import type { Store } from './store.ts';
 
 export interface Stores {
-  /** Where a scenario's points are kept, said in full: it holds when the operator's default changes. */
+  /** Returns the scenario's store in full, so that it stays valid if the operator's default changes. */
   place(spec: DRScenarioSpec): StoreSpec;
-  /** The store at a place; the same one for the same place. */
+  /** Returns the store for a spec. Equal specs share one instance. */
   at(place: StoreSpec): Store;
 }
 
 export interface StoresDeps extends S3Deps {
-  /** Of the process, see {@link createFileTurns}. */
+  /** The process's libuv thread pool size. */
   readonly threads: number;
 }
 
 /** @param defaultDirectory absolute; for scenarios without spec.replication.store */
 export function createStores(defaultDirectory: string, deps: StoresDeps): Stores {
-  const known = new Map<string, Store>();
-  const turns = createFileTurns(deps.threads, deps.clock);
+  const cache = new Map<string, Store>();
+  const slots = createFileTurns(deps.threads, deps.clock);
   const open = ({ filesystem, s3 }: StoreSpec): Store =>
     s3 === undefined
-      ? filesystemStore(filesystem?.path ?? defaultDirectory, deps.random, turns)
+      ? filesystemStore(filesystem?.path ?? defaultDirectory, deps.random, slots)
       : s3Store(s3, deps);
   return {
     place: ({ replication: { store } }) => placeOf(store, defaultDirectory),
     at: (place) => {
       const key = placeKey(place);
-      const store = known.get(key) ?? open(place);
-      known.set(key, store);
+      const store = cache.get(key) ?? open(place);
+      cache.set(key, store);
       return store;
     },
   };
 }
 
-/** A store as the scenario names it, the operator's own directory filled in when it names none. */
+/** Returns the scenario's store spec, defaulting to the operator's directory. */
 export function placeOf(store: StoreSpec, defaultDirectory: string): StoreSpec {
   return store.s3 === undefined
     ? { filesystem: store.filesystem ?? { path: defaultDirectory } }
     : { s3: store.s3 };
 }
 
-/** The same text for the same place, in whatever order its fields were written. */
+/** Returns a key that is equal for equal store specs, regardless of field order. */
 export function placeKey({ filesystem, s3 }: StoreSpec): string {
   if (s3 === undefined) return JSON.stringify(['filesystem', filesystem?.path]);
   const { bucket, prefix, region, endpoint, forcePathStyle, credentialsSecret, caSecret, encryption } = s3;

@@ -1,4 +1,4 @@
-/** A store on a directory, by itself: for tests and benches. */
+/** A standalone filesystem store, for tests and benchmarks. */
 import { systemClock } from '../../../src/clock.ts';
 import { createFileTurns, DEFAULT_THREADS } from '../../../src/store/file-turns.ts';
 import { filesystemStore } from '../../../src/store/filesystem.ts';
