@@ -30,12 +30,12 @@ export interface VeleroEngineDeps {
   readonly objective?: string | undefined;
 }
 
-export function veleroEngine(given: VeleroEngineDeps, settings: VeleroSettings): Engine {
-  const { native } = given;
+export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSettings): Engine {
+  const { native } = engineDeps;
   const { keepStandby: _, ...shared } = native;
   const busy = new Set<string>();
   const waves = new Map<string, Waves<WaveAnswer>>();
-  const deps = { ...given, settings, busy, waves, manifests: nothingKnown() };
+  const deps = { ...engineDeps, settings, busy, waves, manifests: nothingKnown() };
   return {
     ...shared,
     capture: (scenario, spec, regions, signal) =>

@@ -83,7 +83,7 @@ async function collect(
   if (problem !== undefined) log.warn({ problem }, 'failed to clean up after captures, will retry later');
 }
 
-/** See Engine.collectGarbage. In the source, Velero deletes everything with the backup, which {@link prune} requests. */
+/** See Engine.collectGarbage. In the source, Velero deletes everything with the backup when {@link prune} asks. */
 export async function collectGarbage(
   deps: PruneDeps,
   scenario: ScenarioIdentity,

@@ -5,7 +5,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis, minutes, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { untilEnded } from './until-ended.ts';
+import { type Patience, untilEnded } from './until-ended.ts';
 
 const { signal } = new AbortController();
 const type = {
@@ -32,7 +32,10 @@ function following(readStatus: () => object | undefined, atMost?: number, calls:
     },
     ...calls,
   });
-  const options = { snapshots: minutes(5), ...(atMost === undefined ? {} : { atMost: millis(atMost) }) };
+  const options: Patience = {
+    snapshots: minutes(5),
+    ...(atMost === undefined ? {} : { atMost: millis(atMost) }),
+  };
   const followed = { cluster, type, namespace: 'velero', name: 'b' };
   const end = untilEnded(followed, options, { clock, log: silent }, signal);
   return { clock, end: end.catch((error: unknown) => error) };

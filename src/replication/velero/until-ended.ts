@@ -6,6 +6,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { between, type Clock, type Millis, millis, minutes } from '../../domain/time.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
+import { pollUntil } from '../../kube/poll.ts';
 import { idleMoves } from './data-moves.ts';
 import { VeleroProblem } from './problem.ts';
 import { describeStage, isEnd, patience, type Stage, stageOf } from './stage.ts';
@@ -51,32 +52,36 @@ export async function untilEnded(
   signal: AbortSignal,
 ): Promise<Ended> {
   const startedAt = clock.tick();
-  let movedAt = startedAt;
-  let askedAt = startedAt;
-  let last = '';
-  for (let pause: Millis = MIN_POLL_INTERVAL; ; pause = millis(Math.min(pause * 1.5, MAX_POLL_INTERVAL))) {
+  let progressedAt = startedAt;
+  let moverCheckedAt = startedAt;
+  let lastProgress = '';
+  return pollUntil({ clock, interval: pollInterval }, signal, async () => {
     const object = await readObject(followed, signal);
     const stage = stageOf(object);
     if (isEnd(stage) || enough(stage)) return { stage, object };
     const now = clock.tick();
-    const said = describeStage(stage);
-    if (said !== last) {
+    const progress = describeStage(stage);
+    if (progress !== lastProgress) {
       log.debug(
-        { cluster: followed.cluster.name, name: followed.name, stage: said },
+        { cluster: followed.cluster.name, name: followed.name, stage: progress },
         'Velero operation in progress',
       );
-      movedAt = now;
-      last = said;
+      progressedAt = now;
+      lastProgress = progress;
     }
-    if (between(movedAt, now) > patience(stage, snapshots, queued)) throw timeoutProblem(followed, stage);
-    if (between(movedAt, now) > MOVER_PICKUP_TIMEOUT && between(askedAt, now) > MOVER_PICKUP_TIMEOUT) {
-      askedAt = now;
+    const stalledFor = between(progressedAt, now);
+    if (stalledFor > patience(stage, snapshots, queued)) throw timeoutProblem(followed, stage);
+    if (stalledFor > MOVER_PICKUP_TIMEOUT && between(moverCheckedAt, now) > MOVER_PICKUP_TIMEOUT) {
+      moverCheckedAt = now;
       await failIfMoverIdle(followed, stage, signal);
     }
-    if (atMost !== undefined && between(startedAt, now) > atMost) return { stage, object };
-    await clock.sleep(pause, signal);
-  }
+    return atMost !== undefined && between(startedAt, now) > atMost ? { stage, object } : undefined;
+  });
 }
+
+/** Adding half of the elapsed time makes each pause about 1.5 times as long as the previous one. */
+const pollInterval = (elapsed: Millis): Millis =>
+  millis(Math.min(MIN_POLL_INTERVAL + elapsed / 2, MAX_POLL_INTERVAL));
 
 /** Fails early, because Velero waits hours for a missing data mover. @throws VeleroProblem 'Silent', KubeError */
 async function failIfMoverIdle(

@@ -136,8 +136,12 @@ async function copyBetweenHooks(
   const copied = await aroundCapture(captureHooks, source, deps, signal, async () => {
     const requested = await request();
     if (requested.isAdopted) return requested;
-    const options = { source, volumes, enough: isCopied, queued: FROZEN_IN_QUEUE };
-    await follow(requested.name, options, deps, signal);
+    await follow(
+      requested.name,
+      { source, volumes, enough: isCopied, queued: FROZEN_IN_QUEUE },
+      deps,
+      signal,
+    );
     return requested;
   });
   if (copied.kind === 'failed' || !copied.value.isAdopted) return copied;

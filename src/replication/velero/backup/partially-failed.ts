@@ -33,7 +33,7 @@ export function withTexts(what: string, messages: readonly Complaint[]): string 
 
 /**
  * Returns the errors that may affect the scenario's objects, when the state of the source is unknown. An object that
- * is missing from the archive counts as selected if it could be, because a silently incomplete point is worse than none.
+ * is missing from the archive counts as selected if it could be: a silently incomplete point is worse than none.
  * @param archived refKeys of everything in the archive
  */
 export function errorsOfSelection(

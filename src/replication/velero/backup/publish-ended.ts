@@ -23,7 +23,7 @@ import { toldByLog, withLog } from '../results/velero-log.ts';
 import { failedVolumes } from '../results/volume-info.ts';
 import type { VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
-import { type Ended, untilEnded } from '../until-ended.ts';
+import { type Ended, type Patience, untilEnded } from '../until-ended.ts';
 import { type Assembled, assemble } from './assemble.ts';
 import { missingObjects } from './completeness.ts';
 import { giveCopy } from './copy.ts';
@@ -167,7 +167,7 @@ export async function follow(
   const type = await veleroType(source, 'Backup', signal);
   const { namespace } = deps.settings;
   const snapshots = snapshotPatience(volumes);
-  const waitOptions = enough === undefined ? { snapshots } : { snapshots, queued, enough };
+  const waitOptions: Patience = enough === undefined ? { snapshots } : { snapshots, queued, enough };
   return untilEnded({ cluster: source, type, namespace, name }, waitOptions, deps, signal);
 }
 

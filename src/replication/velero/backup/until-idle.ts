@@ -6,6 +6,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { between, type Clock, minutes, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
+import { pollUntil } from '../../../kube/poll.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { veleroType } from '../location.ts';
 import { VeleroProblem } from '../problem.ts';
@@ -29,17 +30,17 @@ export async function untilIdle(
 ): Promise<void> {
   const type = await veleroType(cluster, 'Backup', signal);
   const since = clock.tick();
-  for (;;) {
+  await pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
     const { items } = await cluster.list(type, { namespace }, signal);
     const [first] = items.filter((backup) => isAhead(backup) && !belongsTo(scenario, backup));
-    if (first === undefined) return;
+    if (first === undefined) return true;
     if (between(since, clock.tick()) >= QUEUED)
       throw new VeleroProblem(
         'Stalled',
         `Velero in ${cluster.name} has been busy with other backups for ${QUEUED / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
       );
-    await clock.sleep(POLL_INTERVAL, signal);
-  }
+    return undefined;
+  });
 }
 
 const belongsTo = (scenario: ScenarioIdentity, { metadata }: KubeObject): boolean =>
