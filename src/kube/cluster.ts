@@ -26,7 +26,7 @@ export interface ListOptions {
   readonly namespace?: string;
   readonly labelSelector?: string;
   readonly fieldSelector?: string;
-  /** Objects for which it is false are dropped as they arrive, so that they never take up memory. Default: all are kept. */
+  /** Objects for which it is false are dropped as they arrive, to save memory. By default all are kept. */
   readonly keep?: (object: KubeObject) => boolean;
   /** Applied to each object as it arrives. By default objects are unchanged. */
   readonly transform?: (object: KubeObject) => KubeObject;
@@ -116,7 +116,7 @@ export interface Cluster {
 
   /** All kinds the cluster serves, preferred version of each group, without subresources; cached until `refresh`. */
   discover(signal: AbortSignal, options?: DiscoverOptions): Promise<readonly ResourceType[]>;
-  /** The type serving this group and kind (any version, or exactly that of `apiVersion`), undefined when the cluster has none. */
+  /** Finds the type of a group and kind, in any version or that of `apiVersion`. Undefined if it is not served. */
   typeFor(
     object: { readonly apiVersion?: string; readonly group?: string; readonly kind: string },
     signal: AbortSignal,

@@ -34,7 +34,7 @@ export interface Authenticated {
 export interface ConnectionPool {
   /** @throws CredentialsError */
   authenticated(use: Use): Promise<Authenticated>;
-  /** Returns the current credentials for a connection outside the pools, such as a WebSocket. @throws CredentialsError */
+  /** Returns the current credentials for an unpooled connection, such as a WebSocket. @throws CredentialsError */
   unpooled(): Promise<{ readonly tls: TlsOptions; readonly headers: Readonly<Record<string, string>> }>;
   /** Aborts when the pool is closed. */
   readonly closed: AbortSignal;

@@ -14,7 +14,7 @@ export interface InformerTiming {
   /** The watch timeout is drawn from this range, as in client-go, to spread load across servers. */
   readonly watchFrom: Millis;
   readonly watchTo: Millis;
-  /** A watch that is idle for this long is considered dead. Servers send a bookmark about every minute for active kinds. */
+  /** A watch that is idle this long is considered dead. Active kinds get a bookmark about every minute. */
   readonly silence: Millis;
   readonly backoff: BackoffPolicy;
   /** A watch that lasted this long was healthy, so its end does not count as a failure. */

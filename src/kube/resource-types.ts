@@ -1,4 +1,4 @@
-/** Built-in resource types. Using these needs no discovery request, which matters for a region that has just returned. */
+/** Built-in resource types. They need no discovery request, which matters for a region that has just returned. */
 import type { ResourceType } from './cluster.ts';
 
 const VERBS = ['get', 'list', 'watch', 'create', 'update', 'patch', 'delete'];

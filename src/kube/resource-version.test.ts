@@ -23,9 +23,6 @@ test.each(['Gone', 'Unavailable', 'Malformed', 'Invalid'] as const)(
   },
 );
 
-test.each(['%s does not invalidate the version', 'TooManyRequests'] as const)(
-  '%s says nothing of the version',
-  (code) => {
-    expect(mayBeOutdated(code)).toBe(false);
-  },
-);
+test.each(['Unreachable', 'TooManyRequests'] as const)('%s does not invalidate the version', (code) => {
+  expect(mayBeOutdated(code)).toBe(false);
+});

@@ -92,9 +92,12 @@ test('a long or many-lined message becomes one line of about a thousand characte
 });
 
 test.each([
-  ['CERT_HAS_EXPIRED', 'UntrustedCertificate', "the server's certificate has expired"],
+  ['CERT_HAS_EXPIRED', 'UntrustedCertificate', 'certificate has expired'],
   ['SELF_SIGNED_CERT_IN_CHAIN', 'UntrustedCertificate', 'wrong certificate-authority-data'],
-  ['ECONNREFUSED', 'Unreachable', 'the connection was refused'],
+  ['ECONNREFUSED', 'Unreachable', 'connection refused'],
+  ['ERR_TLS_CERT_ALTNAME_INVALID', 'UntrustedCertificate', 'does not match the host name'],
+  ['CERT_REVOKED', 'UntrustedCertificate', 'revoked'],
+  ['EPROTO', 'Unreachable', 'TLS handshake failed'],
   ['SOMETHING_ELSE', 'Unreachable', 'no answer (SOMETHING_ELSE)'],
 ])('a failure with code %s becomes %s', (code, expected, words) => {
   const cause = Object.assign(new Error('with details'), { code });

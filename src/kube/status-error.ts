@@ -5,6 +5,7 @@
  */
 import { arrayAt, isFields, parseJson, textAt } from '../api/fields.ts';
 import { cut } from '../api/fitted.ts';
+import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
 import { formatDuration } from '../domain/time.ts';
 import { CredentialsError } from './connection-pool.ts';
 import { DeadlineExceededError } from './deadline.ts';
@@ -44,9 +45,11 @@ export function errorFromFailure(error: unknown, context: CallContext): KubeErro
   if (error instanceof KubeError) return error;
   if (error instanceof CredentialsError)
     return new KubeError('Unauthorized', `${about(context)}: ${error.message}`, { cluster: context.cluster });
-  const tls = TLS_PROBLEMS[codeOfFailure(error)];
-  const code: KubeErrorCode = tls === undefined ? 'Unreachable' : 'UntrustedCertificate';
-  const message = tls ?? networkProblem(error);
+  const network = classifyNetworkError(codeOfFailure(error));
+  const hint = network === undefined ? undefined : CERTIFICATE_HINTS[network.category];
+  const code: KubeErrorCode = hint === undefined ? 'Unreachable' : 'UntrustedCertificate';
+  const cause = network?.description ?? describeUnclassified(error);
+  const message = hint === undefined ? cause : `${cause}: ${hint}`;
   return new KubeError(code, `${about(context)}: ${message}`, { cluster: context.cluster });
 }
 
@@ -171,45 +174,17 @@ function codeOfFailure(error: unknown): string {
   return code;
 }
 
-const WRONG_AUTHORITY =
-  "the server's certificate is not signed by the kubeconfig's certificate authority: wrong certificate-authority-data, or another server answers at this address";
-const TLS_PROBLEMS: Readonly<Record<string, string>> = {
-  CERT_HAS_EXPIRED: "the server's certificate has expired",
-  CERT_NOT_YET_VALID: "the server's certificate is not valid yet (is a clock wrong?)",
-  ERR_TLS_CERT_ALTNAME_INVALID:
-    "the server's certificate is for another host name than that of the kubeconfig's server",
-  SELF_SIGNED_CERT_IN_CHAIN: WRONG_AUTHORITY,
-  DEPTH_ZERO_SELF_SIGNED_CERT: WRONG_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT: WRONG_AUTHORITY,
-  UNABLE_TO_GET_ISSUER_CERT_LOCALLY: WRONG_AUTHORITY,
-  UNABLE_TO_VERIFY_LEAF_SIGNATURE: WRONG_AUTHORITY,
-  CERT_SIGNATURE_FAILURE: WRONG_AUTHORITY,
-  CERT_UNTRUSTED: WRONG_AUTHORITY,
-  CERT_REVOKED: "the server's certificate was revoked",
-  INVALID_CA: "the kubeconfig's certificate authority is not an authority",
+/** The categories that count as UntrustedCertificate, each with its likely cause. */
+const CERTIFICATE_HINTS: Readonly<Partial<Record<NetworkErrorCategory, string>>> = {
+  'certificate-validity': "check the API server's certificate and the system clock",
+  'certificate-hostname': 'check the server address in the kubeconfig',
+  'certificate-untrusted':
+    'wrong certificate-authority-data in the kubeconfig, or a different server at this address',
+  'certificate-invalid': "check the API server's certificate and the kubeconfig's certificate-authority-data",
 };
 
-const NETWORK_PROBLEMS: Readonly<Record<string, string>> = {
-  ECONNREFUSED: 'the connection was refused',
-  ECONNRESET: 'the connection was reset',
-  EPIPE: 'the connection was closed',
-  UND_ERR_SOCKET: 'the connection was closed',
-  UND_ERR_CLOSED: 'the client was closed',
-  UND_ERR_DESTROYED: 'the client was closed',
-  UND_ERR_CONNECT_TIMEOUT: 'no connection in time',
-  ENOTFOUND: 'the host name is unknown',
-  EAI_AGAIN: 'the host name could not be looked up',
-  EHOSTUNREACH: 'the host is unreachable',
-  ENETUNREACH: 'the network is unreachable',
-  ETIMEDOUT: 'no answer in time',
-  EPROTO: 'the TLS handshake failed',
-};
-
-function networkProblem(error: unknown): string {
+function describeUnclassified(error: unknown): string {
   if (error instanceof DeadlineExceededError) return `no answer within ${formatDuration(error.limit)}`;
   const code = codeOfFailure(error);
-  const known = NETWORK_PROBLEMS[code];
-  if (known !== undefined) return known;
-  if (code.startsWith('ERR_SSL')) return `the TLS handshake failed (${code})`;
   return code === '' ? 'no answer' : `no answer (${code})`;
 }

@@ -31,7 +31,7 @@ export const CALL_DEADLINE = seconds(10);
 /** The time limit of one page of a list. */
 export const LIST_DEADLINE = seconds(60);
 const RETRY: BackoffPolicy = { base: millis(200), max: seconds(3) };
-/** A few attempts cover a server restart. Retrying a refused connection until the deadline would only delay the error. */
+/** A few attempts cover a server restart. Retrying until the deadline would only delay the error. */
 const CONNECTION_ATTEMPTS = 3;
 
 export interface Transport {

@@ -13,7 +13,7 @@ import {
 import { type BackoffPolicy, backoffDelay, type Random } from './backoff.ts';
 import type { QueueObserver } from './observers.ts';
 
-/** After the first failure up to 200 ms, then doubling; a minute at most, because a region's recovery must be noticed. */
+/** Starts at up to 200 ms and doubles. It is capped at a minute so that a region's recovery is noticed. */
 export const RETRY_BACKOFF: BackoffPolicy = { base: millis(200), max: seconds(60) };
 
 export interface Taken {
