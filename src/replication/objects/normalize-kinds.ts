@@ -1,14 +1,13 @@
 /**
- * This file says, kind by kind, what a server or a controller of one cluster fills in and
- * another cluster must be free to fill in anew. Each entry says why where that is not plain
- * from the field's name. A kind without an entry has nothing.
+ * Per-kind rules for removing the fields that one cluster's API server or controllers fill in, so that another cluster
+ * can fill them in again. Kinds without an entry need no changes.
  */
 import { at, type Fields, isFields, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { groupOf } from '../../api/object.ts';
 import type { PointFormat } from '../../domain/protection/point.ts';
+import { WAITED_FOR_LABEL } from '../../domain/volumes/evidence.ts';
 import { drop, edit, filtered, omit } from './editing.ts';
-import { boundClaim } from './normalize-claim.ts';
 
 export interface KindRule {
   readonly labels: readonly string[];
@@ -17,17 +16,17 @@ export interface KindRule {
   readonly body: (body: Fields, format: PointFormat) => Fields;
 }
 
-const NOTHING: KindRule = { labels: [], annotations: [], body: (body) => body };
+const EMPTY_RULE: KindRule = { labels: [], annotations: [], body: (body) => body };
 
 export function ruleFor(object: KubeObject): KindRule {
   const group = groupOf(object.apiVersion);
   const id = group === '' ? object.kind : `${object.kind}.${group}`;
-  if (id === 'Job.batch' && at(object, 'spec', 'manualSelector') === true) return NOTHING;
-  if (id === 'ServiceAccount') return { ...NOTHING, body: serviceAccount(object.metadata.name) };
-  return { ...NOTHING, ...RULES[id] };
+  if (id === 'Job.batch' && at(object, 'spec', 'manualSelector') === true) return EMPTY_RULE;
+  if (id === 'ServiceAccount') return { ...EMPTY_RULE, body: serviceAccount(object.metadata.name) };
+  return { ...EMPTY_RULE, ...RULES[id] };
 }
 
-/** Its strategy puts them on a Job's template, and some versions on the Job; the selector is made from them. */
+/** The API server adds these to a Job's template (in some versions also to the Job) and builds the selector from them. */
 const JOB_LABELS: readonly string[] = [
   'controller-uid',
   'job-name',
@@ -35,7 +34,7 @@ const JOB_LABELS: readonly string[] = [
   'batch.kubernetes.io/job-name',
 ];
 
-/** They say on which day a token was last used, and since when it has been refused. */
+/** These record when a token was last used and when it was invalidated. */
 const TOKEN_LABELS: readonly string[] = [
   'kubernetes.io/legacy-token-last-used',
   'kubernetes.io/legacy-token-invalid-since',
@@ -51,7 +50,7 @@ const RULES: Readonly<Record<string, Partial<KindRule>>> = {
       'volume.kubernetes.io/storage-provisioner',
       'volume.beta.kubernetes.io/storage-provisioner',
     ],
-    body: boundClaim,
+    body: unbindPvc,
   },
   Secret: { labels: TOKEN_LABELS, annotations: ['kubernetes.io/service-account.uid'], body: secret },
   Pod: { annotations: ['kubernetes.io/limit-ranger', 'kubernetes.io/config.'], body: pod },
@@ -79,23 +78,22 @@ function template(body: Fields, path: readonly string[]): Fields {
 
 function service(body: Fields, format: PointFormat): Fields {
   let result = body;
-  const isNone = at(body, 'spec', 'clusterIP') === 'None';
+  const isHeadless = at(body, 'spec', 'clusterIP') === 'None';
   // 'None' is the user's choice of a headless Service; an address is the cluster's choice.
-  if (!isNone) result = drop(drop(result, ['spec', 'clusterIP']), ['spec', 'clusterIPs']);
-  // Whoever is outside of the cluster knows its node ports, whoever chose them: they are kept where they are
-  // free (restore/node-ports.ts). Points of format 1 were digested without; a Service for the inside has none.
-  const isInside = !['NodePort', 'LoadBalancer'].includes(textAt(body, 'spec', 'type') ?? '');
-  if (format === 1 || isInside) result = drop(result, ['spec', 'ports', '*', 'nodePort']);
+  if (!isHeadless) result = drop(drop(result, ['spec', 'clusterIP']), ['spec', 'clusterIPs']);
+  // External clients depend on node ports, so they are preserved where available (restore/node-ports.ts). Format 1
+  // digests exclude them, and cluster-internal Services have none.
+  const isInternal = !['NodePort', 'LoadBalancer'].includes(textAt(body, 'spec', 'type') ?? '');
+  if (format === 1 || isInternal) result = drop(result, ['spec', 'ports', '*', 'nodePort']);
   result = drop(result, ['spec', 'healthCheckNodePort']);
-  // It is an address of the source region's load balancer; the target's gives a fresh one.
+  // This address belongs to the source region's load balancer. The target assigns a new one.
   result = drop(result, ['spec', 'loadBalancerIP']);
-  return ipFamilies(result, isNone && at(body, 'spec', 'selector') === undefined);
+  return ipFamilies(result, isHeadless && at(body, 'spec', 'selector') === undefined);
 }
 
 /**
- * The families follow from what the cluster has: a target with other ones would
- * refuse the source's. Only a request for two families is worth keeping, and not
- * that of a headless Service without selector, where it is the server's default.
+ * IP families depend on the cluster, and a target with different ones would reject the source's. Only a dual-stack
+ * policy is kept, except on a headless Service without a selector, where it is the server's default.
  */
 function ipFamilies(body: Fields, defaultsToDual: boolean): Fields {
   const policy = textAt(body, 'spec', 'ipFamilyPolicy');
@@ -104,7 +102,27 @@ function ipFamilies(body: Fields, defaultsToDual: boolean): Fields {
   return isDefault ? drop(result, ['spec', 'ipFamilyPolicy']) : result;
 }
 
-/** A token Secret is filled by the token controller of the cluster it is in; every other Secret stays byte for byte. */
+/**
+ * Selector labels that pinned a restored PVC to one volume: its own, or the one from Velero's data mover. A PVC that
+ * kept them could never bind to another volume.
+ */
+const VOLUME_PINNING_LABELS = ['velero.io/dynamic-pv-restore', WAITED_FOR_LABEL] as const;
+
+/** Unbinds a PVC. Its volume exists only in the source, and the point records that volume separately. */
+function unbindPvc(body: Fields): Fields {
+  const unbound = drop(body, ['spec', 'volumeName']);
+  const free = VOLUME_PINNING_LABELS.reduce(
+    (pvc, label) => drop(pvc, ['spec', 'selector', 'matchLabels', label]),
+    unbound,
+  );
+  if (free === unbound) return unbound;
+  return edit(edit(free, ['spec', 'selector', 'matchLabels'], nonEmpty), ['spec', 'selector'], nonEmpty);
+}
+
+const nonEmpty = (value: unknown): unknown =>
+  isFields(value) && Object.keys(value).length === 0 ? undefined : value;
+
+/** Each cluster's token controller fills in token Secrets. All other Secrets are preserved exactly. */
 function secret(body: Fields): Fields {
   if (body['type'] !== 'kubernetes.io/service-account-token') return body;
   return edit(body, ['data'], (data) => {
@@ -149,7 +167,7 @@ function isInjectedToken(volume: unknown): boolean {
   return TOKEN_VOLUME.test(textAt(volume, 'name') ?? '');
 }
 
-/** Takes off what scheduling and admission added to a bare Pod. A ServiceAccount's token is injected anew. */
+/** Removes what scheduling and admission added to a bare Pod. The ServiceAccount token is injected again. */
 function pod(body: Fields): Fields {
   let result = edit(body, ['spec'], (spec) => {
     if (!isFields(spec)) return spec;
@@ -175,7 +193,7 @@ function pod(body: Fields): Fields {
   );
 }
 
-/** The DefaultTolerationSeconds admission added it, with this very number of seconds. */
+/** Matches the tolerations that the DefaultTolerationSeconds admission plugin adds. */
 function isInjectedToleration(toleration: unknown): boolean {
   const key = textAt(toleration, 'key');
   return (
