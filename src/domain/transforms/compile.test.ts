@@ -34,7 +34,7 @@ describe('compiling the transforms of a scenario', () => {
     [
       'a match that is not true or false',
       [{ name: 'a', match: "'Ingress'", images: names(['x', 'y']) }],
-      'spec.replication.transforms[a].match gives string, but must give true or false',
+      'spec.replication.transforms[a].match returns string, but must return true or false',
     ],
     [
       'a value that is not JSON',

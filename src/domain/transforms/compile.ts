@@ -5,8 +5,9 @@
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { parseExpression } from '../graph/user-rules/cel.ts';
 import type { Expression } from '../graph/user-rules/expression.ts';
+import { type Pointer, parsePointer } from '../json-pointer.ts';
 import type { LabelMapping, Mapping } from './names.ts';
-import { type Operation, type Pointer, parsePointer } from './patch.ts';
+import type { Operation } from './patch.ts';
 
 export interface CompiledTransform {
   readonly name: string;

@@ -9,7 +9,7 @@ import { visibleTo } from '../graph/user-rules/visible.ts';
 import type { CompiledTransform } from './compile.ts';
 
 export interface Matches {
-  /** The keys of the matching objects, by transform name. Transforms without `match` apply to all and are not listed. */
+  /** The keys of the matching objects, by transform name. Transforms without `match` match all and are omitted. */
   readonly keys: ReadonlyMap<string, ReadonlySet<string>>;
   /** By transform name, why its `match` could not be evaluated on all objects. */
   readonly refused: ReadonlyMap<string, string>;

@@ -1,5 +1,6 @@
 import { describe, expect, it } from 'vitest';
-import { applyOperation, type Operation, parsePointer, valueAt } from './patch.ts';
+import { parsePointer, valueAt } from '../json-pointer.ts';
+import { applyOperation, type Operation } from './patch.ts';
 
 const at = (text: string) => parsePointer(text) ?? [];
 const apply = (document: unknown, operation: Operation) => applyOperation(document, operation);

@@ -4,9 +4,9 @@
  * applied completely or not at all.
  */
 import { isFields } from '../../api/fields.ts';
+import { childAt, type Pointer, parseIndex, valueAt } from '../json-pointer.ts';
 
-/** A JSON pointer (RFC 6901) taken apart: `/a~1b/0` is `['a/b', '0']`. */
-export type Pointer = readonly string[];
+export type { Pointer };
 
 export type Operation =
   | { readonly op: 'add' | 'replace'; readonly path: Pointer; readonly value: unknown }
@@ -17,41 +17,6 @@ export type Patched =
   | { readonly kind: 'patched'; readonly value: unknown }
   /** `reason` continues "the operation …". */
   | { readonly kind: 'failed'; readonly reason: string };
-
-/** @returns undefined when the text is no pointer, or points at the whole document */
-export function parsePointer(text: string): Pointer | undefined {
-  if (!text.startsWith('/') || /~(?![01])/.test(text)) return undefined;
-  return text
-    .slice(1)
-    .split('/')
-    .map((token) => token.replaceAll('~1', '/').replaceAll('~0', '~'));
-}
-
-/** The value there; undefined when there is none. */
-export function valueAt(document: unknown, path: Pointer): unknown {
-  let current = document;
-  for (const token of path) {
-    const found = step(current, token);
-    if (found === undefined) return undefined;
-    current = found;
-  }
-  return current;
-}
-
-function step(container: unknown, token: string): unknown {
-  if (Array.isArray(container)) {
-    const index = indexOf(token, container.length - 1);
-    const item: unknown = index === undefined ? undefined : container[index];
-    return item;
-  }
-  return isFields(container) && Object.hasOwn(container, token) ? container[token] : undefined;
-}
-
-/** @returns undefined when it is no index, or a larger one than `most`; leading zeros are none (RFC 6901, 4) */
-function indexOf(token: string, most: number): number | undefined {
-  const index = /^(0|[1-9][0-9]*)$/.test(token) ? Number(token) : undefined;
-  return index !== undefined && index <= most ? index : undefined;
-}
 
 /** Applies one operation. */
 export function applyOperation(document: unknown, operation: Operation): Patched {
@@ -69,12 +34,12 @@ function edit(container: unknown, path: Pointer, operation: Exclude<Operation, {
   const [token, ...rest] = path;
   if (token === undefined) return { kind: 'failed', reason: 'points at the whole object' };
   if (rest.length > 0) {
-    const inner = step(container, token);
+    const inner = childAt(container, token);
     if (inner === undefined) return { kind: 'failed', reason: NO_VALUE };
     const edited = edit(inner, rest, operation);
     return edited.kind === 'failed' ? edited : put(container, token, edited.value, 'replace');
   }
-  if (operation.op !== 'add' && step(container, token) === undefined)
+  if (operation.op !== 'add' && childAt(container, token) === undefined)
     return { kind: 'failed', reason: NO_VALUE };
   return operation.op === 'remove'
     ? remove(container, token)
@@ -83,7 +48,7 @@ function edit(container: unknown, path: Pointer, operation: Exclude<Operation, {
 
 function put(container: unknown, token: string, value: unknown, how: 'add' | 'replace'): Patched {
   if (Array.isArray(container)) {
-    const index = token === '-' ? container.length : indexOf(token, container.length);
+    const index = token === '-' ? container.length : parseIndex(token, container.length);
     if (index === undefined) return { kind: 'failed', reason: `finds no index ${token} in the list` };
     return { kind: 'patched', value: container.toSpliced(index, how === 'add' ? 0 : 1, value) };
   }

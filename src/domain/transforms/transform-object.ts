@@ -7,6 +7,7 @@ import { cut } from '../../api/fitted.ts';
 import { type KubeObject, type ObjectMeta, objectKey } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { visibleTo } from '../graph/user-rules/visible.ts';
+import { type Pointer, valueAt } from '../json-pointer.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';
 import type { Mention } from './mentions.ts';
 import {
@@ -19,7 +20,7 @@ import {
   volumeLabels,
 } from './names.ts';
 import { namespaces, renamedMetadata } from './namespaces.ts';
-import { applyOperation, type Operation, type Pointer, valueAt } from './patch.ts';
+import { applyOperation, type Operation } from './patch.ts';
 import { type Path, pathText, type Report, type Rewriter, rewrite } from './rewrite.ts';
 import { withEncodedTexts } from './string-data.ts';
 
