@@ -2,15 +2,17 @@
  * Derives notifications from the status of a DRExecution. The status records the whole history, so a late reader
  * misses nothing. Pure.
  */
-import { arrayAt, textAt } from '../../api/fields.ts';
+
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
 import { MOVES } from '../execution/move-kinds.ts';
 import { firstFew } from '../first-few.ts';
 import { type News, newsOf } from './news.ts';
 
 export function executionNews(execution: KubeObject): readonly News[] {
-  const kind = textAt(execution, 'spec', 'kind');
+  const kind = storedExecution(execution).spec?.kind;
   if (MOVES.some((move) => move === kind))
     return [...waiting(execution), ...started(execution), ...dnsSwitched(execution), ...ended(execution)];
   return kind === 'Test' ? drTestFailed(execution) : [];
@@ -18,14 +20,12 @@ export function executionNews(execution: KubeObject): readonly News[] {
 
 /** Reports an automatic execution that needs approval, or that the hourly limit may delay by up to an hour. */
 function waiting(execution: KubeObject): readonly News[] {
-  const admitted = arrayAt(execution, 'status', 'conditions').find(
-    (one) => textAt(one, 'type') === 'Admitted',
-  );
-  const reason = textAt(admitted, 'reason');
+  const admitted = findCondition(storedExecution(execution).status?.conditions, 'Admitted');
+  const reason = admitted?.reason;
   const isLimited = reason === ('FailoversPerHour' satisfies DRExecutionReason);
   if (!isLimited && reason !== ('WaitsForApproval' satisfies DRExecutionReason)) return [];
   const { move, scenario, name, message } = summarize(execution);
-  const since = textAt(admitted, 'lastTransitionTime') ?? '';
+  const since = admitted?.lastTransitionTime ?? '';
   return [
     newsOf(execution, {
       event: 'FailoverWaiting',
@@ -41,7 +41,7 @@ function waiting(execution: KubeObject): readonly News[] {
 }
 
 function started(execution: KubeObject): readonly News[] {
-  const since = textAt(execution, 'status', 'startedAt');
+  const since = storedExecution(execution).status?.startedAt;
   if (since === undefined) return [];
   const { move, scenario, name, source, recovery, until } = summarize(execution);
   return [
@@ -58,15 +58,15 @@ function started(execution: KubeObject): readonly News[] {
 }
 
 function dnsSwitched(execution: KubeObject): readonly News[] {
-  const dnsSteps = arrayAt(execution, 'status', 'steps').filter((step) => textAt(step, 'kind') === 'DNS');
-  if (dnsSteps.length === 0 || dnsSteps.some((step) => textAt(step, 'phase') !== 'Succeeded')) return [];
+  const dnsSteps = (storedExecution(execution).status?.steps ?? []).filter((step) => step.kind === 'DNS');
+  if (dnsSteps.length === 0 || dnsSteps.some((step) => step.phase !== 'Succeeded')) return [];
   const since =
     dnsSteps
-      .map((step) => textAt(step, 'finishedAt') ?? '')
+      .map((step) => step.finishedAt ?? '')
       .toSorted()
       .at(-1) ?? '';
   const { scenario, source, recovery } = summarize(execution);
-  const hostnames = dnsSteps.map((step) => (textAt(step, 'id') ?? '').replace(/^dns\//, ''));
+  const hostnames = dnsSteps.map((step) => (step.id ?? '').replace(/^dns\//, ''));
   return [
     newsOf(execution, {
       event: 'NamesMoved',
@@ -105,13 +105,14 @@ const ENDS: Readonly<Record<string, End>> = {
 /** Describes a failed planned move. Unlike a failover, it cannot be continued by another execution. */
 function endOfPlanned(execution: KubeObject): End {
   const reason: DRExecutionReason = 'RolledBack';
-  if (!arrayAt(execution, 'status', 'conditions').some((one) => textAt(one, 'reason') === reason))
+  const { conditions = [], steps = [] } = storedExecution(execution).status ?? {};
+  if (!conditions.some((condition) => condition.reason === reason))
     return {
       verb: 'failed',
       action: 'It was not rolled back. Fix the reported problem in the region where the application is now.',
     };
-  const reopen = arrayAt(execution, 'status', 'steps').find((step) => textAt(step, 'kind') === 'Reopen');
-  return reopen === undefined || textAt(reopen, 'phase') === 'Succeeded'
+  const reopen = steps.find((step) => step.kind === 'Reopen');
+  return reopen === undefined || reopen.phase === 'Succeeded'
     ? {
         verb: 'was rolled back',
         action: 'The application stays in its original region, and no data was lost.',
@@ -159,14 +160,15 @@ function drTestFailed(execution: KubeObject): readonly News[] {
 
 function summarize(execution: KubeObject) {
   const { namespace = '', name } = execution.metadata;
+  const { spec, status } = storedExecution(execution);
   return {
     name,
-    move: (textAt(execution, 'spec', 'kind') ?? '').toLowerCase(),
-    scenario: `${namespace}/${textAt(execution, 'spec', 'scenario') ?? ''}`,
-    source: textAt(execution, 'status', 'plan', 'sourceRegion'),
-    recovery: textAt(execution, 'status', 'plan', 'recoveryRegion'),
-    until: textAt(execution, 'status', 'finishedAt'),
-    phase: textAt(execution, 'status', 'phase') ?? '',
-    message: (textAt(execution, 'status', 'message') ?? 'no message').replace(/^refused \(\w+\): /, ''),
+    move: (spec?.kind ?? '').toLowerCase(),
+    scenario: `${namespace}/${spec?.scenario ?? ''}`,
+    source: status?.plan?.sourceRegion,
+    recovery: status?.plan?.recoveryRegion,
+    until: status?.finishedAt,
+    phase: status?.phase ?? '',
+    message: (status?.message ?? 'no message').replace(/^refused \(\w+\): /, ''),
   };
 }

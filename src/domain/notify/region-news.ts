@@ -1,18 +1,18 @@
 /** Derives notifications from the status of a RegionHealth. Pure. */
-import { arrayAt, numberAt, textAt } from '../../api/fields.ts';
+
 import type { KubeObject } from '../../api/object.ts';
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
+import { storedRegion } from '../../api/v1alpha1/stored.ts';
 import { type News, newsOf } from './news.ts';
 
 type RegionEvent = Extract<NotifyEvent, `Region${string}`>;
 
 /** Returns nothing while the region's state is unknown: losing visibility is neither a failure nor a recovery. */
 export function regionNews(region: KubeObject): readonly News[] {
-  const verdictSince = textAt(region, 'status', 'verdictSince');
-  const event = eventOf(textAt(region, 'status', 'verdict'), numberAt(region, 'status', 'zonesFailed') ?? 0);
+  const { verdict, verdictSince, zonesFailed = 0, message = '' } = storedRegion(region).status ?? {};
+  const event = eventOf(verdict, zonesFailed);
   if (event === undefined || verdictSince === undefined) return [];
   const { name } = region.metadata;
-  const message = textAt(region, 'status', 'message') ?? '';
   const since = event === 'RegionFailing' ? latestZoneFailure(region, verdictSince) : verdictSince;
   return [newsOf(region, { event, since, region: name, ...textFor(event, region, since, message) })];
 }
@@ -25,8 +25,8 @@ function eventOf(verdict: string | undefined, zonesFailed: number): RegionEvent 
 
 /** Returns the time of the latest zone failure. The region may have been Degraded for days before it. */
 function latestZoneFailure(region: KubeObject, verdictSince: string): string {
-  const lost = arrayAt(region, 'status', 'zones').filter((zone) => textAt(zone, 'state') === 'Failed');
-  return [verdictSince, ...lost.flatMap((zone) => textAt(zone, 'since') ?? [])].toSorted().at(-1) ?? '';
+  const lost = (storedRegion(region).status?.zones ?? []).filter((zone) => zone.state === 'Failed');
+  return [verdictSince, ...lost.flatMap((zone) => zone.since ?? [])].toSorted().at(-1) ?? '';
 }
 
 function textFor(
@@ -44,7 +44,7 @@ function textFor(
           'If this continues, the region may be marked Failed and its scenarios may fail over. Make sure that an administrator is available.',
       };
     case 'RegionFailed': {
-      const begun = textAt(region, 'status', 'failingSince') ?? since;
+      const begun = storedRegion(region).status?.failingSince ?? since;
       return {
         summary: `Region ${name} has failed. The failure began at ${begun}: ${message}.`,
         action:

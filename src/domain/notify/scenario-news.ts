@@ -1,7 +1,9 @@
 /** Derives notifications from the status of a DRScenario. Pure. */
-import { arrayAt, textAt } from '../../api/fields.ts';
+
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
 import { elapsed, fromRfc3339, parseDuration } from '../time.ts';
 import { type News, newsOf } from './news.ts';
 
@@ -33,7 +35,7 @@ function waiting(scenario: KubeObject): readonly News[] {
       event: 'FailoverWaiting',
       since: replicated.since,
       // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
-      occasion: textAt(scenario, 'status', 'lastExecution', 'name'),
+      occasion: storedScenario(scenario).status?.lastExecution?.name,
       summary: `Region ${about.region}, the source of scenario ${name}, failed at ${replicated.since}, and the failover is waiting for your decision: ${automatic.message}.`,
       action: `Decide whether to fail over. To start the application in ${recovery}, create a DRExecution of kind Failover for the scenario.`,
     }),
@@ -62,7 +64,7 @@ function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof con
     return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason);
   const created = fromRfc3339(scenario.metadata.creationTimestamp ?? since);
   const lost = fromRfc3339(since);
-  const rpo = parseDuration(textAt(scenario, 'spec', 'objectives', 'rpo') ?? '');
+  const rpo = parseDuration(storedScenario(scenario).spec?.objectives?.rpo ?? '');
   if (created === undefined || lost === undefined || rpo === undefined) return false;
   return elapsed(created, lost) > rpo;
 }
@@ -75,18 +77,17 @@ function subjectOf(scenario: KubeObject) {
 
 /** Returns the regions in the current direction of replication. */
 function regionsOf(scenario: KubeObject) {
-  const [source, recovery] = ['source', 'recovery'].map((side) => textAt(scenario, 'spec', side, 'region'));
-  const [home, away] = ['home', 'away'].map((side) =>
-    textAt(scenario, 'status', 'placement', 'reversed', side),
-  );
+  const { spec, status } = storedScenario(scenario);
+  const [source, recovery] = [spec?.source?.region, spec?.recovery?.region];
+  const { home, away } = status?.placement?.reversed ?? {};
   return home === source && away === recovery ? { source: away, recovery: home } : { source, recovery };
 }
 
 function conditionOf(object: KubeObject, type: string) {
-  const found = arrayAt(object, 'status', 'conditions').find((one) => textAt(one, 'type') === type);
+  const condition = findCondition(storedScenario(object).status?.conditions, type);
   return {
-    reason: textAt(found, 'reason'),
-    message: textAt(found, 'message') ?? 'unknown',
-    since: textAt(found, 'lastTransitionTime') ?? '',
+    reason: condition?.reason,
+    message: condition?.message ?? 'unknown',
+    since: condition?.lastTransitionTime ?? '',
   };
 }

@@ -1,7 +1,8 @@
 /** Builds the subscriptions: each scenario's own receivers, and the operator's default receivers for the rest. Pure. */
-import { at, textAt } from '../../api/fields.ts';
+
 import type { KubeObject } from '../../api/object.ts';
 import { notify, type Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
 import type { News } from './news.ts';
 
 export interface Subscription {
@@ -19,12 +20,13 @@ export function subscriptionsOf(
 ): readonly Subscription[] {
   const own = new Set<string>();
   const scenarioSubscriptions = scenarios.flatMap((scenario): readonly Subscription[] => {
-    const parsed = notify.safeParse(at(scenario, 'spec', 'notify'));
+    const { spec } = storedScenario(scenario);
+    const parsed = notify.safeParse(spec?.notify);
     if (!parsed.success) return [];
     const { namespace = '', name } = scenario.metadata;
     const text = `${namespace}/${name}`;
     own.add(text);
-    const regions = ['source', 'recovery'].map((side) => textAt(scenario, 'spec', side, 'region'));
+    const regions = [spec?.source?.region, spec?.recovery?.region];
     const concerns = (news: News): boolean =>
       news.scenario === undefined ? regions.includes(news.region) : news.scenario === text;
     return parsed.data.map((receiver) => ({
