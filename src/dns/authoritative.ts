@@ -1,6 +1,6 @@
 /**
- * Asking the authoritative servers of a name directly, past every cache: the
- * only proof that a switch has happened.
+ * Queries the authoritative servers of a hostname directly, bypassing every cache. This is the only reliable way to
+ * verify that a DNS record has been switched.
  */
 import { lookup } from 'node:dns/promises';
 import type { ServerReply, ServerView } from '../domain/dns/classify-answers.ts';
@@ -11,16 +11,16 @@ import { query, valuesOf, withResolver } from './query.ts';
 
 export interface Authority {
   /**
-   * What each authoritative server answers for A, AAAA and CNAME. Never throws
-   * for what servers say or do not say; empty when the name's zone has no server that can be found.
-   * @param servers `host:port` or `host`; without them the zone's NS records are followed
+   * Returns each authoritative server's A, AAAA and CNAME answers. Server errors and timeouts are returned, not thrown.
+   * The result is empty if no server is found for the zone.
+   * @param servers `host:port` or `host`; undefined uses the zone's NS records
    */
   ask(
     hostname: string,
     servers: readonly string[] | undefined,
     signal: AbortSignal,
   ): Promise<readonly ServerView[]>;
-  /** What external-dns's TXT records say of who holds the name, as the first server that answers tells it. */
+  /** Returns external-dns's TXT ownership records for the hostname, from the first server that has any. */
   claims(
     hostname: string,
     where: TxtNaming & { readonly authoritativeServers?: readonly string[] | undefined },
@@ -30,11 +30,11 @@ export interface Authority {
 
 interface Server {
   readonly label: string;
-  /** `ip:port`, as Resolver.setServers takes it; undefined when its name has no address. */
+  /** `ip:port`, as Resolver.setServers expects; undefined if the server's name does not resolve. */
   readonly address: string | undefined;
 }
 
-/** @param timeout for one query to one server; two are sent before it counts as silent */
+/** @param timeout per query and server; a server counts as unreachable after two attempts */
 export function authority({ timeout }: { readonly timeout: Millis }): Authority {
   return {
     async ask(hostname, servers, signal) {
@@ -42,22 +42,27 @@ export function authority({ timeout }: { readonly timeout: Millis }): Authority 
       return Promise.all(
         list.map(async (server) => ({
           server: server.label,
-          reply: await reply(server, hostname, timeout, signal),
+          reply: await queryServer(server, hostname, timeout, signal),
         })),
       );
     },
     async claims(hostname, { authoritativeServers, ...naming }, signal) {
       const list = await serversOf(hostname, authoritativeServers);
       const names = claimNames(hostname, naming);
-      const lists = await Promise.all(list.map((server) => claimsOf(server, names, timeout, signal)));
+      const lists = await Promise.all(
+        list.map((server) => ownershipRecordsFrom(server, names, timeout, signal)),
+      );
       return lists.find((claims) => claims.length > 0) ?? [];
     },
   };
 }
 
-async function serversOf(hostname: string, given: readonly string[] | undefined): Promise<readonly Server[]> {
-  const wanted = given ?? (await nameServers(hostname));
-  return Promise.all(wanted.map(resolveServer));
+async function serversOf(
+  hostname: string,
+  configured: readonly string[] | undefined,
+): Promise<readonly Server[]> {
+  const names = configured ?? (await nameServers(hostname));
+  return Promise.all(names.map(resolveServer));
 }
 
 const DNS_PORT = '53';
@@ -67,7 +72,7 @@ async function resolveServer(text: string): Promise<Server> {
   const host = match?.[1] ?? match?.[2] ?? text;
   const port = match?.[3] ?? DNS_PORT;
   try {
-    // IPv4 first: from a cluster without IPv6 every such server would look silent.
+    // Prefer IPv4: in a cluster without IPv6, every IPv6 address would appear unreachable.
     const { address, family } = await lookup(host, { order: 'ipv4first' });
     return { label: text, address: family === 6 ? `[${address}]:${port}` : `${address}:${port}` };
   } catch {
@@ -75,7 +80,7 @@ async function resolveServer(text: string): Promise<Server> {
   }
 }
 
-async function reply(
+async function queryServer(
   { address }: Server,
   hostname: string,
   timeout: Millis,
@@ -88,10 +93,10 @@ async function reply(
       query(resolver.resolve6(hostname, { ttl: true })),
       query(resolver.resolveCname(hostname)),
     ]);
-    const trouble = [a, aaaa, cname].find(({ kind }) => kind === 'silent' || kind === 'unable');
-    if (trouble !== undefined && trouble.kind !== 'found') return trouble;
-    // Some servers (CoreDNS with etcd) say that a name does not exist when it only has no record of
-    // the type asked for, so a name is missing only when that is said of every type.
+    const failure = [a, aaaa, cname].find(({ kind }) => kind === 'silent' || kind === 'unable');
+    if (failure !== undefined && failure.kind !== 'found') return failure;
+    // Some servers (CoreDNS with etcd) return NXDOMAIN when a name only lacks the requested record type, so the name
+    // counts as missing only if every type returns NXDOMAIN.
     if (a.kind !== 'found' && aaaa.kind !== 'found' && cname.kind !== 'found') return { kind: 'nxdomain' };
     const ttls = [...valuesOf(a), ...valuesOf(aaaa)].map(({ ttl }) => ttl);
     return {
@@ -106,7 +111,7 @@ async function reply(
   });
 }
 
-async function claimsOf(
+async function ownershipRecordsFrom(
   { address }: Server,
   names: readonly string[],
   timeout: Millis,
@@ -114,13 +119,13 @@ async function claimsOf(
 ): Promise<readonly Claim[]> {
   if (address === undefined) return [];
   return withResolver([address], timeout, signal, async (resolver) => {
-    const found = await Promise.all(
+    const records = await Promise.all(
       names.map(async (name) => {
         const answer = await query(resolver.resolveTxt(name));
         const texts = answer.kind === 'found' ? answer.values.map((chunks) => chunks.join('')) : [];
         return texts.map((text) => parseClaim(name, text)).filter((claim) => claim !== undefined);
       }),
     );
-    return found.flat();
+    return records.flat();
   });
 }

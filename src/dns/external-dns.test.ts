@@ -7,8 +7,8 @@ import { announcedNames, announcement, externalDnsAnnouncer, serviceName } from 
 
 const scenario = { namespace: 'dr', name: 'shop' };
 
-describe('the Service that announces a name', () => {
-  test('says hostname, targets and TTL in both annotation prefixes, and whose answer that is', () => {
+describe('the Service that publishes a DNS record', () => {
+  test('has the hostname, targets and TTL under both annotation prefixes, and the region', () => {
     const desired = {
       hostname: 'shop.example.com',
       ttl: 30,
@@ -30,7 +30,7 @@ describe('the Service that announces a name', () => {
     expect(service.metadata.labels).toMatchObject({ 'antipode.dev/scenario': 'dr.shop' });
   });
 
-  test('is named after the hostname, differently for every one, within what Kubernetes allows', () => {
+  test('has a valid name that is unique per hostname', () => {
     const names = [
       'shop.example.com',
       'shop-example.com',
@@ -43,7 +43,7 @@ describe('the Service that announces a name', () => {
   });
 });
 
-describe('what the Services of a scenario announce', () => {
+describe('the published records of a scenario', () => {
   const desired = {
     hostname: 'shop.example.com',
     ttl: 30,
@@ -64,7 +64,7 @@ describe('what the Services of a scenario announce', () => {
       new AbortController().signal,
     );
 
-  test('is the answer of a region, for each name', async () => {
+  test('include the region that each record points to', async () => {
     expect(await namesIn(announcement(scenario, desired, 'eu-north'))).toEqual([
       {
         hostname: 'shop.example.com',
@@ -75,7 +75,7 @@ describe('what the Services of a scenario announce', () => {
     ]);
   });
 
-  test('is of no known region where somebody has taken that off the Service', async () => {
+  test('have no region if the annotation was removed', async () => {
     const { metadata, ...service } = announcement(scenario, desired, 'eu-north');
     const { 'antipode.dev/region': _, ...annotations } = metadata.annotations ?? {};
 
@@ -85,7 +85,7 @@ describe('what the Services of a scenario announce', () => {
   });
 });
 
-describe('announcing', () => {
+describe('publishing', () => {
   const recordOf = (source: string, recovery: string): DnsRecord => ({
     hostname: 'shop.example.com',
     ttl: 30,
@@ -93,7 +93,7 @@ describe('announcing', () => {
     recovery: { addresses: [recovery] },
   });
 
-  test('a name of which both sides have become aliases works once its Service has been deleted, as is said', async () => {
+  test('accepts a change of both sides to CNAME once the Service is deleted, as the message advises', async () => {
     const objective = memoryCluster('objective', { '': ['Service'] });
     const { cluster } = objective;
     const announce = (record: DnsRecord) =>
@@ -110,14 +110,12 @@ describe('announcing', () => {
 
     expect(refused).toMatchObject({
       kind: 'refused',
-      message: expect.stringContaining(
-        `both sides of the record are CNAME by now: delete Service ${service}`,
-      ),
+      message: expect.stringContaining(`both sides of the record are now CNAME: delete Service ${service}`),
     });
     expect(await announce(corrected)).toMatchObject({ kind: 'announced' });
   });
 
-  test('tells when the answer is another one than was announced, and not when the rest is', async () => {
+  test('reports a change only when the targets differ', async () => {
     const { cluster } = memoryCluster('objective', { '': ['Service'] });
     const announce = async (record: DnsRecord) => {
       const request = { scenario, record, side: 'source', regionName: 'eu-west' } as const;

@@ -1,9 +1,7 @@
 /**
- * Announcing names to external-dns: one ExternalName Service per record in the
- * objective cluster, whose annotations say what the name answers. Changing the
- * annotation is the failover of a name. external-dns in the objective cluster
- * is the only writer of DNS; nothing here deletes anything, and a Service that
- * is not ours is never changed.
+ * Publishes DNS records through external-dns. Each record has one ExternalName Service in the objective cluster, whose
+ * annotations hold the targets, so switching DNS means changing an annotation. Only external-dns writes to the DNS
+ * provider. This module deletes nothing and never changes a Service that Antipode does not own.
  */
 import { createHash } from 'node:crypto';
 import { textAt } from '../api/fields.ts';
@@ -23,18 +21,18 @@ import { SERVICES } from '../kube/resource-types.ts';
 import { loadBalancerAddresses } from './load-balancer.ts';
 
 /**
- * external-dns reads one prefix and ignores the other: up to 0.21 the first by
- * default, from 0.22 the second, without falling back. Both always say the same.
+ * external-dns reads only one prefix: by default the first up to 0.21 and the second from 0.22, with no fallback.
+ * Antipode always writes the same values under both.
  */
 export const ANNOTATION_PREFIXES = [
   'external-dns.alpha.kubernetes.io/',
   'external-dns.kubernetes.io/',
 ] as const;
-/** Hash of the hostname, by which the Service of a name is found in any namespace. */
+/** Holds a hash of the hostname, so that a record's Service can be found in any namespace. */
 export const RECORD_LABEL = 'antipode.dev/dns-record';
-/** On the Service: the region that the name answers with. It outlives executions, scenarios and what status remembers. */
+/** The region that the record points to. It is stored on the Service, so it outlives executions, scenarios and status. */
 export const REGION_ANNOTATION = 'antipode.dev/region';
-/** ExternalName Services must name something; the annotation `target` overrides it. RFC 2606 keeps `.invalid` free. */
+/** ExternalName Services require a name, which the `target` annotation overrides. RFC 2606 reserves `.invalid`. */
 const PLACEHOLDER = 'see-annotations.invalid';
 
 export interface AnnounceRequest {
@@ -43,7 +41,7 @@ export interface AnnounceRequest {
   readonly side: Side;
   /** Name of that side's region. */
   readonly regionName: string;
-  /** The cluster of that side's region, for addresses taken from a Service there. */
+  /** That region's cluster, used to read the addresses of a LoadBalancer Service. */
   readonly region: ClusterAccess;
 }
 
@@ -53,73 +51,72 @@ export type AnnounceResult =
       readonly desired: Desired;
       /** The Service as external-dns names it: `service/<namespace>/<name>`. */
       readonly resource: string;
-      /** Whether it said another answer until now, which is then what is still served. */
+      /** True if the targets changed, in which case DNS may still serve the previous ones. */
       readonly isChanged: boolean;
     }
-  /** No address is known yet: worth another try. Nothing was written. */
+  /** No address is available yet, so the caller should retry. Nothing was written. */
   | { readonly kind: 'waiting'; readonly message: string }
-  /** Must not be announced as it is. Nothing was written. */
+  /** The record cannot be published as specified. Nothing was written. */
   | { readonly kind: 'refused'; readonly message: string };
 
 export interface Announcer {
   /**
-   * Makes the record's Service say what the name answers on that side.
-   * Idempotent, and writes nothing when it says so already.
+   * Points the record's Service at the targets of the given side. Writes nothing if it is already up to date.
    * @throws KubeError
    */
   announce(request: AnnounceRequest, signal: AbortSignal): Promise<AnnounceResult>;
 }
 
-/** What the Service of a name says now. */
+/** A DNS record as currently published by its Service. */
 export interface AnnouncedName {
   readonly hostname: string;
   /** Name of the Service, in the scenario's namespace. */
   readonly service: string;
-  /** Undefined when somebody has taken it off the Service. */
+  /** Undefined if the annotation has been removed from the Service. */
   readonly region: string | undefined;
   readonly targets: readonly Target[];
 }
 
 export function externalDnsAnnouncer(objective: Cluster): Announcer {
-  return { announce: (request, signal) => announce(objective, request, signal) };
+  return { announce: (request, signal) => publishRecord(objective, request, signal) };
 }
 
-async function announce(
+async function publishRecord(
   objective: Cluster,
   request: AnnounceRequest,
   signal: AbortSignal,
 ): Promise<AnnounceResult> {
   const { scenario, record, side, regionName, region } = request;
   const { service, addresses: fixed } = record[side];
-  const found =
+  const resolved =
     service === undefined
       ? { kind: 'addresses' as const, addresses: fixed ?? [] }
       : await loadBalancerAddresses(region, service, signal);
-  if (found.kind === 'waiting') return found;
-  const result = desiredOf(record, found.addresses);
+  if (resolved.kind === 'waiting') return resolved;
+  const result = desiredOf(record, resolved.addresses);
   if (result.kind === 'empty') return { kind: 'waiting', message: result.message };
   if (result.kind === 'refused') return result;
   const { desired } = result;
   const wanted = announcement(scenario, desired, regionName);
   const name = wanted.metadata.name;
-  const [existing, holders] = await Promise.all([
+  const [existing, publishers] = await Promise.all([
     objective.get(SERVICES, { namespace: scenario.namespace, name }, signal),
     objective.list(SERVICES, { labelSelector: `${RECORD_LABEL}=${hashOf(desired.hostname)}` }, signal),
   ]);
-  const problem = conflict(request, desired, existing, holders.items);
+  const problem = conflict(request, desired, existing, publishers.items);
   if (problem !== undefined) return { kind: 'refused', message: problem };
-  if (existing === undefined || !says(existing, wanted)) {
-    // Without force for a new one: if somebody makes a Service of this name in between, it is left alone.
+  if (existing === undefined || !isUpToDate(existing, wanted)) {
+    // Do not force when creating: a Service with this name that is created concurrently must not be overwritten.
     await objective.apply(wanted, { fieldManager: FIELD_MANAGER, force: existing !== undefined }, signal);
   }
   const isChanged =
-    existing !== undefined && valuesOf(announcedTargets(existing)) !== valuesOf(desired.targets);
+    existing !== undefined && valuesOf(publishedTargets(existing)) !== valuesOf(desired.targets);
   return { kind: 'announced', desired, resource: `service/${scenario.namespace}/${name}`, isChanged };
 }
 
 const hashOf = (hostname: string): string => createHash('sha256').update(hostname).digest('hex').slice(0, 10);
 
-/** `antipode-shop-example-com-1a2b3c4d5e`: readable, at most 63 characters, different for every hostname. */
+/** Returns a readable name of at most 63 characters, unique per hostname: `antipode-shop-example-com-1a2b3c4d5e`. */
 export function serviceName(hostname: string): string {
   const readable = hostname
     .replace('*', 'any')
@@ -129,8 +126,8 @@ export function serviceName(hostname: string): string {
 }
 
 /**
- * The Service that makes external-dns publish `desired`.
- * @param region the region that these are the answer of
+ * Builds the Service that makes external-dns publish `desired`.
+ * @param region the region that the targets belong to
  */
 export function announcement(
   scenario: AnnounceRequest['scenario'],
@@ -162,7 +159,7 @@ export function announcement(
 }
 
 /** Whether a live Service already carries every label and annotation of `wanted`, and its spec. */
-function says(existing: KubeObject, wanted: KubeObject): boolean {
+function isUpToDate(existing: KubeObject, wanted: KubeObject): boolean {
   return (
     includes(existing.metadata.labels, wanted.metadata.labels) &&
     includes(existing.metadata.annotations, wanted.metadata.annotations) &&
@@ -175,34 +172,35 @@ type Texts = Readonly<Record<string, string>>;
 const includes = (have: Texts = {}, want: Texts = {}): boolean =>
   Object.entries(want).every(([key, value]) => have[key] === value);
 
-/** Why the announcement must not be written; undefined when it may. */
+/** Returns why the Service must not be written, or undefined if there is no conflict. */
 function conflict(
   { scenario, record, side }: AnnounceRequest,
   desired: Desired,
   existing: KubeObject | undefined,
-  holders: readonly KubeObject[],
+  publishers: readonly KubeObject[],
 ): string | undefined {
-  // external-dns gives a name that two Services announce the targets of both.
-  const rival = holders.find((holder) => holder.metadata.namespace !== scenario.namespace);
-  if (rival !== undefined) {
-    const other = rival.metadata.labels?.[SCENARIO_LABEL] ?? `of namespace ${rival.metadata.namespace}`;
-    return `${desired.hostname} is announced by scenario ${other} already (Service ${rival.metadata.namespace}/${rival.metadata.name}): remove the record from one of them, and that Service`;
+  // If two Services publish the same hostname, external-dns merges their targets.
+  const duplicate = publishers.find((publisher) => publisher.metadata.namespace !== scenario.namespace);
+  if (duplicate !== undefined) {
+    const other =
+      duplicate.metadata.labels?.[SCENARIO_LABEL] ?? `in namespace ${duplicate.metadata.namespace}`;
+    return `${desired.hostname} is already published by scenario ${other} (Service ${duplicate.metadata.namespace}/${duplicate.metadata.name}): remove the record from one of the two scenarios and delete that Service`;
   }
   if (existing === undefined) return undefined;
   const service = `${scenario.namespace}/${existing.metadata.name}`;
-  const at = `Service ${service} of the objective cluster`;
+  const location = `Service ${service} in the objective cluster`;
   const owner = existing.metadata.labels?.[SCENARIO_LABEL];
   if (owner === undefined || existing.metadata.labels?.[RECORD_LABEL] !== hashOf(desired.hostname)) {
-    return `${at} exists and was not made by Antipode, so ${desired.hostname} cannot be announced: rename or delete that Service`;
+    return `cannot publish ${desired.hostname}: ${location} exists and was not created by Antipode. Rename or delete that Service`;
   }
   if (owner !== scenarioLabel(scenario)) {
-    return `${desired.hostname} is announced by scenario ${owner} already (${at}): remove the record from one of them, and that Service`;
+    return `${desired.hostname} is already published by scenario ${owner} (${location}): remove the record from one of the two scenarios and delete that Service`;
   }
-  const announced = { service, targets: announcedTargets(existing) };
+  const announced = { service, targets: publishedTargets(existing) };
   return announcementProblem(record, side, desired.targets, announced);
 }
 
-/** The names that the Services of a scenario announce, whatever made it do so. @throws KubeError */
+/** Lists the DNS records that a scenario's Services currently publish. @throws KubeError */
 export async function announcedNames(
   objective: Cluster,
   scenario: AnnounceRequest['scenario'],
@@ -212,20 +210,19 @@ export async function announcedNames(
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(scenario)},${RECORD_LABEL}`;
   const { items } = await objective.list(SERVICES, { namespace, labelSelector }, signal);
   return items.flatMap((service) => {
-    const hostname = said(service, 'hostname');
+    const hostname = readAnnotation(service, 'hostname');
     const region = service.metadata.annotations?.[REGION_ANNOTATION];
-    const targets = announcedTargets(service);
+    const targets = publishedTargets(service);
     return hostname === undefined ? [] : [{ hostname, service: service.metadata.name, region, targets }];
   });
 }
 
-/** In the prefix written last of the two. */
-const said = (service: KubeObject, what: string): string | undefined =>
-  service.metadata.annotations?.[`${ANNOTATION_PREFIXES[1]}${what}`];
+/** Reads an external-dns annotation under the newer prefix. */
+const readAnnotation = (service: KubeObject, key: string): string | undefined =>
+  service.metadata.annotations?.[`${ANNOTATION_PREFIXES[1]}${key}`];
 
-/** What the Service says now. */
-function announcedTargets(existing: KubeObject): readonly Target[] {
-  return (said(existing, 'target') ?? '')
+function publishedTargets(existing: KubeObject): readonly Target[] {
+  return (readAnnotation(existing, 'target') ?? '')
     .split(',')
     .map(parseTarget)
     .filter((target) => target !== undefined);

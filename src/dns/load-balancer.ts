@@ -1,4 +1,4 @@
-/** The addresses a LoadBalancer Service was given, read from its status in its own region. */
+/** Reads the addresses of a LoadBalancer Service from its status in a region's cluster. */
 
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { ClusterAccess } from '../kube/cluster.ts';
@@ -6,7 +6,7 @@ import { SERVICES } from '../kube/resource-types.ts';
 
 export type LoadBalancerAddresses =
   | { readonly kind: 'addresses'; readonly addresses: readonly string[] }
-  /** It has none yet, does not exist yet, or its cluster cannot be asked. */
+  /** The Service has no address yet, does not exist yet, or its cluster is unavailable. */
   | { readonly kind: 'waiting'; readonly message: string };
 
 /** @throws KubeError */

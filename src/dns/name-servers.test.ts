@@ -16,15 +16,15 @@ const from = (records: typeof NS) => (name: string) => {
 const lookups = { resolveNs: from(NS), resolveCname: from(CNAME) };
 
 test.each([
-  ['of the zone above', 'shop.example.com', ['ns1.example.net', 'ns2.example.net']],
+  ['of the parent zone', 'shop.example.com', ['ns1.example.net', 'ns2.example.net']],
   ['of the closest zone', 'shop.eu.example.com', ['ns1.eu.example.com']],
   ['of a wildcard', '*.eu.example.com', ['ns1.eu.example.com']],
   [
-    'of an alias: its own, not those of where it leads',
+    'of the zone that holds a CNAME, not of its target',
     'www.example.com',
     ['ns1.example.net', 'ns2.example.net'],
   ],
-  ['of a name that nobody serves: none', 'shop.example.org', []],
-])('the servers %s', async (_, hostname, servers) => {
+  ['of an unknown zone as an empty list', 'shop.example.org', []],
+])('finds the servers %s', async (_, hostname, servers) => {
   expect(await nameServers(hostname, lookups)).toEqual(servers);
 });

@@ -1,13 +1,13 @@
-/** Which servers are authoritative for a name: those of the closest zone that holds it. */
+/** Finds the authoritative servers of a hostname: the NS records of the closest enclosing zone. */
 import { resolveCname, resolveNs } from 'node:dns/promises';
 
-/** Questions to a resolver; each fails when there is no such record. */
+/** Resolver queries. Each rejects if there is no such record. */
 export interface Lookups {
   readonly resolveNs: (name: string) => Promise<readonly string[]>;
   readonly resolveCname: (name: string) => Promise<readonly string[]>;
 }
 
-/** @param lookups Default: those of the system's resolver */
+/** @param lookups Default: the system resolver */
 export async function nameServers(
   hostname: string,
   lookups: Lookups = { resolveNs, resolveCname },
@@ -15,13 +15,13 @@ export async function nameServers(
   const labels = hostname.replace(/^\*\./, '').split('.');
   while (labels.length > 1) {
     const name = labels.join('.');
-    // No NS at this name, for whatever reason, sends the search to the parent: that is how a zone cut is found.
-    // A name with an alias is never the top of a zone, and a resolver answers with the servers of where that leads.
-    const [found, aliases] = await Promise.all([
+    // If the NS lookup fails for any reason, continue with the parent domain until the zone cut is found.
+    // A name with a CNAME is never a zone apex, and a resolver would return the NS records of the CNAME's target.
+    const [servers, aliases] = await Promise.all([
       lookups.resolveNs(name).catch(() => []),
       lookups.resolveCname(name).catch(() => []),
     ]);
-    if (found.length > 0 && aliases.length === 0) return found.toSorted((a, b) => (a < b ? -1 : 1));
+    if (servers.length > 0 && aliases.length === 0) return servers.toSorted((a, b) => (a < b ? -1 : 1));
     labels.shift();
   }
   return [];

@@ -1,13 +1,14 @@
-/** DNS questions, whose answers are values: also that there is none, and why. */
-import { NODATA, NOTFOUND } from 'node:dns';
-import { Resolver } from 'node:dns/promises';
+/** Runs DNS queries and returns missing records and server errors as values instead of exceptions. */
+import { CONNREFUSED, NODATA, NOTFOUND, TIMEOUT } from 'node:dns';
+import type { Resolver } from 'node:dns/promises';
 import type { Answers, ServerReply } from '../domain/dns/classify-answers.ts';
+import { classifyNetworkError } from '../domain/network-errors.ts';
 import type { Millis } from '../domain/time.ts';
+import { dnsErrorCode, withNewResolver } from './resolver.ts';
 
 /**
- * Uses a new resolver for every question, so that nothing the library remembers
- * can answer in the server's place.
- * @param servers `ip:port`; those of the system without them
+ * Like {@link withNewResolver}, but throws the abort reason, so that a cancelled query is not taken for a server error.
+ * @param servers `ip:port`; undefined selects the system's servers
  */
 export async function withResolver<T>(
   servers: readonly string[] | undefined,
@@ -16,14 +17,9 @@ export async function withResolver<T>(
   use: (resolver: Resolver) => Promise<T>,
 ): Promise<T> {
   signal.throwIfAborted();
-  const resolver = new Resolver({ timeout, tries: 2 });
-  if (servers !== undefined) resolver.setServers(servers);
-  const cancel = () => resolver.cancel();
-  signal.addEventListener('abort', cancel, { once: true });
   try {
-    return await use(resolver);
+    return await withNewResolver({ servers, timeout }, signal, use);
   } finally {
-    signal.removeEventListener('abort', cancel);
     signal.throwIfAborted();
   }
 }
@@ -32,27 +28,17 @@ type Query<T> = { readonly kind: 'found'; readonly values: readonly T[] } | Excl
 
 export const valuesOf = <T>(answer: Query<T>): readonly T[] => (answer.kind === 'found' ? answer.values : []);
 
-/** A server without a record of the type answers all the same: with none. */
+/** A name that has no record of the requested type yields `found` with no values. */
 export async function query<T>(answer: Promise<readonly T[]>): Promise<Query<T>> {
   try {
     return { kind: 'found', values: await answer };
   } catch (error) {
-    const code = error instanceof Error && 'code' in error ? String(error.code) : '';
-    switch (code) {
-      case NODATA:
-        return { kind: 'found', values: [] };
-      case NOTFOUND:
-        return { kind: 'nxdomain' };
-      case 'ETIMEOUT':
-        return { kind: 'silent', message: 'does not answer' };
-      case 'ECONNREFUSED':
-        return { kind: 'silent', message: 'refuses connections' };
-      case 'EREFUSED':
-        return { kind: 'unable', message: 'refuses the question' };
-      case 'ESERVFAIL':
-        return { kind: 'unable', message: 'answers with a server failure' };
-      default:
-        return { kind: 'unable', message: `cannot be asked (${code === '' ? String(error) : code})` };
-    }
+    const code = dnsErrorCode(error);
+    if (code === NODATA) return { kind: 'found', values: [] };
+    if (code === NOTFOUND) return { kind: 'nxdomain' };
+    const cause = code === undefined ? String(error) : (classifyNetworkError(code)?.description ?? code);
+    return code === TIMEOUT || code === CONNREFUSED
+      ? { kind: 'silent', message: `is unreachable (${cause})` }
+      : { kind: 'unable', message: `could not answer (${cause})` };
   }
 }

@@ -46,16 +46,16 @@ test('finds all addresses of a host name', async () => {
   expect(found).toEqual({ kind: 'resolved', addresses: ['198.51.100.1', '198.51.100.2'] });
 });
 
-test('finds none of a name that does not exist, or has none', async () => {
+test('finds no addresses for a name that does not exist or has none', async () => {
   const nothing = { kind: 'resolved', addresses: [] };
   expect(await resolve(await nameServer(NO_SUCH_NAME))).toEqual(nothing);
   await cleanup?.();
   expect(await resolve(await nameServer(NO_ERROR))).toEqual(nothing);
 });
 
-test('says what is the matter with the resolver', async () => {
+test('reports a resolver failure', async () => {
   expect(await resolve(await nameServer(SERVER_FAILURE))).toEqual({
     kind: 'unresolved',
-    message: 'the DNS resolver answers with a server failure',
+    message: 'the DNS resolver could not answer (DNS server failure)',
   });
 });

@@ -1,17 +1,16 @@
 /**
- * The addresses of a host name, through the resolver of the operator's own
- * system and its cache: the name may be of any zone, also one that only that
- * resolver knows.
+ * Resolves a hostname through the operator's system resolver, including its cache. The name may be in any zone, even a
+ * private one that only this resolver knows.
  */
 import type { Resolution } from '../domain/dns/alias.ts';
 import type { Millis } from '../domain/time.ts';
 import { query, valuesOf, withResolver } from './query.ts';
 
-/** Never throws for what the resolver says or does not say. */
+/** Resolver errors and timeouts are returned, not thrown. */
 export type HostResolver = (host: string, signal: AbortSignal) => Promise<Resolution>;
 
 interface Options {
-  /** For one query; two are sent before the resolver counts as silent. */
+  /** Per query. The resolver counts as unreachable after two attempts. */
   readonly timeout: Millis;
   /** `ip:port` of DNS servers instead of the system's. */
   readonly servers?: readonly string[];
@@ -23,9 +22,9 @@ export function hostResolver({ timeout, servers }: Options): HostResolver {
       const answers = await Promise.all([query(resolver.resolve4(host)), query(resolver.resolve6(host))]);
       const addresses = answers.flatMap(valuesOf);
       if (addresses.length > 0) return { kind: 'resolved', addresses };
-      const trouble = answers.find(({ kind }) => kind === 'silent' || kind === 'unable');
-      return trouble !== undefined && 'message' in trouble
-        ? { kind: 'unresolved', message: `the DNS resolver ${trouble.message}` }
+      const failure = answers.find(({ kind }) => kind === 'silent' || kind === 'unable');
+      return failure !== undefined && 'message' in failure
+        ? { kind: 'unresolved', message: `the DNS resolver ${failure.message}` }
         : { kind: 'resolved', addresses };
     });
 }

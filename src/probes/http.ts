@@ -1,4 +1,4 @@
-/** Asks an HTTP endpoint once. The headers decide; the body is never read, so its size does not matter. */
+/** Runs one HTTP probe. Only the status and headers are read, so the size of the body does not matter. */
 import type { Clock } from '../domain/time.ts';
 import { ProbeFailure } from './failure.ts';
 import { requestOnce } from './request-once.ts';
@@ -10,14 +10,13 @@ export interface HttpProbe {
 }
 
 const REDIRECTS: ReadonlySet<number> = new Set([301, 302, 303, 307, 308]);
-/** As many as for the probes of a Pod. */
+/** The same limit as for kubelet probes. */
 const MAX_REQUESTS = 10;
 
 /**
- * Resolves when the endpoint answered with an expected status. Redirects on the
- * same host are followed, as for the probes of a Pod; whoever answers at another
- * host does not speak for this one. Certificates are verified against the
- * system's authorities. Never outlives `signal`.
+ * Resolves if the endpoint returns an expected status. Like the kubelet, it follows redirects on the same host only,
+ * because a response from another host says nothing about this one. Certificates are verified against the system CAs.
+ * The request is cancelled when `signal` aborts.
  * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
  */
 export async function askHttp(probe: HttpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
@@ -25,27 +24,27 @@ export async function askHttp(probe: HttpProbe, clock: Clock, signal: AbortSigna
   for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
     const { status, location } = await request(url, clock, signal);
     if (probe.expectedStatus.includes(status)) return;
-    const answered = `answered with status ${status}`;
+    const description = `HTTP status ${status}`;
     if (!REDIRECTS.has(status) || location === undefined || !URL.canParse(location, url.href))
-      throw new ProbeFailure(status >= 500 ? 'error' : 'status', answered);
+      throw new ProbeFailure(status >= 500 ? 'error' : 'status', description);
     const next = new URL(location, url);
     if (next.hostname !== probe.url.hostname || !/^https?:$/.test(next.protocol))
-      throw new ProbeFailure('elsewhere', `${answered}, a redirect to another host`);
+      throw new ProbeFailure('elsewhere', `${description}, a redirect to another host`);
     url = next;
   }
-  throw new ProbeFailure('status', `answered with ${MAX_REQUESTS} redirects in a row`);
+  throw new ProbeFailure('status', `stopped after ${MAX_REQUESTS} redirects`);
 }
 
-interface Answer {
+interface ProbeResponse {
   readonly status: number;
-  /** Of a redirect: where to. */
+  /** The Location header of a redirect. */
   readonly location: string | undefined;
 }
 
-function request(url: URL, clock: Clock, signal: AbortSignal): Promise<Answer> {
+function request(url: URL, clock: Clock, signal: AbortSignal): Promise<ProbeResponse> {
   const headers = { 'user-agent': 'antipode-probe', accept: '*/*' };
-  return requestOnce({ url, method: 'GET', headers }, clock, signal, (answer) => {
-    const { location } = answer.headers;
-    return { status: answer.statusCode, location: typeof location === 'string' ? location : undefined };
+  return requestOnce({ url, method: 'GET', headers }, clock, signal, (response) => {
+    const { location } = response.headers;
+    return { status: response.statusCode, location: typeof location === 'string' ? location : undefined };
   });
 }

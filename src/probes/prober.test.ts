@@ -39,7 +39,7 @@ async function http(handler: RequestListener): Promise<URL> {
   return new URL(`http://127.0.0.1:${await listen(createServer(handler))}/healthz`);
 }
 
-const ask = (url: URL, expectedStatus = [200]): Promise<ProbeOutcome> =>
+const probeUrl = (url: URL, expectedStatus = [200]): Promise<ProbeOutcome> =>
   probe({ kind: 'http', url, expectedStatus }, seconds(5), never);
 
 const reasonOf = (outcome: ProbeOutcome): string =>
@@ -48,71 +48,69 @@ const reasonOf = (outcome: ProbeOutcome): string =>
 describe('an HTTP probe', () => {
   test('passes on an expected status and measures the time to the headers', async () => {
     const url = await http((_request, response) => response.end('ok'));
-    const outcome = await ask(url);
+    const outcome = await probeUrl(url);
     expect(outcome.kind).toBe('passed');
     expect(outcome.latency).toBeGreaterThan(0);
   });
 
   test('fails on another status and names it', async () => {
     const url = await http((_request, response) => response.writeHead(503).end());
-    expect(reasonOf(await ask(url))).toBe('error: answered with status 503');
+    expect(reasonOf(await probeUrl(url))).toBe('error: HTTP status 503');
   });
 
-  test('follows a redirect on the same host, also to another port, and counts what is answered there', async () => {
+  test('follows a redirect on the same host, even to another port, and evaluates that response', async () => {
     const page = await http((request, response) =>
       response.writeHead(request.url === '/home' ? 200 : 404).end(),
     );
     const to = (location: string) =>
       http((_request, response) => response.writeHead(301, { location }).end());
-    expect(reasonOf(await ask(await to(new URL('/home', page).href)))).toBe('passed');
-    expect(reasonOf(await ask(await to(new URL('/gone', page).href)))).toBe(
-      'status: answered with status 404',
-    );
+    expect(reasonOf(await probeUrl(await to(new URL('/home', page).href)))).toBe('passed');
+    expect(reasonOf(await probeUrl(await to(new URL('/gone', page).href)))).toBe('status: HTTP status 404');
   });
 
-  test('does not follow a redirect that is expected, that leads nowhere, or that leads in a cycle', async () => {
+  test('does not follow an expected redirect, one without a location, or a loop', async () => {
     const cycle = await http((_request, response) => response.writeHead(302, { location: '/other' }).end());
-    expect(reasonOf(await ask(cycle, [302]))).toBe('passed');
-    expect(reasonOf(await ask(cycle))).toBe('status: answered with 10 redirects in a row');
+    expect(reasonOf(await probeUrl(cycle, [302]))).toBe('passed');
+    expect(reasonOf(await probeUrl(cycle))).toBe('status: stopped after 10 redirects');
     const nowhere = await http((_request, response) => response.writeHead(302).end());
-    expect(reasonOf(await ask(nowhere))).toBe('status: answered with status 302');
+    expect(reasonOf(await probeUrl(nowhere))).toBe('status: HTTP status 302');
   });
 
-  test('asks nobody at another host, whose answer would tell nothing of this one', async () => {
+  test('does not follow a redirect to another host', async () => {
     const location = 'https://login.example/?next=secret';
     const url = await http((_request, response) => response.writeHead(302, { location }).end());
-    expect(reasonOf(await ask(url))).toBe('elsewhere: answered with status 302, a redirect to another host');
+    expect(reasonOf(await probeUrl(url))).toBe('elsewhere: HTTP status 302, a redirect to another host');
   });
 
   test('does not wait for a body that never ends', async () => {
     const url = await http((_request, response) => {
       response.writeHead(200).write('first of many');
     });
-    expect(reasonOf(await ask(url))).toBe('passed');
+    expect(reasonOf(await probeUrl(url))).toBe('passed');
   });
 
-  test('opens a connection for every probe, so that a server which accepts nobody is seen', async () => {
+  test('opens a new connection for every probe, to detect a server that accepts none', async () => {
     let connections = 0;
     const server = createServer((_request, response) => response.end('ok'));
     server.on('connection', () => {
       connections += 1;
     });
     const url = new URL(`http://127.0.0.1:${await listen(server)}/`);
-    await ask(url);
-    await ask(url);
+    await probeUrl(url);
+    await probeUrl(url);
     expect(connections).toBe(2);
   });
 
-  test('fails with refused when nobody listens', async () => {
+  test('fails with refused when nothing listens', async () => {
     const url = await http((_request, response) => response.end());
     for (const cleanup of cleanups.splice(0)) await cleanup();
-    expect(reasonOf(await ask(url))).toBe('refused: connection refused');
+    expect(reasonOf(await probeUrl(url))).toBe('refused: connection refused');
   });
 
-  test('fails with a protocol error when the answer is not HTTP', async () => {
+  test('fails with a protocol error when response is not valid HTTP', async () => {
     const port = await listen(createTcpServer((socket) => socket.write('SSH-2.0-OpenSSH\r\n\r\n')));
-    const outcome = await ask(new URL(`http://127.0.0.1:${port}/`));
-    expect(reasonOf(outcome)).toBe('protocol: the answer is not HTTP');
+    const outcome = await probeUrl(new URL(`http://127.0.0.1:${port}/`));
+    expect(reasonOf(outcome)).toBe('protocol: response is not valid HTTP');
   });
 
   test('fails with tls when the certificate is not signed by a known authority', async () => {
@@ -142,10 +140,10 @@ describe('an HTTP probe', () => {
       (_request, response) => response.end(),
     );
     const url = new URL(`https://localhost:${await listen(server)}/`);
-    expect(reasonOf(await ask(url))).toBe('tls: certificate is self-signed');
+    expect(reasonOf(await probeUrl(url))).toBe('tls: certificate is self-signed');
   });
 
-  test('fails with timeout, and not before its time, when the server accepts and says nothing', async () => {
+  test('fails exactly at the timeout when the server accepts but never responds', async () => {
     const clock = manualClock();
     const server = createTcpServer();
     const connected = once(server, 'connection');
@@ -160,11 +158,11 @@ describe('an HTTP probe', () => {
       kind: 'failed',
       latency: 2000,
       reason: 'timeout',
-      message: 'no answer within 2s',
+      message: 'timed out after 2s',
     });
   });
 
-  test('ends with its time, and leaves no connection behind, while the connection is still being made', async () => {
+  test('times out during connection setup and leaves no connection open', async () => {
     const clock = manualClock();
     const server = createTcpServer();
     const connected = once(server, 'connection');
@@ -174,13 +172,13 @@ describe('an HTTP probe', () => {
     const closed = once(socket.on('error', () => undefined).resume(), 'close');
     const begin = performance.now();
     await clock.advance(seconds(2));
-    expect(reasonOf(await pending)).toBe('timeout: no answer within 2s');
+    expect(reasonOf(await pending)).toBe('timeout: timed out after 2s');
     await closed;
-    // After ten seconds undici gives up a connection by itself.
+    // After ten seconds undici would abandon the connection anyway.
     recordTiming('connection closed after a probe timeout', performance.now() - begin);
   });
 
-  test('is given up at once, with the reason of the signal, when the operator stops', async () => {
+  test('aborts immediately with the abort reason when the operator stops', async () => {
     const stop = new AbortController();
     const port = await listen(createTcpServer(() => stop.abort(new Error('shutting down'))));
     const target = {
@@ -199,7 +197,7 @@ describe('a TCP probe', () => {
     expect(reasonOf(outcome)).toBe('passed');
   });
 
-  test('fails with refused when nobody listens', async () => {
+  test('fails with refused when nothing listens', async () => {
     const port = await listen(createTcpServer());
     for (const cleanup of cleanups.splice(0)) await cleanup();
     const outcome = await probe({ kind: 'tcp', host: '127.0.0.1', port }, seconds(5), never);
@@ -253,7 +251,7 @@ describe('resolving a host', () => {
     expect(await resolve('[2001:db8::1]', '127.0.0.1:1')).toBe('2001:db8::1');
   });
 
-  test('an IPv4 address is enough, and is not kept waiting by an IPv6 one that does not come', async () => {
+  test('returns an IPv4 address without waiting for IPv6', async () => {
     const begin = performance.now();
     expect(await resolve('shop.example', await nameServer('address', 'silent'))).toBe('192.0.2.7');
     // After five seconds the resolver would ask again.
@@ -296,7 +294,7 @@ describe('resolving a host', () => {
     ['nothing', 'silent', 'silent'],
     ['only that there is no IPv4 address', NO_DATA, 'silent'],
   ] as const)(
-    'a resolver that answered %s when time was up is not held against the target',
+    'a resolver that had returned %s at the timeout is not held against the target',
     async (_, v4, v6) => {
       const stop = new AbortController();
       const pending = resolve('shop.example', await nameServer(v4, v6), stop.signal);
@@ -305,7 +303,7 @@ describe('resolving a host', () => {
     },
   );
 
-  test('a time that was up before an address could be chosen is not held against the target', async () => {
+  test('a timeout before an address is chosen is not held against the target', async () => {
     const stop = new AbortController();
     const clock = manualClock();
     const pending = resolve('shop.example', await nameServer('silent', 'address'), stop.signal, clock);

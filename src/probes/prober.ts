@@ -1,7 +1,6 @@
 /**
- * Asks a target once, within a deadline, and says how it went. Every failure of
- * the target is an outcome and not an exception, so that one dead endpoint never
- * disturbs the observation of the others.
+ * Probes a target once, with a timeout. A failure of the target is returned as an outcome and not thrown, so that one
+ * unreachable endpoint never disturbs the other probes.
  */
 import type { ProbeOutcome } from '../domain/health/probe-history.ts';
 import { between, type Clock, formatDuration, type Millis } from '../domain/time.ts';
@@ -11,7 +10,7 @@ import { askHttp } from './http.ts';
 import type { ProbeTarget } from './target.ts';
 import { askTcp } from './tcp.ts';
 
-/** @throws only the reason of `signal`, when that aborted */
+/** @throws only the abort reason of `signal` */
 export type Prober = (target: ProbeTarget, timeout: Millis, signal: AbortSignal) => Promise<ProbeOutcome>;
 
 /** @param clock measures latency and ends probes that take longer than their timeout */
@@ -28,14 +27,14 @@ export function proberFor(clock: Clock): Prober {
     } catch (error) {
       signal.throwIfAborted();
       const latency = between(started, clock.tick());
-      // A name that was still being resolved is the resolver's failure, not the target's.
-      const late = deadline?.reason instanceof DeadlineExceededError && !(error instanceof ProbeFailure);
-      return { kind: 'failed', latency, ...(late ? tooLate(timeout) : explainFailure(error)) };
+      // A timeout during name resolution is a failure of the resolver, not of the target.
+      const timedOut = deadline?.reason instanceof DeadlineExceededError && !(error instanceof ProbeFailure);
+      return { kind: 'failed', latency, ...(timedOut ? timeoutFailure(timeout) : explainFailure(error)) };
     }
   };
 }
 
-/** Whatever a socket says when it is broken off, what happened is that it took too long. */
-function tooLate(timeout: Millis): FailureText {
-  return { reason: 'timeout', message: `no answer within ${formatDuration(timeout)}` };
+/** Reports the timeout itself instead of the error from the aborted socket. */
+function timeoutFailure(timeout: Millis): FailureText {
+  return { reason: 'timeout', message: `timed out after ${formatDuration(timeout)}` };
 }

@@ -1,6 +1,6 @@
 /**
- * One HTTP request over a connection of its own: a kept one may lead to a server that is gone, or that accepts
- * nobody else any more. No redirect is followed.
+ * Sends one HTTP request over a new connection, without following redirects. A reused connection could hide that the
+ * server is gone or no longer accepts new connections.
  */
 import { isIP } from 'node:net';
 import { Agent, type Dispatcher } from 'undici';
@@ -8,7 +8,7 @@ import type { Clock } from '../domain/time.ts';
 import { orAborted } from '../kube/deadline.ts';
 import { resolveHost } from './resolve.ts';
 
-/** Far above what any sane answer has; a larger one is a failure, not memory. */
+/** Bounds memory use. A response with larger headers is a failure. */
 const MAX_HEADER_BYTES = 16 * 1024;
 
 export interface OneRequest {
@@ -19,40 +19,40 @@ export interface OneRequest {
 }
 
 /**
- * Never outlives `signal`.
- * @param read takes from the answer what is wanted; what it leaves unread is broken off
+ * The request is cancelled when `signal` aborts.
+ * @param read extracts the result from the response; anything it leaves unread is discarded
  * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
  */
 export async function requestOnce<T>(
   { url, ...request }: OneRequest,
   clock: Clock,
   signal: AbortSignal,
-  read: (answer: Dispatcher.ResponseData) => T | Promise<T>,
+  read: (response: Dispatcher.ResponseData) => T | Promise<T>,
 ): Promise<T> {
   const address = await resolveHost(url.hostname, clock, signal);
   const agent = new Agent({
     pipelining: 0,
     maxHeaderSize: MAX_HEADER_BYTES,
     connect: {
-      // Breaks off a connection that is still being made, which undici itself would leave behind for its 10 s.
+      // Aborts a pending connection attempt, which undici would otherwise keep for its 10 s timeout.
       signal,
-      lookup: (_host, options, found) =>
+      lookup: (_host, options, callback) =>
         options.all === true
-          ? found(null, [{ address, family: isIP(address) }])
-          : found(null, address, isIP(address)),
+          ? callback(null, [{ address, family: isIP(address) }])
+          : callback(null, address, isIP(address)),
     },
   });
   try {
-    // undici heeds the signal of a request only once there is a connection, which a black hole never gives.
-    const answer = await orAborted(
+    // undici honours a request's signal only once connected, which never happens if packets are dropped.
+    const response = await orAborted(
       agent.request({ origin: url.origin, path: `${url.pathname}${url.search}`, ...request, signal }),
       signal,
     );
-    // Destroying the agent below breaks the body off; that is intended and no error.
-    answer.body.on('error', () => undefined);
-    return await read(answer);
+    // Destroying the agent below aborts the body. That error is expected.
+    response.body.on('error', () => undefined);
+    return await read(response);
   } finally {
-    // Not waited for: a connection that does not come about must not hold up what is already known.
+    // Not awaited: a pending connection attempt must not delay a result that is already known.
     agent.destroy().catch(() => undefined);
   }
 }

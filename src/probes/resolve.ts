@@ -1,33 +1,33 @@
 /**
- * Finds the address of a probe's host by asking the DNS servers directly. The
- * system's own look-up runs on the few threads that files are also read with: a
- * dead resolver, which a disaster may well bring, would stop the whole operator
- * behind a handful of probes. The price: /etc/hosts and search domains are not
- * consulted, so hosts in probes are full names or addresses.
+ * Resolves a probe's host by querying the DNS servers directly. The system lookup (getaddrinfo) shares a small thread
+ * pool with file I/O, so during a DNS outage a few probes would block the whole operator. As a result, /etc/hosts and
+ * search domains are ignored: probe hosts must be fully qualified names or IP addresses.
  */
-import { Resolver } from 'node:dns/promises';
+import type { Resolver } from 'node:dns/promises';
 import { isIP } from 'node:net';
+import { dnsErrorCode, withNewResolver } from '../dns/resolver.ts';
+import { classifyNetworkError } from '../domain/network-errors.ts';
 import { type Clock, millis } from '../domain/time.ts';
 import { ProbeFailure } from './failure.ts';
 
-/** Answers that speak of the name; all others speak of the way to the resolver. */
-const NO_SUCH_NAME: ReadonlySet<string> = new Set(['ENOTFOUND', 'ENODATA', 'EBADNAME']);
+/** True if the error is about the name. Every other error is a failure of the resolver. */
+const isNameNotFound = (code: string): boolean => classifyNetworkError(code)?.category === 'dns-not-found';
 
 /**
- * An IPv6 address that is known waits so long for an IPv4 one. Much longer than in RFC 8305, because only one
- * address is asked here: an observer without IPv6 must not take a slow answer for an endpoint without IPv4.
+ * How long to wait for an IPv4 address once an IPv6 address is known. This is much longer than in RFC 8305 because only
+ * one address is tried: an observer without IPv6 must not mistake a slow DNS answer for an endpoint without IPv4.
  */
-const PREFER_IPV4_FOR = millis(500);
+const IPV4_GRACE_PERIOD = millis(500);
 
-/** Names that never leave the machine (RFC 6761). */
+/** Loopback names are never sent to DNS (RFC 6761). */
 const isLoopbackName = (host: string): boolean => host === 'localhost' || host.endsWith('.localhost');
 
 /**
- * @param host name or address; an IPv6 address may stand in brackets, as in URLs
- * @param servers DNS servers instead of the system's, as `address` or `address:port`
- * @returns an IPv4 address where there is one, else an IPv6 address; waits for neither when it has the other,
- *   because there are DNS servers that never answer questions for IPv6 addresses
- * @throws ProbeFailure with reason `dns`, or `resolver` also when `signal` aborted before there was an address
+ * @param host a name or an address; an IPv6 address may be in brackets, as in URLs
+ * @param servers DNS servers to use instead of the system's, as `address` or `address:port`
+ * @returns an IPv4 address if there is one, otherwise an IPv6 address. It does not wait for both, because some DNS
+ *   servers never answer AAAA queries.
+ * @throws ProbeFailure with reason `dns` or `resolver`; the latter also if `signal` aborts before an address is found
  */
 export async function resolveHost(
   host: string,
@@ -38,18 +38,11 @@ export async function resolveHost(
   const bare = host.replace(/^\[|\]$/g, '');
   if (isIP(bare) !== 0) return bare;
   if (isLoopbackName(bare)) return '127.0.0.1';
-  const resolver = new Resolver({ tries: 2 });
-  if (servers !== undefined) resolver.setServers(servers);
-  const cancel = (): void => resolver.cancel();
-  signal.addEventListener('abort', cancel, { once: true });
-  try {
+  return withNewResolver({ servers }, signal, async (resolver) => {
     const address = await firstAddress(resolver, bare, clock);
     if (!signal.aborted) return address;
-    throw new ProbeFailure('resolver', `our DNS resolver gave no answer for ${bare} in time`);
-  } finally {
-    signal.removeEventListener('abort', cancel);
-    cancel();
-  }
+    throw new ProbeFailure('resolver', `the operator's DNS resolver timed out resolving ${bare}`);
+  });
 }
 
 type Answer =
@@ -61,37 +54,36 @@ async function firstAddress(resolver: Resolver, host: string, clock: Clock): Pro
   const v6 = answerOf(resolver.resolve6(host));
   const first = await Promise.race([
     v4.then((answer) => (answer.kind === 'address' ? answer : v6)),
-    v6.then((answer) => (answer.kind === 'address' ? preferred(v4, answer, clock) : v4)),
+    v6.then((answer) => (answer.kind === 'address' ? preferIpv4(v4, answer, clock) : v4)),
   ]);
   if (first.kind === 'address') return first.address;
   const codes = (await Promise.all([v4, v6])).flatMap((answer) =>
     answer.kind === 'none' ? answer.code : [],
   );
-  if (codes.every((code) => NO_SUCH_NAME.has(code))) throw new ProbeFailure('dns', `no address for ${host}`);
-  throw new ProbeFailure('resolver', `our DNS resolver gave no answer for ${host} (${codes.join(', ')})`);
+  if (codes.every(isNameNotFound)) throw new ProbeFailure('dns', `no DNS address for ${host}`);
+  throw new ProbeFailure(
+    'resolver',
+    `the operator's DNS resolver failed to resolve ${host}: ${[...new Set(codes)].join(', ')}`,
+  );
 }
 
-/** The IPv4 answer if it has an address and comes soon, else the IPv6 one. */
-async function preferred(v4: Promise<Answer>, v6: Answer, clock: Clock): Promise<Answer> {
+/** Returns the IPv4 answer if it has an address and arrives in time, otherwise the IPv6 answer. */
+async function preferIpv4(v4: Promise<Answer>, v6: Answer, clock: Clock): Promise<Answer> {
   const settled = new AbortController();
   // The sleep rejects only because the other answer came first.
-  const patience = clock.sleep(PREFER_IPV4_FOR, settled.signal).then(
+  const fallback = clock.sleep(IPV4_GRACE_PERIOD, settled.signal).then(
     () => v6,
     () => v6,
   );
-  const answer = await Promise.race([v4, patience]);
+  const answer = await Promise.race([v4, fallback]);
   settled.abort();
   return answer.kind === 'address' ? answer : v6;
 }
 
-function answerOf(question: Promise<readonly string[]>): Promise<Answer> {
-  return question.then(
+function answerOf(lookup: Promise<readonly string[]>): Promise<Answer> {
+  return lookup.then(
     ([address]): Answer =>
       address === undefined ? { kind: 'none', code: 'ENODATA' } : { kind: 'address', address },
-    (error: unknown): Answer => ({ kind: 'none', code: codeOf(error) }),
+    (error: unknown): Answer => ({ kind: 'none', code: dnsErrorCode(error) ?? 'UNKNOWN' }),
   );
-}
-
-function codeOf(error: unknown): string {
-  return error instanceof Error && 'code' in error && typeof error.code === 'string' ? error.code : 'UNKNOWN';
 }

@@ -1,4 +1,4 @@
-/** What a probe asks, free of the API's optional sibling fields. */
+/** A probe's target as a discriminated union, instead of the API's optional sibling fields. */
 
 export type ProbeTarget =
   | { readonly kind: 'http'; readonly url: URL; readonly expectedStatus: readonly number[] }

@@ -1,4 +1,4 @@
-/** Opens a TCP connection once and closes it again: success is that somebody accepts. */
+/** Runs one TCP probe, which passes if the target accepts a connection. */
 import { connect } from 'node:net';
 import type { Clock } from '../domain/time.ts';
 import { resolveHost } from './resolve.ts';
@@ -9,7 +9,7 @@ export interface TcpProbe {
 }
 
 /**
- * Resolves when the connection opened. Never outlives `signal`.
+ * Resolves when the connection is established. The attempt is cancelled when `signal` aborts.
  * @throws ProbeFailure from name resolution, or what the socket threw
  */
 export async function askTcp(probe: TcpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
