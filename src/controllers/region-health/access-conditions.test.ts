@@ -11,10 +11,10 @@ const answering: ControlPlaneSight = { kind: 'answers', nodes: [], cluster: { cl
 const silent: ControlPlaneSight = {
   kind: 'silent',
   reason: 'NoAnswer',
-  why: 'does not answer',
+  why: 'is unreachable',
   detail: 'connection refused',
   contact: false,
-  asIfLost: true,
+  indicatesOutage: true,
 };
 const refusing: ControlPlaneSight = { ...silent, reason: 'Unauthorized', contact: true };
 
@@ -23,8 +23,8 @@ function conditions(
   controlPlane = answering,
   zones: readonly string[] = [],
 ) {
-  const sights = { at: tick(0), begun: now, access, controlPlane, probes: [] };
-  const updates = accessConditions(sights, { zones, cluster: undefined }, now);
+  const results = { at: tick(0), begun: now, access, controlPlane, probes: [] };
+  const updates = accessConditions(results, { zones, cluster: undefined }, now);
   return (type: string) => findCondition(withConditions([], updates, 1, now), type);
 }
 
@@ -34,28 +34,28 @@ const ending = (date: string) =>
   ({ ...at('west:443'), credentialsEnd: { of: 'token', at: instant(Date.parse(date)) } }) as const;
 
 test.each(['127.0.0.1:6443', 'localhost:6443', '[::1]:6443', '0.0.0.0:6443'])(
-  'a kubeconfig that names %s is told to lead nowhere else, with what to do, where nothing is reached',
+  'suggests a remedy when the unreachable server is the loopback address %s',
   (server) => {
     expect(conditions(at(server), silent)('Reachable')?.message).toContain(
-      'put an address in as server that leads to the cluster from there',
+      'set server to an address that is reachable from there',
     );
   },
 );
 
 test.each([
-  ['it is reached', at('127.0.0.1:6443'), answering, []],
-  ['it was reached before', at('127.0.0.1:6443'), silent, ['a']],
-  ['it refuses the credentials', at('127.0.0.1:6443'), refusing, []],
-  ['the cluster has an address of its own', at('api.example:6443'), silent, []],
-])('nothing is said of the address when %s', (_, access, controlPlane, zones) => {
-  expect(conditions(access, controlPlane, zones)('Reachable')?.message).not.toContain('put an address');
+  ['the server is reachable', at('127.0.0.1:6443'), answering, []],
+  ['the server was reachable before', at('127.0.0.1:6443'), silent, ['a']],
+  ['the server rejects the credentials', at('127.0.0.1:6443'), refusing, []],
+  ['the address is not a loopback address', at('api.example:6443'), silent, []],
+])('omits the loopback remedy when %s', (_, access, controlPlane, zones) => {
+  expect(conditions(access, controlPlane, zones)('Reachable')?.message).not.toContain('loopback');
 });
 
 test.each([
   ['2026-06-09T00:00:00Z', 'True', 'CredentialsCurrent', 'expires at 2026-06-09'],
   ['2026-06-07T00:00:00Z', 'False', 'CredentialsExpireSoon', 'expires at 2026-06-07'],
   ['2026-05-31T00:00:00Z', 'False', 'CredentialsExpired', 'expired at 2026-05-31'],
-])('a token that ends at %s is told in good time', (date, status, reason, words) => {
+])('reports a token that expires at %s in advance', (date, status, reason, words) => {
   const condition = conditions(ending(date))('CredentialsCurrent');
   expect(condition).toMatchObject({ status, reason });
   expect(condition?.message).toContain(words);

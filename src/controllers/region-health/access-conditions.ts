@@ -1,6 +1,6 @@
 /**
- * Says how the region's cluster can be reached with its kubeconfig: whether that
- * can be used, whether the API server answers, and for how long it will.
+ * Builds the conditions about access to a region's cluster: whether the kubeconfig is usable, whether the API server is
+ * reachable, and when the credentials expire.
  */
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { ConditionUpdate } from '../../domain/conditions.ts';
@@ -13,12 +13,12 @@ export interface Update extends ConditionUpdate {
 }
 
 export function accessConditions(
-  sights: Sights,
+  results: Sights,
   { zones, cluster }: Pick<RegionCache, 'zones' | 'cluster'>,
   now: Instant,
 ): readonly Update[] {
   const wasSeen = zones.length > 0 || cluster !== undefined;
-  return [accepted(sights), reachable(sights, wasSeen), credentials(sights, now)];
+  return [accepted(results), reachable(results, wasSeen), credentials(results, now)];
 }
 
 function accepted({ access }: Sights): Update {
@@ -35,44 +35,55 @@ function accepted({ access }: Sights): Update {
 function reachable({ controlPlane, access }: Sights, wasSeen: boolean): Update {
   if (controlPlane.kind === 'silent') {
     const status = controlPlane.reason === 'NotAsked' ? 'Unknown' : 'False';
-    const isElsewhere = !wasSeen && SOMEBODY_ELSE.has(controlPlane.reason);
-    const remedy = isElsewhere && access.kind === 'available' ? loopbackRemedy(access.cluster.server) : '';
+    const mayBeWrongHost = !wasSeen && WRONG_HOST_REASONS.has(controlPlane.reason);
+    const remedy = mayBeWrongHost && access.kind === 'available' ? loopbackRemedy(access.cluster.server) : '';
     const message = `the API server ${controlPlane.why}: ${controlPlane.detail}${remedy}`;
     return { type: 'Reachable', status, reason: controlPlane.reason, message };
   }
   const server = access.kind === 'available' ? access.cluster.server : 'the API server';
-  return { type: 'Reachable', status: 'True', reason: 'ControlPlaneAnswers', message: `${server} answers` };
+  return {
+    type: 'Reachable',
+    status: 'True',
+    reason: 'ControlPlaneAnswers',
+    message: `${server} is reachable`,
+  };
 }
 
-/** How it looks when an address leads to another machine than it was meant for. */
-const SOMEBODY_ELSE: ReadonlySet<RegionHealthReason> = new Set([
+/** The reasons that occur when an address points to the wrong machine. */
+const WRONG_HOST_REASONS: ReadonlySet<RegionHealthReason> = new Set([
   'NoAnswer',
   'UntrustedCertificate',
   'UnexpectedAnswer',
 ]);
 
-/** People make kubeconfigs on the machine that their cluster runs on, and there this address is right. */
+/** Kubeconfigs are often generated on the machine that hosts the cluster, where a loopback address works. */
 function loopbackRemedy(server: string): string {
   const host = URL.canParse(`https://${server}`) ? new URL(`https://${server}`).hostname : server;
   if (!/^(localhost|.*\.localhost|127\..*|0\.0\.0\.0|\[::1?\])$/.test(host)) return '';
-  return `. The kubeconfig names ${host}, which is wherever Antipode itself runs, in a Pod the Pod alone: put an address in as server that leads to the cluster from there (of a cluster of kind, \`kind get kubeconfig --internal\` has it)`;
+  return `. The kubeconfig uses the loopback address ${host}, which points to Antipode's own Pod or host: set server to an address that is reachable from there (for a kind cluster, use \`kind get kubeconfig --internal\`)`;
 }
 
-/** Enough for a person to notice and to make new ones. */
-const GOOD_TIME = minutes(7 * 24 * 60);
+/** Long enough for an administrator to notice and renew the credentials. */
+const EXPIRY_WARNING_PERIOD = minutes(7 * 24 * 60);
 
-/** The end is on the clock of whoever made the credentials, so what is refused is left to the server. */
+/** The expiry time uses the issuer's clock, so this only warns. The API server decides whether to reject them. */
 function credentials({ access }: Sights, now: Instant): Update {
   const type = 'CredentialsCurrent';
   if (access.kind === 'unavailable')
     return { type, status: 'Unknown', reason: access.reason, message: access.message };
   const end = access.credentialsEnd;
   if (end === undefined)
-    return { type, status: 'True', reason: 'CredentialsCurrent', message: 'nothing says that they expire' };
+    return {
+      type,
+      status: 'True',
+      reason: 'CredentialsCurrent',
+      message: 'the credentials have no known expiry',
+    };
   const left = elapsed(now, end.at);
-  const told = `the ${end.of} of the kubeconfig ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;
-  if (left > GOOD_TIME) return { type, status: 'True', reason: 'CredentialsCurrent', message: told };
-  const message = `${told}: then nothing of the region can be copied or restored. Make a new one and replace it in the Secret; it is picked up at once`;
+  const expiry = `the kubeconfig's ${end.of} ${left > 0 ? 'expires' : 'expired'} at ${toRfc3339(end.at)}`;
+  if (left > EXPIRY_WARNING_PERIOD)
+    return { type, status: 'True', reason: 'CredentialsCurrent', message: expiry };
+  const message = `${expiry}. Without valid credentials, Antipode cannot replicate from or restore to this region. Create new credentials and update the Secret; the change takes effect immediately`;
   return {
     type,
     status: 'False',

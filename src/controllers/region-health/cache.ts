@@ -1,7 +1,6 @@
 /**
- * What this process remembers of a region between observations. Moments in it
- * are on this process's monotonic clock and are lost with the process; what must
- * outlive it (the verdict, the zones and their cluster, the sequence) is read back from the status.
+ * The in-memory state of a region between observations. Its times use this process's monotonic clock and are lost on
+ * restart. The verdict, the zones, their cluster and the sequence must survive, so they are read back from the status.
  */
 import { findCondition } from '../../domain/conditions.ts';
 import type { Heard } from '../../domain/health/hearing.ts';
@@ -13,32 +12,32 @@ import type { ValidSubject } from './gather.ts';
 import { type Proofs, provenIn } from './proofs.ts';
 
 export interface RegionCache {
-  /** Of the RegionHealth object: one created anew under the same name is another. */
+  /** The UID of the RegionHealth. An object recreated under the same name gets a new cache. */
   readonly uid: string | undefined;
   /** The provider's region that `zones` belong to. */
   readonly region: string;
   readonly health: HealthState;
-  /** By name, with the digest of what was asked. */
+  /** By probe name, with the digest of the probe's target. */
   readonly probes: ReadonlyMap<string, { readonly asked: string; readonly history: ProbeHistory }>;
   readonly proofs: Proofs;
   /** When a probe last passed; undefined when none ever did. */
   readonly lastServed: Instant | undefined;
-  /** Zones that nodes were last seen in; empty when none ever was in the cluster that answers. */
+  /** The zones where nodes were last seen. Empty if the current cluster never had any. */
   readonly zones: readonly string[];
-  /** Where nodes of the region were last seen; undefined when nowhere. */
+  /** The cluster where the region's nodes were last seen, if any. */
   readonly cluster: SeenCluster | undefined;
-  /** Of the last observation. */
+  /** The sequence number of the last observation. */
   readonly sequence: number;
-  /** What the vote of this cluster rests on. */
+  /** The hysteresis state behind this cluster's vote. */
   readonly vote: HealthState;
-  /** By name of the observer. */
+  /** Received observations by observer name. */
   readonly heard: ReadonlyMap<string, Heard>;
 }
 
-/** When and how a region was last looked at and written about. */
+/** When a region was last checked and its status last published. */
 export interface Round {
-  readonly lookedAt: Tick;
-  /** From `lookedAt`: before that there is nothing to do unless spec or access changed. */
+  readonly checkedAt: Tick;
+  /** The delay from `checkedAt` to the next check, unless the spec or the cluster access changes first. */
   readonly pause: Millis;
   readonly generation: number;
   /** The client, or why there is none. */
@@ -47,10 +46,10 @@ export interface Round {
   readonly publishedAt: Tick | undefined;
 }
 
-/** What of a RegionHealth tells what was seen before. */
+/** The parts of a RegionHealth from which the cache is rebuilt. */
 export type Subject = Pick<ValidSubject, 'object' | 'spec' | 'status' | 'generation' | 'probes'>;
 
-/** The cache of a process that has seen nothing itself yet. */
+/** Rebuilds the cache from the status, for a process that has not observed the region yet. */
 export function recall(subject: Subject, observer: string): RegionCache {
   const { status, object, spec } = subject;
   const own = status.observations?.find((observation) => observation.observer === observer);
@@ -71,17 +70,17 @@ export function recall(subject: Subject, observer: string): RegionCache {
 }
 
 /**
- * The cache to go on with: what was remembered, unless it is of another object
- * or region, or another process has observed since (then it knows better).
+ * Returns the cache to use. The in-memory one is discarded if it belongs to another object or if another process has
+ * published a newer observation. Its zones are discarded if `spec.region` has changed.
  */
 export function currentCache(
-  remembered: RegionCache | undefined,
+  cached: RegionCache | undefined,
   subject: Subject,
   observer: string,
 ): RegionCache {
   const fromStatus = recall(subject, observer);
   const { uid, region } = fromStatus;
-  if (remembered === undefined || remembered.uid !== uid) return fromStatus;
-  if (fromStatus.sequence > remembered.sequence) return fromStatus;
-  return remembered.region === region ? remembered : { ...remembered, region, zones: [], cluster: undefined };
+  if (cached === undefined || cached.uid !== uid) return fromStatus;
+  if (fromStatus.sequence > cached.sequence) return fromStatus;
+  return cached.region === region ? cached : { ...cached, region, zones: [], cluster: undefined };
 }

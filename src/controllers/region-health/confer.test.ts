@@ -48,7 +48,7 @@ beforeEach(async () => {
 });
 
 describe('a region with a quorum', () => {
-  test('that is lost is Failed from when enough saw it, until it has been well for the quiet time', async () => {
+  test('is Failed from when a quorum saw the outage until it has been healthy for recoverAfter', async () => {
     const lostAt = toRfc3339(clock.now());
     await loseWest(east, south);
     expect(west()).toMatchObject({ verdict: 'Failed', failingSince: lostAt, view: { verdict: 'Healthy' } });
@@ -60,7 +60,7 @@ describe('a region with a quorum', () => {
     expect(here.events.at(-1)).toBe('RegionRecovered');
   });
 
-  test('is not Failed by two that lose sight of it one after the other, nor by a short relapse', async () => {
+  test('is not Failed when two observers lose it one after the other, or after a short relapse', async () => {
     await loseWest(east);
     east.regain('west');
     await loseWest(here);
@@ -71,24 +71,24 @@ describe('a region with a quorum', () => {
     expect(here.events).not.toContain('RegionFailed');
   });
 
-  test('is not Failed by observers that lose everything at once', async () => {
+  test('is not Failed when the observers lose all regions at once', async () => {
     for (const site of [east, south]) site.lose('north');
     await loseWest(east, south);
 
-    expect(west().message).toContain('east is cut off, south is cut off');
+    expect(west().message).toContain('east is isolated, south is isolated');
     expect(here.events).not.toContain('RegionFailed');
   });
 
-  test('is not Failed by observers that watch nothing else, which is said beforehand', async () => {
+  test('is not Failed by observers that monitor no other region, and warns about that in advance', async () => {
     for (const site of [east, south]) site.objective.remove('north');
     await run(10);
-    expect(west().withheld).toContain('east would not notice a loss (it watches no other region');
+    expect(west().withheld).toContain('east cannot detect an outage (it monitors no other region');
 
     await loseWest(east, south);
     expect(west().verdict).toBe('Healthy');
   });
 
-  test('says when too few observers are left, with one Event', async () => {
+  test('records one Event when too few observers are left', async () => {
     await run(30, [east, here]);
     expect([quorate()?.reason, west().withheld]).toEqual(['EnoughObserversCount', undefined]);
 
@@ -97,7 +97,7 @@ describe('a region with a quorum', () => {
     expect(here.events.filter((reason) => reason === 'TooFewObservers')).toHaveLength(1);
   });
 
-  test('stays Failed, since the same moment, over a restart of the operator', async () => {
+  test('stays Failed with the same timestamps across an operator restart', async () => {
     await loseWest(east, south);
     const { verdictSince, failingSince } = west();
 
@@ -107,14 +107,14 @@ describe('a region with a quorum', () => {
     expect(west()).toMatchObject({ verdict: 'Failed', verdictSince, failingSince });
   });
 
-  test('does not stay Failed by the last words of dead observers', async () => {
+  test('does not stay Failed on the last views of stopped observers', async () => {
     await loseWest(here, east, south);
     await run(30, [here]);
 
     expect(west().verdict).toBe('Unreachable');
   });
 
-  test('is not Failed by what an observer thought alone before it became the operator', async () => {
+  test('is not Failed by the verdict that an observer held before it became the operator', async () => {
     await loseWest(east);
     east.restart(links);
     await run(5);
@@ -122,7 +122,7 @@ describe('a region with a quorum', () => {
     expect(west(east).verdict).toBe('Unreachable');
   });
 
-  test('has no trace of it once it is taken out', async () => {
+  test('clears the quorum status when the quorum is removed', async () => {
     here.objective.put('west', specOf('west'));
     await run(5);
 
@@ -130,7 +130,7 @@ describe('a region with a quorum', () => {
     expect(west().message).toBe('2 of 2 zones healthy');
   });
 
-  test('that cannot be reached is refused with the field and what it may be', async () => {
+  test('rejects an impossible quorum with the field and the allowed range', async () => {
     here.objective.put('west', specOf('west', { quorum: { ...quorum, required: 4 } }));
     await run(5);
 

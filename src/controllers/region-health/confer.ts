@@ -1,6 +1,6 @@
 /**
- * Takes what this cluster has decided by itself to the others: makes the view that they may read,
- * and where there is a quorum, puts its verdict in the place of this cluster's. Pure.
+ * Builds the view that this cluster shares with other observers. If a quorum is configured, collects their votes and
+ * replaces this cluster's verdict with the quorum's. Pure.
  */
 import type { QuorumStatus, SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { voicesOf } from '../../domain/health/eligible-voters.ts';
@@ -13,49 +13,49 @@ import type { Decision } from './decide.ts';
 import type { ValidSubject } from './gather.ts';
 
 export interface Conferred extends Decision {
-  /** Absent where nobody else has a part in judging the region. */
+  /** Absent if no other cluster takes part in evaluating the region. */
   readonly view?: SharedView;
   readonly quorum?: {
     readonly status: QuorumStatus;
     readonly condition: Update;
-    /** For how long enough have seen the loss. */
+    /** How long a quorum has observed the outage. */
     readonly lostFor: Millis | undefined;
   };
 }
 
 export interface Conference {
-  /** Uid of this cluster; undefined when it could not be read. */
+  /** This cluster's UID, or undefined if it could not be read. */
   readonly cluster: string | undefined;
-  /** By name of the observer; undefined in an observer, which asks nobody. */
+  /** By observer name. Undefined when running as an observer, which polls no other cluster. */
   readonly readings: ReadonlyMap<string, Reading> | undefined;
-  /** Before the readings began. */
-  readonly askedAt: Tick;
-  /** After they ended. */
+  /** The time before the reads started. */
+  readonly polledAt: Tick;
+  /** The time after the reads finished. */
   readonly now: Tick;
 }
 
 export const QUORATE = 'Quorate';
-/** Of the schema. */
+/** The schema's limit on zone lists. */
 export const MAX_ZONES = 64;
 
 export function confer(
   subject: ValidSubject,
   own: Decision,
-  { cluster, readings, askedAt, now }: Conference,
+  { cluster, readings, polledAt, now }: Conference,
 ): Conferred {
   const view = viewOf(subject, own, cluster);
   if (readings === undefined) return { ...own, view };
   const heard = new Map(
-    [...readings].map(([name, reading]) => [name, hear(own.cache.heard.get(name), reading, askedAt)]),
+    [...readings].map(([name, reading]) => [name, hear(own.cache.heard.get(name), reading, polledAt)]),
   );
   const cache = { ...own.cache, heard };
   const { rules, status } = subject;
   if (rules.required === undefined) return { ...own, cache };
   const ballot: Ballot = {
-    voices: voicesOf(view, heard, rules.timing.maxGap, now),
+    voters: voicesOf(view, heard, rules.timing.maxGap, now),
     required: rules.required,
     wasFailed: status.verdict === 'Failed' && status.quorum !== undefined,
-    fromHere: own.isolated ? 'Unknown' : own.raw.provisional,
+    localVerdict: own.isolated ? 'Unknown' : own.raw.provisional,
   };
   const count = countVotes(ballot);
   const { kind, available, message } = attendance(ballot);
@@ -67,7 +67,7 @@ export function confer(
     verdict: count.verdict,
     message: explainCount(ballot, count, own.isolated ? own.message : own.raw.message),
     withheld: count.verdict === 'Failed' || condition.status === 'True' ? undefined : message,
-    quorum: { status: tableOf(ballot, available), condition, lostFor: count.lostFor },
+    quorum: { status: quorumStatus(ballot, available), condition, lostFor: count.lostFor },
   };
 }
 
@@ -78,8 +78,8 @@ const CONDITIONS: Readonly<Record<Attendance['kind'], Pick<Update, 'status' | 'r
   few: { status: 'False', reason: 'TooFewObservers' },
 };
 
-const ALONE =
-  'it watches no other region, so it cannot tell the loss of this one from that of its own network: declare the recovery region there too';
+const SINGLE_REGION_WARNING =
+  'it monitors no other region, so it cannot distinguish an outage from its own network failure: create a RegionHealth for the recovery region there too';
 
 function viewOf({ spec }: ValidSubject, own: Decision, cluster: string | undefined): SharedView {
   const { observation, lostFor, raw } = own;
@@ -91,15 +91,15 @@ function viewOf({ spec }: ValidSubject, own: Decision, cluster: string | undefin
     verdict: observation.verdict,
     loss: lostFor === undefined ? undefined : { zones, seconds: Math.floor(toSeconds(lostFor)) },
     cutOff: own.isolated,
-    withheld: own.alone ? ALONE : own.withheld,
+    withheld: own.alone ? SINGLE_REGION_WARNING : own.withheld,
     message: observation.message,
   };
 }
 
-const tableOf = ({ voices, required }: Ballot, available: number): QuorumStatus => ({
+const quorumStatus = ({ voters, required }: Ballot, available: number): QuorumStatus => ({
   required,
   available,
-  views: voices.map(({ name, standing, view, message }) => ({
+  views: voters.map(({ name, standing, view, message }) => ({
     name,
     standing,
     verdict: view?.verdict,

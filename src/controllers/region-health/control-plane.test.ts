@@ -7,8 +7,8 @@ import { type ControlPlaneSight, lookAtControlPlane } from './control-plane.ts';
 
 const never = new AbortController().signal;
 
-/** What is seen of a control plane whose calls fail with `code`, with the HTTP status of its answer if it gave one. */
-function sightOf(code: KubeErrorCode, status?: number): Promise<ControlPlaneSight> {
+/** Checks an API server whose calls fail with `code` and, if given, an HTTP status. */
+function checkWithError(code: KubeErrorCode, status?: number): Promise<ControlPlaneSight> {
   const details = { cluster: 'west', ...(status === undefined ? {} : { status }) };
   const cluster = partialCluster('west', {
     raw: () => Promise.reject(new KubeError(code, 'west: cannot get /readyz', details)),
@@ -23,28 +23,36 @@ test.each([
   ['TooManyRequests', 429],
   ['UntrustedCertificate', undefined],
   ['Malformed', undefined],
-] as const)('%s with status %s is a sign of life, and not how a lost region looks', async (code, status) => {
-  expect(await sightOf(code, status)).toMatchObject({ kind: 'silent', contact: true, asIfLost: false });
-});
-
-test('a gateway without a server behind it is a sign of life, but how a lost region may look', async () => {
-  expect(await sightOf('Unavailable', 503)).toMatchObject({
-    reason: 'NotReady',
+] as const)('%s with status %s counts as contact and does not indicate an outage', async (code, status) => {
+  expect(await checkWithError(code, status)).toMatchObject({
+    kind: 'silent',
     contact: true,
-    asIfLost: true,
+    indicatesOutage: false,
   });
 });
 
-test('no answer is no sign of life, and how a lost region looks', async () => {
-  expect(await sightOf('Unreachable')).toMatchObject({ reason: 'NoAnswer', contact: false, asIfLost: true });
+test('a gateway without a backend counts as contact but may indicate an outage', async () => {
+  expect(await checkWithError('Unavailable', 503)).toMatchObject({
+    reason: 'NotReady',
+    contact: true,
+    indicatesOutage: true,
+  });
 });
 
-test('without credentials nothing was asked, and nobody answered', async () => {
-  expect(await sightOf('Unauthorized')).toMatchObject({
+test('no response is not contact and indicates an outage', async () => {
+  expect(await checkWithError('Unreachable')).toMatchObject({
+    reason: 'NoAnswer',
+    contact: false,
+    indicatesOutage: true,
+  });
+});
+
+test('no request is sent without credentials', async () => {
+  expect(await checkWithError('Unauthorized')).toMatchObject({
     reason: 'NotAsked',
-    why: 'cannot be asked',
+    why: 'cannot be queried',
     detail: 'west: cannot get /readyz',
     contact: false,
-    asIfLost: false,
+    indicatesOutage: false,
   });
 });

@@ -1,7 +1,6 @@
 /**
- * Looks at a region's control plane once, within a short deadline: does it
- * answer that it is ready, and what are its nodes. Whatever goes wrong is a
- * sight and not an exception, for a dead region is what this is about.
+ * Checks a region's API server once, with a short timeout: reads /readyz and lists the nodes. Failures are returned as
+ * results and not thrown, because detecting them is the purpose of the check.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
@@ -11,9 +10,9 @@ import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { NodeWatch } from './node-watch.ts';
 
-/** What tells whether two sights are of the same cluster. */
+/** Identifies a cluster across observations. */
 export interface SeenCluster {
-  /** Undefined when an earlier process saw it. */
+  /** Undefined if the cluster was observed by a previous process. */
   readonly client: Cluster | undefined;
   /** Undefined when it could not be read. */
   readonly uid: string | undefined;
@@ -24,34 +23,34 @@ export type ControlPlaneSight =
   | {
       readonly kind: 'silent';
       readonly reason: RegionHealthReason;
-      /** Completes "the control plane …". */
+      /** Completes "the API server …". */
       readonly why: string;
-      /** What exactly went wrong, for the condition. */
+      /** The underlying error, for the condition message. */
       readonly detail: string;
-      /** Something answered, if not usefully: then we are not cut off from there. */
+      /** True if any response arrived, which shows that this observer is not isolated. */
       readonly contact: boolean;
       /**
-       * How the control plane of a lost region looks too: nobody answers, or a gateway or what is left of it says
-       * that there is nobody. False when it is only us who are not let in, or had no way to ask.
+       * True if a region outage would look the same: there is no response, or a gateway or the API server reports
+       * that it is unavailable. False if access was denied or no request was sent.
        */
-      readonly asIfLost: boolean;
+      readonly indicatesOutage: boolean;
     };
 
 /**
- * A second one, for a connection that was closed while nobody used it. More would hold up what the probes of
- * the same look have to say, and a failure would be dated later than it was seen.
+ * The second attempt covers an idle connection that was closed. More attempts would delay the probe results of the same
+ * check, so an outage would be dated later than it was seen.
  */
 const ATTEMPTS = 2;
 
-/** @throws the reason of `signal` when that aborted; defects */
+/** @throws the abort reason of `signal`, or an unexpected error */
 export async function lookAtControlPlane(
   watch: NodeWatch,
   clock: Clock,
-  patience: Millis,
+  timeout: Millis,
   signal: AbortSignal,
 ): Promise<ControlPlaneSight> {
   try {
-    return await withDeadline(clock, patience, signal, async (bounded) => {
+    return await withDeadline(clock, timeout, signal, async (bounded) => {
       await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS });
       const [nodes, uid] = await Promise.all([watch.nodes(bounded), watch.uid(bounded)]);
       return { kind: 'answers', nodes, cluster: { client: watch.cluster, uid } };
@@ -64,64 +63,64 @@ export async function lookAtControlPlane(
 
 function explain(error: unknown): ControlPlaneSight {
   if (error instanceof DeadlineExceededError)
-    return { ...SILENT.Unreachable, kind: 'silent', detail: error.message };
+    return { ...EXPLANATIONS.Unreachable, kind: 'silent', detail: error.message };
   if (error instanceof KubeError) return { ...explanationOf(error), kind: 'silent', detail: error.message };
   throw error;
 }
 
-/** A refusal has the status of the answer. One without is ours: no credentials could be had, and nothing was sent. */
+/** Unauthorized without an HTTP status means that no credentials could be obtained, so no request was sent. */
 function explanationOf({ code, status }: KubeError): Explanation {
-  return code === 'Unauthorized' && status === undefined ? UNASKED : SILENT[code];
+  return code === 'Unauthorized' && status === undefined ? UNASKED : EXPLANATIONS[code];
 }
 
 type Explanation = Omit<Extract<ControlPlaneSight, { kind: 'silent' }>, 'kind' | 'detail'>;
 
 const NOT_READY: Explanation = {
   reason: 'NotReady',
-  why: 'answers that it is not ready',
+  why: 'is not ready',
   contact: true,
-  asIfLost: true,
+  indicatesOutage: true,
 };
-const STRANGE: Explanation = {
+const UNEXPECTED_RESPONSE: Explanation = {
   reason: 'UnexpectedAnswer',
-  why: 'does not answer like an API server',
+  why: 'returned an unexpected response',
   contact: true,
-  asIfLost: false,
+  indicatesOutage: false,
 };
 
 export const UNASKED: Explanation = {
   reason: 'NotAsked',
-  why: 'cannot be asked',
+  why: 'cannot be queried',
   contact: false,
-  asIfLost: false,
+  indicatesOutage: false,
 };
 
-const SILENT: Readonly<Record<KubeErrorCode, Explanation>> = {
-  Unreachable: { reason: 'NoAnswer', why: 'does not answer', contact: false, asIfLost: true },
+const EXPLANATIONS: Readonly<Record<KubeErrorCode, Explanation>> = {
+  Unreachable: { reason: 'NoAnswer', why: 'is unreachable', contact: false, indicatesOutage: true },
   UntrustedCertificate: {
     reason: 'UntrustedCertificate',
-    why: 'shows a certificate that the kubeconfig does not trust',
+    why: 'presents a certificate that the kubeconfig does not trust',
     contact: true,
-    asIfLost: false,
+    indicatesOutage: false,
   },
   Unauthorized: {
     reason: 'Unauthorized',
-    why: 'refuses the credentials of the kubeconfig',
+    why: "rejects the kubeconfig's credentials",
     contact: true,
-    asIfLost: false,
+    indicatesOutage: false,
   },
   Forbidden: {
     reason: 'Forbidden',
-    why: 'does not allow its nodes to be listed',
+    why: 'denies permission to list nodes',
     contact: true,
-    asIfLost: false,
+    indicatesOutage: false,
   },
   Unavailable: NOT_READY,
-  TooManyRequests: { ...NOT_READY, asIfLost: false },
-  Malformed: STRANGE,
-  NotFound: STRANGE,
-  AlreadyExists: STRANGE,
-  Conflict: STRANGE,
-  Invalid: STRANGE,
-  Gone: STRANGE,
+  TooManyRequests: { ...NOT_READY, indicatesOutage: false },
+  Malformed: UNEXPECTED_RESPONSE,
+  NotFound: UNEXPECTED_RESPONSE,
+  AlreadyExists: UNEXPECTED_RESPONSE,
+  Conflict: UNEXPECTED_RESPONSE,
+  Invalid: UNEXPECTED_RESPONSE,
+  Gone: UNEXPECTED_RESPONSE,
 };

@@ -38,7 +38,7 @@ const spec = (region: string, probed: boolean) => ({
   failure: { zones: 2, for: '30s', recoverAfter: '2m' },
 });
 
-/** A process that has just started on what is in the objective cluster. */
+/** Starts a new process against the current state of the objective cluster. */
 function start(): Reconcile {
   return regionHealthReconciler({
     objective: objective.cluster,
@@ -86,7 +86,7 @@ beforeEach(() => {
   reconcile = start();
 });
 
-/** Runs both regions, each when it asked for it, for so long. */
+/** Reconciles both regions at their requested times for the given duration. */
 async function run(time: Millis): Promise<void> {
   const end = clock.tick() + time;
   const due = new Map<string, number>([
@@ -104,7 +104,7 @@ async function run(time: Millis): Promise<void> {
   }
 }
 
-/** One reconcile; lets time pass while it waits for something. */
+/** Runs one reconcile, advancing the clock while it waits. */
 async function reconcileNow(name: string): Promise<Next> {
   const progress = { ended: false };
   const running = reconcile({ name }, never).finally(() => {
@@ -116,7 +116,7 @@ async function reconcileNow(name: string): Promise<Next> {
   return running;
 }
 
-/** Runs until the verdict of a region, and answers how long that took in seconds. */
+/** Runs until the region has the verdict, and returns the elapsed seconds. */
 async function timeTo(verdict: Verdict, name = 'west', limit = 400): Promise<number> {
   const begin = clock.tick();
   while (objective.status(name).verdict !== verdict) {
@@ -138,7 +138,7 @@ function restore(region: TestRegion): void {
   for (const zone of ZONES) region.ready.set(zone, 3);
 }
 
-test('the region where the operator runs is marked as that', async () => {
+test('marks the region where the operator runs', async () => {
   objective.put('here', spec('us-east-1', false));
   access.set('here', available(testRegion('here', 'us-east-1', ZONES)));
   await reconcileNow('here');
@@ -149,7 +149,7 @@ test('the region where the operator runs is marked as that', async () => {
 });
 
 describe('a region', () => {
-  test('that is well is Healthy, with its zones, nodes and probes in the status', async () => {
+  test('is Healthy, with its zones, nodes and probes in the status', async () => {
     await run(seconds(1));
     expect(objective.status('west')).toMatchObject({
       verdict: 'Healthy',
@@ -190,21 +190,26 @@ describe('a region', () => {
     await run(seconds(20));
     const { verdict, message } = objective.status('west');
     expect(verdict).toBe('Degraded');
-    expect(message).toMatch(/^2 of 3 zones failed \(2 needed\): .*; for 1\ds, Failed after 30s$/);
+    expect(message).toMatch(
+      /^2 of 3 zones are down \(.*\); the failure threshold is 2 zones; failing for 1\ds, will be marked Failed after 30s$/,
+    );
     expect(await timeTo('Failed')).toBeLessThan(20);
     expect(objective.status('north').verdict).toBe('Healthy');
     expect(events.filter((event) => event.includes('RegionFailed'))).toHaveLength(1);
   });
 
-  test('that is lost is Failed within the configured time and ten seconds', async () => {
+  test('is Failed within ten seconds of the configured time after an outage', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     const took = await timeTo('Failed');
     expect(took).toBeGreaterThanOrEqual(30);
     expect(took).toBeLessThan(40);
+    expect(objective.status('west').message).toBe(
+      'All 3 zones are down (connection refused) and the API server is unreachable',
+    );
   });
 
-  test('that is lost in a black hole is Failed within the configured time and ten seconds', async () => {
+  test('is Failed within ten seconds of the configured time when it drops packets', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     west.controlPlane = 'black-hole';
@@ -212,7 +217,7 @@ describe('a region', () => {
     expect(west.inFlight).toBe(0);
   });
 
-  test('that looks lost is looked at more often, so that a short time is not stretched by the interval', async () => {
+  test('is checked more often while failing, so the interval does not stretch a short failure.for', async () => {
     const { failure } = spec('west-1', true);
     objective.put('west', { ...spec('west-1', true), failure: { ...failure, for: '5s' } });
     await run(seconds(1));
@@ -220,7 +225,7 @@ describe('a region', () => {
     expect(await timeTo('Failed')).toBeLessThan(12);
   });
 
-  test('whose API server alone is lost is Unreachable for as long as its probes pass', async () => {
+  test('is Unreachable while only its API server is down and its probes pass', async () => {
     await run(seconds(12));
     west.controlPlane = 'dead';
     await run(seconds(200));
@@ -233,7 +238,7 @@ describe('a region', () => {
     expect(status.zones?.[0]).not.toHaveProperty('nodesReady');
   });
 
-  test('without probes is never Failed while unreachable, and says what to do', async () => {
+  test('without probes is never Failed while unreachable, and reports the remedy', async () => {
     objective.put('west', spec('west-1', false));
     await run(seconds(12));
     west.controlPlane = 'dead';
@@ -242,7 +247,7 @@ describe('a region', () => {
     expect(objective.status('west').message).toContain('add probes');
   });
 
-  test('recovers after the quiet time, with one event, and a relapse starts it anew', async () => {
+  test('recovers after recoverAfter with one Event, and a relapse resets the timer', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     await timeTo('Failed');
@@ -263,15 +268,15 @@ const withPort = (port: number) => {
   return { ...rest, probes: probes.map((probe) => ({ ...probe, tcp: { ...probe.tcp, port } })) };
 };
 
-describe('probes that fail while the region itself is well', () => {
+describe('failing probes in a healthy region', () => {
   const refuse = () => ZONES.forEach((zone) => west.refusing.add(`west-1-${zone}`));
 
-  test('prove nothing before they have ever passed, and are named at once', async () => {
+  test('are not evidence until they have passed once, and are reported immediately', async () => {
     refuse();
     await run(seconds(1));
     const { verdict, message, withheld, conditions } = objective.status('west');
     expect(verdict).toBe('Unknown');
-    expect(message).toContain('a has not passed since it was declared (connection refused)');
+    expect(message).toContain('probes a, b, c have not passed since they were declared (connection refused)');
     expect(withheld).toContain('no probe has ever passed');
     expect(findCondition(conditions ?? [], 'Healthy')?.reason).toBe('NoProbePassedYet');
     await run(seconds(300));
@@ -282,22 +287,22 @@ describe('probes that fail while the region itself is well', () => {
     expect(objective.status('west').withheld).toBeUndefined();
   });
 
-  test('are an outage of the application, which fails no region over', async () => {
+  test('indicate an application outage and do not fail the region', async () => {
     await run(seconds(12));
     refuse();
     await run(seconds(300));
     expect(objective.status('west')).toMatchObject({ verdict: 'Degraded', zonesFailed: 3 });
-    expect(objective.status('west').message).toContain('looks like an outage of the application');
+    expect(objective.status('west').message).toContain('looks like an application outage');
   });
 
-  test('have yet to pass again once they are changed, also for an operator that is restarted', async () => {
+  test('must pass again after an edit, even across an operator restart', async () => {
     await run(seconds(12));
     refuse();
     objective.put('west', withPort(81));
     for (const _ of ['at once', 'after a restart']) {
       await run(seconds(60));
       expect(objective.status('west').verdict).toBe('Unknown');
-      expect(objective.status('west').message).toContain('a has not passed since it was changed');
+      expect(objective.status('west').message).toContain('a, b, c have not passed since they were changed');
       reconcile = start();
     }
     objective.put('west', withPort(80));
@@ -305,7 +310,7 @@ describe('probes that fail while the region itself is well', () => {
     expect(await timeTo('Failed')).toBeLessThan(45);
   });
 
-  test('make the region Failed where the user says that they suffice', async () => {
+  test('mark the region Failed if probesSuffice is set', async () => {
     const { failure } = spec('west-1', true);
     objective.put('west', { ...spec('west-1', true), failure: { ...failure, probesSuffice: true } });
     await run(seconds(12));
@@ -314,8 +319,8 @@ describe('probes that fail while the region itself is well', () => {
   });
 });
 
-describe('when users were last served', () => {
-  test('is told with the verdict to the look, and costs no writes of its own', async () => {
+describe('lastServedAt', () => {
+  test('is accurate to one check, survives a restart and is published with the verdict', async () => {
     await run(seconds(62));
     const lastPass = clock.now();
     lose(west, 'west-1');
@@ -331,19 +336,19 @@ describe('when users were last served', () => {
 
 describe('a restart of the operator', () => {
   test.each([
-    ['in which the region was Healthy has passed', 'Healthy', 'Failed'],
-    ['in which it was not has yet to pass', 'Degraded', 'Unreachable'],
-  ])('a probe in a status without notes of probes %s', async (_, verdict, judged) => {
+    ['counts as passed if the region was Healthy', 'Healthy', 'Failed'],
+    ['must still pass if the region was not Healthy', 'Degraded', 'Unreachable'],
+  ])('a probe in a status without provenProbes %s', async (_, verdict, expected) => {
     await run(seconds(12));
     const { provenProbes: __, ...status } = objective.status('west');
     objective.tell('west', { ...status, verdict });
     lose(west, 'west-1');
     reconcile = start();
     await run(seconds(60));
-    expect(objective.status('west').verdict).toBe(judged);
+    expect(objective.status('west').verdict).toBe(expected);
   });
 
-  test('keeps a region failed, and the moment it became so', async () => {
+  test('preserves a Failed verdict and its timestamp', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     await timeTo('Failed');
@@ -353,7 +358,7 @@ describe('a restart of the operator', () => {
     expect(objective.status('west')).toMatchObject({ verdict: 'Failed', verdictSince });
   });
 
-  test('remembers the zones of a region that cannot be asked any more, and can still judge it', async () => {
+  test('remembers the zones of an unreachable region and can still mark it Failed', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     reconcile = start();
@@ -361,7 +366,7 @@ describe('a restart of the operator', () => {
     expect(objective.status('west').zonesTotal).toBe(3);
   });
 
-  test('goes on with the sequence', async () => {
+  test('continues the sequence', async () => {
     await run(seconds(12));
     const before = objective.status('west').observations?.[0]?.sequence ?? 0;
     reconcile = start();
@@ -370,8 +375,8 @@ describe('a restart of the operator', () => {
   });
 });
 
-describe('an observer that loses sight of every region', () => {
-  test('concludes nothing and says so', async () => {
+describe('an observer that cannot reach any region', () => {
+  test('reports Unknown and that it is isolated', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     lose(north, 'north-1');
@@ -379,13 +384,13 @@ describe('an observer that loses sight of every region', () => {
     for (const name of ['west', 'north']) {
       const status = objective.status(name);
       expect(status.verdict).toBe('Unknown');
-      expect(status.message).toContain('this observer is probably cut off');
+      expect(status.message).toContain('this observer is probably isolated');
       expect(findCondition(status.conditions ?? [], 'Healthy')?.reason).toBe('ObserverIsolated');
     }
     expect(events.some((event) => event.includes('RegionFailed'))).toBe(false);
   });
 
-  test('counts anew once it sees again', async () => {
+  test('restarts the timer when it regains contact', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     lose(north, 'north-1');
@@ -395,7 +400,7 @@ describe('an observer that loses sight of every region', () => {
     expect(objective.status('north').verdict).toBe('Healthy');
   });
 
-  test('leaves a region failed that had failed before', async () => {
+  test('keeps an earlier Failed verdict', async () => {
     await run(seconds(12));
     lose(west, 'west-1');
     await timeTo('Failed');
@@ -407,7 +412,7 @@ describe('an observer that loses sight of every region', () => {
 });
 
 describe('publishing', () => {
-  test('writes a status that tells nothing new only every thirty seconds', async () => {
+  test('writes an unchanged status only every thirty seconds', async () => {
     await run(seconds(5));
     const before = objective.writes;
     await run(seconds(300));
@@ -415,7 +420,7 @@ describe('publishing', () => {
     expect(objective.writes - before).toBeGreaterThanOrEqual(2 * 8);
   });
 
-  test('a wake-up before it is time neither looks nor writes', async () => {
+  test('an early reconcile neither checks nor writes', async () => {
     await run(seconds(1));
     const before = objective.status('west').observations?.[0]?.sequence;
     const next = await reconcileNow('west');
@@ -423,14 +428,14 @@ describe('publishing', () => {
     expect(objective.status('west').observations?.[0]?.sequence).toBe(before);
   });
 
-  test('a change of the spec is looked at once', async () => {
+  test('a spec change triggers an immediate check', async () => {
     await run(seconds(1));
     objective.put('west', { ...spec('west-1', true), failure: { zones: 1 } });
     await reconcileNow('west');
     expect(objective.status('west').observedGeneration).toBe(2);
   });
 
-  test('an objective cluster that cannot be written to loses no observation', async () => {
+  test('no observation is lost while status writes fail', async () => {
     await run(seconds(12));
     const refused: unknown[] = [];
     objective.broken = true;
@@ -446,8 +451,8 @@ describe('publishing', () => {
   });
 });
 
-describe('what cannot be observed', () => {
-  test('a kubeconfig that is taken away does not turn an outage of the application into a lost region', async () => {
+describe('a region that cannot be observed', () => {
+  test('an invalid kubeconfig does not turn an application outage into a region outage', async () => {
     const shop = { name: 'shop', tcp: { host: 'shop', port: 80 } };
     objective.put('west', { ...spec('west-1', false), probes: [shop] });
     await run(seconds(1));
@@ -457,10 +462,10 @@ describe('what cannot be observed', () => {
     access.set('west', { kind: 'unavailable', reason: 'KubeconfigInvalid', message: 'expired' });
     await run(seconds(120));
     expect(objective.status('west').verdict).toBe('Unreachable');
-    expect(objective.status('west').message).toContain('failing probes alone do not make it Failed');
+    expect(objective.status('west').message).toContain('failing probes alone do not mark the region Failed');
   });
 
-  test('a kubeconfig that cannot be used is told with its reason, and taken up once it is mended', async () => {
+  test('reports an unusable kubeconfig with its reason, and uses it once it is fixed', async () => {
     access.set('west', {
       kind: 'unavailable',
       reason: 'KubeconfigSecretNotFound',
@@ -483,15 +488,15 @@ describe('what cannot be observed', () => {
     expect(objective.status('west').verdict).toBe('Healthy');
   });
 
-  test('a region that was never seen is not failed by probes that fail', async () => {
+  test('failing probes do not fail a region whose zones were never discovered', async () => {
     access.set('west', { kind: 'unavailable', reason: 'KubeconfigInvalid', message: 'not YAML' });
     lose(west, 'west-1');
     await run(seconds(300));
     expect(objective.status('west').verdict).toBe('Unreachable');
-    expect(objective.status('west').message).toContain('its zones were never seen');
+    expect(objective.status('west').message).toContain('no zones were ever discovered');
   });
 
-  test('a spec that cannot be understood is refused with the field, and observed again once corrected', async () => {
+  test('rejects an invalid spec with the field, and resumes once it is corrected', async () => {
     await run(seconds(1));
     objective.put('west', { ...spec('west-1', true), failure: { zones: '200%' } });
     expect(await reconcileNow('west')).toEqual({ kind: 'done' });
@@ -507,7 +512,7 @@ describe('what cannot be observed', () => {
     expect(objective.status('west').verdict).toBe('Healthy');
   });
 
-  test('a RegionHealth that is gone is forgotten', async () => {
+  test('forgets a deleted RegionHealth', async () => {
     await run(seconds(1));
     objective.remove('west');
     expect(await reconcileNow('west')).toEqual({ kind: 'done' });
@@ -515,19 +520,19 @@ describe('what cannot be observed', () => {
   });
 });
 
-describe('a kubeconfig that leads to another cluster', () => {
+describe('a kubeconfig that points to a different cluster', () => {
   beforeEach(async () => {
     await run(seconds(12));
     access.set('west', available(north));
     await run(seconds(120));
   });
 
-  test('fails no region that its probes show alive, and says what to do, also after a restart', async () => {
-    for (const told of ['at once', 'after a restart']) {
+  test('does not fail a region whose probes pass, and reports the remedy, even after a restart', async () => {
+    for (const when of ['at once', 'after a restart']) {
       const { verdict, message, conditions, zonesTotal } = objective.status('west');
-      expect({ told, verdict, zonesTotal }).toEqual({ told, verdict: 'Unknown', zonesTotal: 3 });
-      expect(message).toContain('leads to another cluster');
-      expect(message).toContain('put the right kubeconfig back');
+      expect({ told: when, verdict, zonesTotal }).toEqual({ told: when, verdict: 'Unknown', zonesTotal: 3 });
+      expect(message).toContain('points to a different cluster');
+      expect(message).toContain('restore the correct kubeconfig');
       expect(findCondition(conditions ?? [], 'Discovered')).toMatchObject({
         status: 'False',
         reason: 'AnotherCluster',
@@ -538,13 +543,13 @@ describe('a kubeconfig that leads to another cluster', () => {
     expect(events.filter((event) => event.includes('RegionFailed'))).toEqual([]);
   });
 
-  test('fails no region without probes either', async () => {
+  test('does not fail a region without probes', async () => {
     objective.put('west', spec('west-1', false));
     await run(seconds(120));
     expect(objective.status('west')).toMatchObject({ verdict: 'Unknown', zonesTotal: 0 });
   });
 
-  test('is forgiven as soon as it is put right', async () => {
+  test('has no lasting effect once it is corrected', async () => {
     access.set('west', available(west));
     await reconcileNow('west');
     expect(objective.status('west')).toMatchObject({ verdict: 'Healthy', clusterUid: 'cluster-west' });
@@ -552,7 +557,7 @@ describe('a kubeconfig that leads to another cluster', () => {
 });
 
 describe('a zone', () => {
-  test('that has no nodes any more while others have is forgotten', async () => {
+  test('is dropped when it has no nodes left but other zones do', async () => {
     await run(seconds(1));
     objective.put('west', spec('west-1', false));
     west.ready.delete('a');
@@ -561,24 +566,21 @@ describe('a zone', () => {
     expect(metrics.has('west/a')).toBe(false);
   });
 
-  test('is failed when the whole region has no nodes any more', async () => {
+  test('is Failed when the whole region has no nodes left', async () => {
     objective.put('west', spec('west-1', false));
     await run(seconds(1));
     west.ready.clear();
     await timeTo('Failed');
-    expect(objective.status('west').message).toContain('none of its nodes is left');
+    expect(objective.status('west').message).toContain('no nodes remain');
   });
 
-  test.each(['kubeconfig', 'process'])(
-    'is failed so also when there is a new %s for the same cluster',
-    async (what) => {
-      objective.put('west', spec('west-1', false));
-      await run(seconds(1));
-      west.ready.clear();
-      if (what === 'process') reconcile = start();
-      else access.set('west', { kind: 'available', cluster: { ...west.cluster } });
-      await timeTo('Failed');
-      expect(objective.status('west').message).toContain('none of its nodes is left');
-    },
-  );
+  test.each(['kubeconfig', 'process'])('is also Failed after a new %s for the same cluster', async (what) => {
+    objective.put('west', spec('west-1', false));
+    await run(seconds(1));
+    west.ready.clear();
+    if (what === 'process') reconcile = start();
+    else access.set('west', { kind: 'available', cluster: { ...west.cluster } });
+    await timeTo('Failed');
+    expect(objective.status('west').message).toContain('no nodes remain');
+  });
 });

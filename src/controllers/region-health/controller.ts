@@ -1,7 +1,6 @@
 /**
- * Watches one region: looks at it every interval, decides, publishes, and says
- * so when something changed. A dead or black-holed region costs one round its
- * deadline and nobody else anything: each round ends all the calls it began.
+ * The RegionHealth reconciler. Every interval it checks a region, evaluates it, publishes the status and records Events
+ * for changes. Each round cancels its own requests, so an unresponsive region delays only its own round.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
@@ -37,7 +36,7 @@ export interface RegionHealthDeps {
   readonly objective: Cluster;
   readonly clusters: Pick<Clusters, 'region'>;
   readonly accessPolicy: AccessPolicy;
-  /** Where the operator runs; undefined when its nodes do not say. @throws KubeError */
+  /** The region where the operator runs, or undefined if its nodes are not labelled. @throws KubeError */
   readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
   readonly clock: Clock;
   readonly log: Log;
@@ -46,59 +45,59 @@ export interface RegionHealthDeps {
   readonly observer: RegionObserver;
   /** This observer's name in `status.observations`. */
   readonly observerName: string;
-  /** Of this cluster; undefined when it could not be read. */
+  /** This cluster's UID, or undefined if it could not be read. */
   readonly objectiveUid: string | undefined;
-  /** Undefined in an observer: it shares its view of every region, and asks nobody whatever the spec says. */
+  /** Undefined when running as an observer, which shares its view of every region and ignores `spec.quorum`. */
   readonly observerLinks: ObserverLinks | undefined;
-  /** Aborts when this replica stops or no longer leads; ends the watches on nodes. */
+  /** Aborts when this replica stops or loses leadership, which ends the node watches. */
   readonly lifetime: AbortSignal;
 }
 
-/** What this process keeps of the regions, by name of the RegionHealth. */
+/** In-memory state by RegionHealth name. */
 interface Watched {
   readonly caches: Map<string, RegionCache>;
   readonly rounds: Map<string, Round>;
   readonly watches: Map<string, NodeWatch>;
-  /** Shared by all regions: what tells a lost region from a lost observer. */
-  readonly sightings: Map<string, RegionObservation>;
+  /** The latest result for every region, used to distinguish a region outage from an isolated observer. */
+  readonly contactChecks: Map<string, RegionObservation>;
 }
 
-/** When to look again for the cluster of a region that was only just created. */
-const NOT_KNOWN_YET = seconds(1);
+/** Retry delay while the client for a newly created region is not available yet. */
+const CLIENT_RETRY_DELAY = seconds(1);
 /** Status is refreshed at least this often. */
-const PUBLISH_AT_LEAST_EVERY = seconds(30);
-/** Between two rounds of one region there is always this pause. */
-const LEAST_PAUSE = millis(100);
+const STATUS_REFRESH_INTERVAL = seconds(30);
+/** The minimum pause between two rounds for one region. */
+const MIN_PAUSE = millis(100);
 
 export function regionHealthReconciler(deps: RegionHealthDeps): Reconcile {
   const watched: Watched = {
     caches: new Map(),
     rounds: new Map(),
     watches: new Map(),
-    sightings: new Map(),
+    contactChecks: new Map(),
   };
   return async (key, signal) => {
     const subject = await readSubject(key, deps.objective, signal);
     if (subject.kind !== 'valid') {
       forget(key.name, watched);
       await deps.observerLinks?.close(key.name);
-      return unobserved(key, subject, deps, signal);
+      return handleInvalidOrDeleted(key, subject, deps, signal);
     }
     const access = deps.clusters.region(key.name);
-    // The object was read just now: whoever follows these objects will know it in a moment.
-    if (access.kind === 'unavailable' && access.reason === 'RegionNotFound') return after(NOT_KNOWN_YET);
-    const early = tooEarly(subject, access, watched.rounds.get(key.name), deps.clock);
+    // The object exists, so the informer that creates the region clients will see it shortly.
+    if (access.kind === 'unavailable' && access.reason === 'RegionNotFound') return after(CLIENT_RETRY_DELAY);
+    const early = timeUntilNextCheck(subject, access, watched.rounds.get(key.name), deps.clock);
     if (early !== undefined) return after(early);
     return observe(subject, access, watched, deps, signal);
   };
 }
 
-function forget(name: string, { caches, rounds, watches, sightings }: Watched): void {
+function forget(name: string, { caches, rounds, watches, contactChecks }: Watched): void {
   watches.get(name)?.stop();
-  for (const map of [caches, rounds, watches, sightings]) map.delete(name);
+  for (const map of [caches, rounds, watches, contactChecks]) map.delete(name);
 }
 
-async function unobserved(
+async function handleInvalidOrDeleted(
   { name }: Key,
   subject: Exclude<Subject, ValidSubject>,
   deps: RegionHealthDeps,
@@ -115,8 +114,8 @@ async function unobserved(
   return done;
 }
 
-/** Our own status writes wake us too; they are no reason to look again before it is time. */
-function tooEarly(
+/** The controller's own status updates also trigger a reconcile, but must not cause an early check. */
+function timeUntilNextCheck(
   subject: ValidSubject,
   access: ClusterAccess,
   round: Round | undefined,
@@ -124,11 +123,11 @@ function tooEarly(
 ): Millis | undefined {
   if (round === undefined || round.generation !== subject.generation) return undefined;
   if (round.access !== identityOf(access)) return undefined;
-  const left = millis(round.pause - between(round.lookedAt, clock.tick()));
+  const left = millis(round.pause - between(round.checkedAt, clock.tick()));
   return left > 0 ? left : undefined;
 }
 
-/** Changes when there is something else to ask. */
+/** Returns a value that changes whenever the client, or the reason it is unavailable, changes. */
 function identityOf(access: ClusterAccess): unknown {
   return access.kind === 'available' ? access.cluster : access.message;
 }
@@ -145,28 +144,33 @@ async function observe(
   const cache = currentCache(watched.caches.get(name), subject, observerName);
   const watch = watchOf(name, access, watched.watches, deps.lifetime);
   const { spec, rules } = subject;
-  const askedAt = clock.tick();
-  const [sights, readings] = await Promise.all([
+  const polledAt = clock.tick();
+  const [results, readings] = await Promise.all([
     look(subject, access, watch, deps, signal),
-    deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlanePatience, signal),
+    deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlaneTimeout, signal),
   ]);
-  const own = decide(subject, sights, cache, watched.sightings.values(), observerName);
-  const decision = confer(subject, own, { cluster: deps.objectiveUid, readings, askedAt, now: clock.tick() });
+  const own = decide(subject, results, cache, watched.contactChecks.values(), observerName);
+  const decision = confer(subject, own, {
+    cluster: deps.objectiveUid,
+    readings,
+    polledAt,
+    now: clock.tick(),
+  });
   watched.caches.set(name, decision.cache);
-  if (decision.sighting === undefined) watched.sightings.delete(name);
-  else watched.sightings.set(name, decision.sighting);
+  if (decision.contactCheck === undefined) watched.contactChecks.delete(name);
+  else watched.contactChecks.set(name, decision.contactCheck);
   const round: Round = {
-    lookedAt: sights.at,
+    checkedAt: results.at,
     pause: decision.next,
     generation: subject.generation,
     access: identityOf(access),
     publishedAt: watched.rounds.get(name)?.publishedAt,
   };
-  // Before publishing: if that fails, the retry must not look again before it is time.
+  // Record the round before publishing, so that a retry after a failed write does not check again early.
   watched.rounds.set(name, round);
-  const publishedAt = await publish(subject, sights, decision, round.publishedAt, deps, signal);
+  const publishedAt = await publish(subject, results, decision, round.publishedAt, deps, signal);
   watched.rounds.set(name, { ...round, publishedAt });
-  return after(millis(Math.max(LEAST_PAUSE, round.pause - between(sights.at, clock.tick()))));
+  return after(millis(Math.max(MIN_PAUSE, round.pause - between(results.at, clock.tick()))));
 }
 
 function watchOf(
@@ -188,7 +192,7 @@ function watchOf(
 /** @returns when the status was last published */
 async function publish(
   subject: ValidSubject,
-  sights: Sights,
+  results: Sights,
   decision: Conferred,
   publishedAt: Tick | undefined,
   deps: RegionHealthDeps,
@@ -197,8 +201,8 @@ async function publish(
   const { clock, objective, accessPolicy } = deps;
   const { object, status: before } = subject;
   const surroundings = { accessPolicy, objectiveRegion: await deps.objectiveRegion(signal) };
-  const status = statusOf(subject, sights, decision, surroundings, clock.now());
-  const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < PUBLISH_AT_LEAST_EVERY;
+  const status = statusOf(subject, results, decision, surroundings, clock.now());
+  const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < STATUS_REFRESH_INTERVAL;
   if (recent && tellsTheSame(before, status)) return publishedAt;
   await publishStatus(objective, object, status, signal);
   report(object, before, status, deps);
@@ -213,8 +217,10 @@ function report(
 ): void {
   const { name } = object.metadata;
   const zones = status.zones ?? [];
-  const left = (before.zones ?? []).some((zone) => !zones.some((one) => one.name === zone.name));
-  if (left) observer.forgetRegion(name);
+  const zoneRemoved = (before.zones ?? []).some(
+    (zone) => !zones.some((current) => current.name === zone.name),
+  );
+  if (zoneRemoved) observer.forgetRegion(name);
   observer.region(name, status.verdict ?? 'Unknown');
   observer.regionConditions(name, status.conditions ?? []);
   for (const zone of zones) observer.zone(name, zone.name, zone.state);

@@ -1,7 +1,6 @@
 /**
- * Decides what one observation means: judges the region, checks that it is not
- * the observer that is lost, and lets time pass before anything is concluded.
- * Pure: everything remembered comes in as cache and goes out as cache.
+ * Evaluates one observation: computes the region's verdict, checks whether this observer is isolated, and applies
+ * hysteresis. Pure: all state is passed in and returned as the cache.
  */
 import type { RegionHealthStatus, Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Pending, settle } from '../../domain/health/hysteresis.ts';
@@ -26,66 +25,66 @@ export interface Decision {
   readonly cache: RegionCache;
   readonly raw: RawVerdict;
   readonly verdict: Verdict;
-  /** Why, for people. */
+  /** The reason for the verdict. */
   readonly message: string;
   readonly isolated: boolean;
-  /** No other region is watched, so isolation would not be noticed. */
+  /** True if no other region is monitored, so isolation would go undetected. */
   readonly alone: boolean;
-  /** The vote of this cluster: for how long the region has looked failed. */
+  /** This cluster's vote: how long the region has appeared failed. */
   readonly lostFor: Millis | undefined;
-  /** Why no loss of the region would start a failover by itself; undefined when one would. */
+  /** Why an outage would not start an automatic failover. Undefined if it would. */
   readonly withheld: string | undefined;
-  /** The kubeconfig leads elsewhere than to the cluster that nodes of the region were seen in. */
+  /** True if the kubeconfig points to a different cluster than the one where the region's nodes were seen. */
   readonly anotherCluster: boolean;
   readonly observation: Observation;
-  /** What other regions may learn from this observation; undefined when there was no way to see anything. */
-  readonly sighting: RegionObservation | undefined;
+  /** The input to other regions' isolation checks. Undefined if nothing could be checked. */
+  readonly contactCheck: RegionObservation | undefined;
   /** From the beginning of this observation to the beginning of the next. */
   readonly next: Millis;
 }
 
-/** Doubts are settled sooner than the next interval. */
-const RECHECK = seconds(1);
-/** Steps in which the quiet time of a recovering region is told. */
-const QUIET_STEP = seconds(30);
+/** Unconfirmed failures are rechecked sooner than the next interval. */
+const RECHECK_INTERVAL = seconds(1);
+/** The granularity with which a recovering region's healthy time is reported. */
+const RECOVERY_REPORT_STEP = seconds(30);
 
 /**
- * @param sightings the newest of every region that this process watches
+ * @param contactChecks the latest result for every region that this process monitors
  * @param observer the name of this observer
  */
 export function decide(
   subject: ValidSubject,
-  sights: Sights,
+  results: Sights,
   cache: RegionCache,
-  sightings: Iterable<RegionObservation>,
+  contactChecks: Iterable<RegionObservation>,
   observer: string,
 ): Decision {
   const { spec, rules, object } = subject;
-  const { at } = sights;
-  const { evidence, ...seen } = collect(spec.region, sights, cache);
+  const { at } = results;
+  const { evidence, ...collected } = collect(spec.region, results, cache);
   const raw = regionVerdict(evidence, rules.region);
-  const sighting = sightingOf(subject, sights);
-  const elsewhere = lookElsewhere(sightings, object.metadata.name, cache.health.suspectedSince, at);
-  const isolated = sighting !== undefined && isolationSuspected(sighting, elsewhere);
+  const contactCheck = contactCheckOf(subject, results);
+  const elsewhere = lookElsewhere(contactChecks, object.metadata.name, cache.health.suspectedSince, at);
+  const isolated = contactCheck !== undefined && isolationSuspected(contactCheck, elsewhere);
   const alone = elsewhere.kind === 'alone';
-  const hasContact = sighting?.contact === true || elsewhere.kind === 'contact';
+  const hasContact = contactCheck?.contact === true || elsewhere.kind === 'contact';
   const mayFail = hasContact || alone;
-  const judgement = isolated ? NOTHING : raw;
-  const { state, pending } = settle(cache.health, judgement, rules.timing, mayFail, at);
+  const result = isolated ? ISOLATED_RESULT : raw;
+  const { state, pending } = settle(cache.health, result, rules.timing, mayFail, at);
   const own: Observation = {
     observer,
     sequence: cache.sequence + 1,
     verdict: state.verdict,
-    controlPlaneReachable: sights.controlPlane.kind === 'answers',
+    controlPlaneReachable: results.controlPlane.kind === 'answers',
     message: isolated
       ? isolationMessage(object.metadata.name, elsewhere, state.verdict)
-      : tell(raw, state.verdict, pending, mayFail ? undefined : elsewhere, subject),
+      : describeVerdict(raw, state.verdict, pending, mayFail ? undefined : elsewhere, subject),
   };
-  const vote = castVote(cache.vote, judgement, rules.timing, hasContact, at);
-  const doubtful = [...seen.probes.values()].some(({ history }) => isFaltering(history));
-  const lastServed = servedAt(sights) ?? cache.lastServed;
+  const vote = castVote(cache.vote, result, rules.timing, hasContact, at);
+  const hasUnconfirmed = [...collected.probes.values()].some(({ history }) => isFaltering(history));
+  const lastServed = servedAt(results) ?? cache.lastServed;
   return {
-    cache: { ...cache, ...seen, lastServed, health: state, sequence: own.sequence, vote: vote.state },
+    cache: { ...cache, ...collected, lastServed, health: state, sequence: own.sequence, vote: vote.state },
     raw,
     verdict: own.verdict,
     message: own.message,
@@ -95,37 +94,43 @@ export function decide(
     withheld: own.verdict === 'Failed' ? undefined : whyWithheld(evidence, rules.region),
     anotherCluster: evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another,
     observation: own,
-    sighting,
-    next: nextLook(rules.interval, pending, doubtful),
+    contactCheck,
+    next: nextCheckDelay(rules.interval, pending, hasUnconfirmed),
   };
 }
 
-/** What an observation is worth that was made by an observer which is probably cut off. */
-const NOTHING = { verdict: 'Unknown', provisional: 'Unknown', suspicion: 'none', unproven: false } as const;
+/** Replaces the result of an observer that is probably isolated. */
+const ISOLATED_RESULT = {
+  verdict: 'Unknown',
+  provisional: 'Unknown',
+  suspicion: 'none',
+  unproven: false,
+} as const;
 
-/** When users were last seen to be served in this observation; undefined when they were not. */
+/** Returns when the last probe of this observation passed, or undefined if none did. */
 function servedAt({ begun, probes }: Sights): Instant | undefined {
   const passed = probes.flatMap(({ outcome }) => (outcome.kind === 'passed' ? outcome.latency : []));
   return passed.length === 0 ? undefined : instant(begun + Math.max(...passed));
 }
 
-function sightingOf({ object, rules }: ValidSubject, sights: Sights): RegionObservation | undefined {
-  const blind = sights.controlPlane.kind === 'silent' && sights.controlPlane.reason === 'NotAsked';
-  if (blind && sights.probes.length === 0) return undefined;
-  const answered = sights.controlPlane.kind === 'answers' || sights.controlPlane.contact;
-  const contact = answered || sights.probes.some(({ outcome }) => outcome.kind === 'passed');
-  return { region: object.metadata.name, at: sights.at, contact, freshFor: rules.timing.maxGap };
+function contactCheckOf({ object, rules }: ValidSubject, results: Sights): RegionObservation | undefined {
+  const blind = results.controlPlane.kind === 'silent' && results.controlPlane.reason === 'NotAsked';
+  if (blind && results.probes.length === 0) return undefined;
+  const answered = results.controlPlane.kind === 'answers' || results.controlPlane.contact;
+  const contact = answered || results.probes.some(({ outcome }) => outcome.kind === 'passed');
+  return { region: object.metadata.name, at: results.at, contact, freshFor: rules.timing.maxGap };
 }
 
 function isolationMessage(region: string, elsewhere: Elsewhere, verdict: Verdict): string {
   const others = elsewhere.kind === 'nothing' ? elsewhere.regions : [];
-  const silent = [region, ...others].toSorted().join(', ');
-  const kept = verdict === 'Failed' ? '; the verdict of before stands' : '; nothing is concluded';
-  return `no watched region shows any sign of life (${silent}), so this observer is probably cut off${kept}`;
+  const unreachable = [region, ...others].toSorted().join(', ');
+  const kept =
+    verdict === 'Failed' ? '; the previous verdict is kept' : '; the state of the region is unknown';
+  return `no monitored region is reachable (${unreachable}), so this observer is probably isolated${kept}`;
 }
 
-/** @param held what a region that is due to fail still waits for */
-function tell(
+/** @param held the check of other regions that a region due to fail is still waiting for */
+function describeVerdict(
   raw: RawVerdict,
   verdict: Verdict,
   pending: Pending,
@@ -137,24 +142,24 @@ function tell(
     case 'none': {
       const stays = verdict === 'Failed' && raw.verdict !== 'Failed';
       if (!stays) return raw.message;
-      return `${raw.message}; stays Failed until it has looked well for ${spec.failure.recoverAfter}`;
+      return `${raw.message}; remains Failed until it has been healthy for ${spec.failure.recoverAfter}`;
     }
     case 'failing': {
       const waiting = held?.kind === 'waiting' ? held.regions.join(', ') : '';
-      const lasted = `${raw.message}; for ${formatDuration(pending.elapsed)}, Failed after ${formatDuration(timing.failFor)}`;
-      return waiting === '' ? lasted : `${lasted}, once another region was looked at again (${waiting})`;
+      const lasted = `${raw.message}; failing for ${formatDuration(pending.elapsed)}, will be marked Failed after ${formatDuration(timing.failFor)}`;
+      return waiting === '' ? lasted : `${lasted}, once another region has been rechecked (${waiting})`;
     }
     case 'recovering': {
-      const quiet = millis(Math.floor(pending.elapsed / QUIET_STEP) * QUIET_STEP);
-      return `${raw.message}; for ${formatDuration(quiet)}, recovered after ${formatDuration(timing.recoverAfter)}`;
+      const quiet = millis(Math.floor(pending.elapsed / RECOVERY_REPORT_STEP) * RECOVERY_REPORT_STEP);
+      return `${raw.message}; recovering for ${formatDuration(quiet)}, remains Failed until ${formatDuration(timing.recoverAfter)} have passed`;
     }
   }
 }
 
-/** The end of a running time is not missed by waiting for the next interval. */
-function nextLook(interval: Millis, pending: Pending, doubtful: boolean): Millis {
-  const soon = doubtful ? RECHECK : interval;
+/** Schedules the next check early if a timer expires before the next interval. */
+function nextCheckDelay(interval: Millis, pending: Pending, hasUnconfirmed: boolean): Millis {
+  const soon = hasUnconfirmed ? RECHECK_INTERVAL : interval;
   if (pending.kind === 'none') return millis(Math.min(interval, soon));
-  const due = pending.remaining === 0 ? RECHECK : pending.remaining;
+  const due = pending.remaining === 0 ? RECHECK_INTERVAL : pending.remaining;
   return millis(Math.min(interval, soon, due));
 }

@@ -1,4 +1,4 @@
-/** What changed between two statuses that is worth an Event: verdicts and states of zones, not numbers. */
+/** Derives Events from a status change: verdicts, zone states and failing conditions, but not counts. */
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/conditions.ts';
@@ -11,10 +11,10 @@ export interface RegionEvent {
 }
 
 export function eventsBetween(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
-  const turned = ['Accepted', 'CredentialsCurrent', QUORATE].flatMap((type) =>
-    refusalEvents(type, before, after),
+  const conditionEvents = ['Accepted', 'CredentialsCurrent', QUORATE].flatMap((type) =>
+    warningEvents(type, before, after),
   );
-  return [...verdictEvents(before, after), ...zoneEvents(before, after), ...turned];
+  return [...verdictEvents(before, after), ...zoneEvents(before, after), ...conditionEvents];
 }
 
 const VERDICT_REASONS: Readonly<Record<Verdict, RegionHealthReason>> = {
@@ -31,10 +31,10 @@ function verdictEvents(before: RegionHealthStatus, after: RegionHealthStatus): r
   const { verdict, message = '' } = after;
   if (verdict === undefined || verdict === before.verdict) return [];
   const type = verdict === 'Healthy' ? 'Normal' : 'Warning';
-  const told = findCondition(after.conditions ?? [], 'Healthy')?.reason;
-  const reason = WHY_UNKNOWN.find((known) => known === told) ?? VERDICT_REASONS[verdict];
+  const healthyReason = findCondition(after.conditions ?? [], 'Healthy')?.reason;
+  const reason = WHY_UNKNOWN.find((known) => known === healthyReason) ?? VERDICT_REASONS[verdict];
   const recovered = before.verdict === 'Failed' && (verdict === 'Healthy' || verdict === 'Degraded');
-  // A region does not get well by losing its observers.
+  // A verdict that changes only because observers were lost is not a recovery.
   if (recovered && after.view?.loss === undefined)
     return [{ type: 'Normal', reason: 'RegionRecovered', message: `${verdict}: ${message}` }];
   return [{ type, reason, message }];
@@ -47,7 +47,7 @@ const ZONE_REASONS: Readonly<Record<ZoneState, RegionHealthReason>> = {
   Unknown: 'ZoneUnknown',
 };
 
-/** A zone seen for the first time is no news unless something is wrong with it. */
+/** A newly discovered zone produces an Event only if it is not Healthy. */
 function zoneEvents(before: RegionHealthStatus, after: RegionHealthStatus): readonly RegionEvent[] {
   const states = new Map((before.zones ?? []).map((zone) => [zone.name, zone.state]));
   return (after.zones ?? [])
@@ -59,23 +59,23 @@ function zoneEvents(before: RegionHealthStatus, after: RegionHealthStatus): read
     }));
 }
 
-/** What a person has to mend, of a condition that is False now for another reason than before. */
-function refusalEvents(
+/** Returns a Warning if the condition is False and its reason has changed. */
+function warningEvents(
   type: string,
   before: RegionHealthStatus,
   after: RegionHealthStatus,
 ): readonly RegionEvent[] {
-  const was = findCondition(before.conditions ?? [], type);
-  const is = findCondition(after.conditions ?? [], type);
-  if (is === undefined || is.status !== 'False' || is.reason === was?.reason) return [];
-  return [{ type: 'Warning', reason: asReason(is.reason), message: is.message }];
+  const previous = findCondition(before.conditions ?? [], type);
+  const current = findCondition(after.conditions ?? [], type);
+  if (current === undefined || current.status !== 'False' || current.reason === previous?.reason) return [];
+  return [{ type: 'Warning', reason: asReason(current.reason), message: current.message }];
 }
 
 function asReason(reason: string): RegionHealthReason {
-  return REFUSALS.find((known) => known === reason) ?? 'InvalidSpec';
+  return WARNING_REASONS.find((known) => known === reason) ?? 'InvalidSpec';
 }
 
-const REFUSALS: readonly RegionHealthReason[] = [
+const WARNING_REASONS: readonly RegionHealthReason[] = [
   'InvalidSpec',
   'RegionNotFound',
   'KubeconfigSecretNotFound',

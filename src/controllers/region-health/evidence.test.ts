@@ -26,7 +26,11 @@ const node = (region: string | undefined, ready: boolean): KubeObject => ({
   status: { conditions: [{ type: 'Ready', status: ready ? 'True' : 'False' }] },
 });
 
-const seeing = (nodes: readonly KubeObject[], uid: string | undefined = 'uid', cluster = client): Sights => ({
+const resultsWith = (
+  nodes: readonly KubeObject[],
+  uid: string | undefined = 'uid',
+  cluster = client,
+): Sights => ({
   at: clock.tick(),
   begun: clock.now(),
   access: { kind: 'available', cluster },
@@ -34,32 +38,36 @@ const seeing = (nodes: readonly KubeObject[], uid: string | undefined = 'uid', c
   probes: [],
 });
 
-/** What is remembered of the region `west` after these sights in turn. */
-const after = (...sights: readonly Sights[]): RegionCache =>
-  sights.reduce((cache, sight) => ({ ...cache, ...collect('west', sight, cache) }), recall(subject, 'o'));
+/** Returns the cache of the region `west` after these observations. */
+const after = (...results: readonly Sights[]): RegionCache =>
+  results.reduce((cache, result) => ({ ...cache, ...collect('west', result, cache) }), recall(subject, 'o'));
 
 const unlabelled = [node(undefined, true), node(undefined, true), node(undefined, true)];
 
-test('a node of another region that joins takes no node away from a region without labels', () => {
+test('a joining node from another region does not displace unlabelled nodes', () => {
   const { evidence } = collect(
     'west',
-    seeing([...unlabelled, node('edge', true)]),
-    after(seeing(unlabelled)),
+    resultsWith([...unlabelled, node('edge', true)]),
+    after(resultsWith(unlabelled)),
   );
   expect(evidence.zones).toEqual([
     { name: 'west', nodes: { kind: 'counted', ready: 3, total: 3 }, probes: [] },
   ]);
 });
 
-test('a region whose nodes were all labelled otherwise has not lost them', () => {
-  const { evidence, zones } = collect('west', seeing([node('west-2', true)]), after(seeing(unlabelled)));
+test('a region whose nodes were all relabelled has not lost them', () => {
+  const { evidence, zones } = collect(
+    'west',
+    resultsWith([node('west-2', true)]),
+    after(resultsWith(unlabelled)),
+  );
   expect(evidence.zones).toEqual([{ name: 'west', nodes: { kind: 'none' }, probes: [] }]);
   expect(evidence.controlPlane).toMatchObject({ found: false, another: false, regionsSeen: ['west-2'] });
   expect(zones).toEqual(['west']);
 });
 
-test('a region of whose cluster no ready node is left has lost its nodes', () => {
-  const { evidence } = collect('west', seeing([node('edge', false)]), after(seeing(unlabelled)));
+test('a region has lost its nodes when its cluster has no ready node', () => {
+  const { evidence } = collect('west', resultsWith([node('edge', false)]), after(resultsWith(unlabelled)));
   expect(evidence.zones).toEqual([
     { name: 'west', nodes: { kind: 'counted', ready: 0, total: 0 }, probes: [] },
   ]);
@@ -68,27 +76,27 @@ test('a region of whose cluster no ready node is left has lost its nodes', () =>
 test.each([
   ['with the same uid keeps the zones', 'uid', ['west'], false],
   ['with another uid forgets them', 'other', [], true],
-  ['whose uid cannot be read forgets them, and is not called another cluster', undefined, [], false],
+  ['with an unreadable uid forgets them, but is not reported as a different cluster', undefined, [], false],
 ])('a new client %s', (_, uid, zones, another) => {
   const renewed = partialCluster('west', {});
-  const sights = {
-    ...seeing([], 'uid', renewed),
+  const results = {
+    ...resultsWith([], 'uid', renewed),
     controlPlane: { kind: 'answers' as const, nodes: [], cluster: { client: renewed, uid } },
   };
-  const seen = collect('west', sights, after(seeing(unlabelled)));
-  expect(seen.zones).toEqual(zones);
-  expect(seen.evidence).toMatchObject({ zonesDiscovered: zones.length > 0, controlPlane: { another } });
+  const collected = collect('west', results, after(resultsWith(unlabelled)));
+  expect(collected.zones).toEqual(zones);
+  expect(collected.evidence).toMatchObject({ zonesDiscovered: zones.length > 0, controlPlane: { another } });
 });
 
-test('the same client keeps the zones though the uid cannot be read', () => {
-  expect(after(seeing(unlabelled, undefined), seeing([], undefined)).zones).toEqual(['west']);
+test('the same client keeps the zones even if the uid cannot be read', () => {
+  expect(after(resultsWith(unlabelled, undefined), resultsWith([], undefined)).zones).toEqual(['west']);
 });
 
-test('a cluster that is another stays it until nodes of the region are seen in it', () => {
-  const other = seeing([], 'other', partialCluster('west', {}));
-  const cache = after(seeing(unlabelled), other, other);
+test('a different cluster is reported until nodes of the region appear in it', () => {
+  const other = resultsWith([], 'other', partialCluster('west', {}));
+  const cache = after(resultsWith(unlabelled), other, other);
   expect(collect('west', other, cache).evidence.controlPlane).toMatchObject({ another: true });
-  const found = collect('west', { ...other, ...seeing(unlabelled, 'other') }, cache);
-  expect(found.evidence.controlPlane).toMatchObject({ another: false, found: true });
-  expect(found.cluster?.uid).toBe('other');
+  const rediscovered = collect('west', { ...other, ...resultsWith(unlabelled, 'other') }, cache);
+  expect(rediscovered.evidence.controlPlane).toMatchObject({ another: false, found: true });
+  expect(rediscovered.cluster?.uid).toBe('other');
 });

@@ -1,6 +1,6 @@
 /**
- * Puts what was seen of a region in the form it is judged in: which zones there
- * are, what is known of each, and what is remembered while nobody can be asked.
+ * Converts an observation into evidence for the verdict: the zones, with their nodes and probe histories. Cached zones
+ * are used while the API server is unreachable.
  */
 import type { RegionEvidence } from '../../domain/health/evidence.ts';
 import { type NodeCount, nodesOfRegion } from '../../domain/health/nodes.ts';
@@ -12,45 +12,43 @@ import type { Sights } from './gather.ts';
 import type { PlannedProbe } from './probe-plan.ts';
 import { type Proofs, proofOf, provenBy } from './proofs.ts';
 
+/** Every field except `evidence` is stored in the cache. */
 export interface Collected {
   readonly evidence: RegionEvidence;
-  /** To be remembered. */
   readonly probes: RegionCache['probes'];
-  /** To be remembered. */
   readonly proofs: Proofs;
-  /** To be remembered. */
   readonly zones: readonly string[];
-  /** To be remembered: where nodes of the region were last seen. */
+  /** The cluster where the region's nodes were last seen. */
   readonly cluster: SeenCluster | undefined;
 }
 
-export function collect(region: string, sights: Sights, cache: RegionCache): Collected {
-  const histories = sights.probes.map(({ probe, outcome }) => ({
+export function collect(region: string, results: Sights, cache: RegionCache): Collected {
+  const histories = results.probes.map(({ probe, outcome }) => ({
     probe,
     history: remember(probe.name, historyOf(probe, cache), outcome, proofOf(cache.proofs, probe)),
   }));
-  const ofZone = (zone: string | undefined): ProbeHistory[] =>
+  const historiesIn = (zone: string | undefined): ProbeHistory[] =>
     histories.filter(({ probe }) => probe.zone === zone).map(({ history }) => history);
-  const seen = seenNodes(region, sights, cache);
-  const { discovered } = seen;
+  const observed = observeNodes(region, results, cache);
+  const { discovered } = observed;
   const probed = histories.flatMap(({ probe }) => probe.zone ?? []);
   const names = [...new Set([...discovered, ...probed])].toSorted();
   return {
     evidence: {
       region,
-      controlPlane: seen.controlPlane,
+      controlPlane: observed.controlPlane,
       zonesDiscovered: discovered.length > 0,
       zones: names.map((name) => ({
         name,
-        nodes: nodeEvidence(name, seen),
-        probes: ofZone(name),
+        nodes: nodeEvidence(name, observed),
+        probes: historiesIn(name),
       })),
-      probes: ofZone(undefined),
+      probes: historiesIn(undefined),
     },
     probes: new Map(histories.map(({ probe: { name, asked }, history }) => [name, { asked, history }])),
-    proofs: provenBy(cache.proofs, sights.probes),
+    proofs: provenBy(cache.proofs, results.probes),
     zones: discovered,
-    cluster: seen.cluster,
+    cluster: observed.cluster,
   };
 }
 
@@ -59,16 +57,16 @@ function historyOf({ name, asked }: PlannedProbe, { probes }: RegionCache): Prob
   return known?.asked === asked ? known.history : undefined;
 }
 
-interface SeenNodes {
+interface ObservedNodes {
   readonly controlPlane: RegionEvidence['controlPlane'];
   readonly zones: ReadonlyMap<string, NodeCount>;
-  /** Zones of now; without any, those of earlier in the same cluster. */
+  /** The current zones or, if there are none, those previously seen in the same cluster. */
   readonly discovered: readonly string[];
   readonly cluster: SeenCluster | undefined;
   readonly othersReady: boolean;
 }
 
-function seenNodes(region: string, { controlPlane }: Sights, cache: RegionCache): SeenNodes {
+function observeNodes(region: string, { controlPlane }: Sights, cache: RegionCache): ObservedNodes {
   const { cluster } = cache;
   if (controlPlane.kind === 'silent') {
     const silent = { ...controlPlane, unasked: controlPlane.reason === 'NotAsked' };
@@ -84,7 +82,7 @@ function seenNodes(region: string, { controlPlane }: Sights, cache: RegionCache)
   return {
     controlPlane: { kind: 'answers', regionsSeen, found: false, another: relation === 'another' },
     zones,
-    // Of another cluster they say nothing: by them, the region would look as if all its nodes were gone.
+    // Cached zones do not apply to another cluster, where they would suggest that all nodes are gone.
     discovered: relation === 'same' ? cache.zones : [],
     cluster,
     othersReady,
@@ -98,15 +96,14 @@ function compare(before: SeenCluster, now: SeenCluster): 'same' | 'another' | 'u
 }
 
 /**
- * A zone that lost its last node while others have some was most likely removed
- * on purpose, and is not among the discovered any more. When no zone has any
- * left, the region lost them all; unless other nodes of its cluster are ready,
- * for then they are labelled otherwise than before.
+ * A zone that loses its last node while other zones have nodes was most likely removed on purpose, and is dropped. If no
+ * zone has any nodes, the region has lost them all, unless other nodes in the cluster are ready, which means that they
+ * were relabelled.
  */
-function nodeEvidence(zone: string, seen: SeenNodes): NodeEvidence {
-  if (seen.controlPlane.kind === 'silent') return { kind: 'unknown' };
-  const count = seen.zones.get(zone);
+function nodeEvidence(zone: string, observed: ObservedNodes): NodeEvidence {
+  if (observed.controlPlane.kind === 'silent') return { kind: 'unknown' };
+  const count = observed.zones.get(zone);
   if (count !== undefined) return { kind: 'counted', ...count };
-  const lost = seen.zones.size === 0 && !seen.othersReady && seen.discovered.includes(zone);
+  const lost = observed.zones.size === 0 && !observed.othersReady && observed.discovered.includes(zone);
   return lost ? { kind: 'counted', ready: 0, total: 0 } : { kind: 'none' };
 }

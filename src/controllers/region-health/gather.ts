@@ -1,4 +1,4 @@
-/** Reads everything the judgement of one region needs: the object, the control plane, the probes; all at once. */
+/** Reads the inputs for evaluating one region: the RegionHealth, then its API server and probes in parallel. */
 import type { KubeObject } from '../../api/object.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import {
@@ -19,7 +19,7 @@ import { type ControlPlaneSight, lookAtControlPlane, UNASKED } from './control-p
 import type { NodeWatch } from './node-watch.ts';
 import { type PlannedProbe, planProbes } from './probe-plan.ts';
 
-/** A RegionHealth as it is asked for. */
+/** A RegionHealth after reading and validation. */
 export type Subject =
   | { readonly kind: 'gone' }
   | {
@@ -41,11 +41,11 @@ export interface ValidSubject {
   readonly probes: readonly PlannedProbe[];
 }
 
-/** What was seen in one observation. */
+/** The results of one observation. */
 export interface Sights {
   /** When the observation began. */
   readonly at: Tick;
-  /** The same on the wall clock, to be told. */
+  /** The same moment on the wall clock, for reporting. */
   readonly begun: Instant;
   readonly access: ClusterAccess;
   readonly controlPlane: ControlPlaneSight;
@@ -76,9 +76,8 @@ export interface LookDeps {
 }
 
 /**
- * Asks control plane and probes side by side; takes no longer than the longest
- * of their deadlines, however dead the region is.
- * @param watch of the region's nodes; undefined when there is no client
+ * Checks the API server and runs the probes in parallel. Never takes longer than the longest of their timeouts.
+ * @param watch the region's node watch, or undefined if there is no client
  */
 export async function look(
   subject: ValidSubject,
@@ -91,18 +90,18 @@ export async function look(
   const [at, begun] = [clock.tick(), clock.now()];
   const [controlPlane, probes] = await Promise.all([
     access.kind === 'unavailable' || watch === undefined
-      ? unasked(access)
-      : lookAtControlPlane(watch, clock, rules.controlPlanePatience, signal),
-    Promise.all(subject.probes.map((probe) => ask(probe, prober, rules.probePatience, signal))),
+      ? notQueried(access)
+      : lookAtControlPlane(watch, clock, rules.controlPlaneTimeout, signal),
+    Promise.all(subject.probes.map((probe) => runProbe(probe, prober, rules.probeTimeout, signal))),
   ]);
   return { at, begun, access, controlPlane, probes };
 }
 
-async function ask(probe: PlannedProbe, prober: Prober, patience: Millis, signal: AbortSignal) {
-  return { probe, outcome: await prober(probe.target, patience, signal) };
+async function runProbe(probe: PlannedProbe, prober: Prober, timeout: Millis, signal: AbortSignal) {
+  return { probe, outcome: await prober(probe.target, timeout, signal) };
 }
 
-function unasked(access: ClusterAccess): ControlPlaneSight {
+function notQueried(access: ClusterAccess): ControlPlaneSight {
   const detail = access.kind === 'unavailable' ? access.message : 'there is no client yet';
   return { ...UNASKED, kind: 'silent', detail };
 }

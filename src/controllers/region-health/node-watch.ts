@@ -1,7 +1,6 @@
 /**
- * The nodes of one region's cluster, kept by a watch: reading them whole with
- * every observation would cost megabytes each time in a large cluster. And which
- * cluster that is, read once for each client: another kubeconfig may lead elsewhere.
+ * Watches the nodes of a region's cluster, because listing them for every observation would transfer megabytes in a
+ * large cluster. Also reads the cluster's UID once per client, since a new kubeconfig may point to another cluster.
  */
 
 import { arrayAt, textAt } from '../../api/fields.ts';
@@ -13,17 +12,17 @@ import { KubeError } from '../../kube/errors.ts';
 import { NODES } from '../../kube/resource-types.ts';
 
 /**
- * A watch that was silent for longer may be half dead; API servers send no bookmarks
- * for a kind in which nothing happens, so silence alone is no fault of the cluster.
+ * A watch that has been idle for longer may be broken, so the nodes are listed instead. API servers send no bookmarks
+ * for a kind without changes, so an idle watch alone does not indicate a fault.
  */
 const MAX_STALENESS: Millis = seconds(90);
 
 export interface NodeWatch {
-  /** What it watches; a watch of another client of the same region is another watch. */
+  /** The client in use. A new client for the same region needs a new watch. */
   readonly cluster: Cluster;
   /** @throws KubeError when nodes cannot be listed */
   nodes(signal: AbortSignal): Promise<readonly KubeObject[]>;
-  /** What tells the cluster from every other; undefined when it may not be read, or not now. */
+  /** The cluster's UID. Undefined if reading it is forbidden or currently fails. */
   uid(signal: AbortSignal): Promise<string | undefined>;
   stop(): void;
 }
@@ -33,11 +32,11 @@ export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
   const stopped = new AbortController();
   const stop = (): void => {
     lifetime.removeEventListener('abort', stop);
-    stopped.abort(new Error('the nodes of this region are not watched any more'));
+    stopped.abort(new Error('the node watch for this region was stopped'));
   };
   lifetime.addEventListener('abort', stop);
   if (lifetime.aborted) stop();
-  const informer = cluster.informer(NODES, { transform: essentials }, stopped.signal);
+  const informer = cluster.informer(NODES, { transform: trimNode }, stopped.signal);
   return {
     cluster,
     stop,
@@ -50,25 +49,27 @@ export function watchNodes(cluster: Cluster, lifetime: AbortSignal): NodeWatch {
   };
 }
 
-/** Nobody asks twice for what was answered or refused. */
+/** Caches the UID, or the fact that reading it is forbidden. */
 function uidOnce(cluster: Cluster): NodeWatch['uid'] {
-  let answer: { readonly uid: string | undefined } | undefined;
+  let cached: { readonly uid: string | undefined } | undefined;
   return async (signal) => {
     try {
-      answer ??= { uid: await readClusterUid(cluster, signal) };
+      cached ??= { uid: await readClusterUid(cluster, signal) };
     } catch (error) {
-      // Not worth losing the sight of the nodes for.
+      // A failure to read the UID must not fail the node check.
       if (!(error instanceof KubeError) && !signal.aborted) throw error;
-      if (error instanceof KubeError && error.code === 'Forbidden') answer = { uid: undefined };
+      if (error instanceof KubeError && error.code === 'Forbidden') cached = { uid: undefined };
     }
-    return answer?.uid;
+    return cached?.uid;
   };
 }
 
-/** All that is read of a node; the rest, mostly names of images, would be kept for nothing. */
-function essentials(node: KubeObject): KubeObject {
+/** Keeps only the fields that are used. The rest, mostly image names, would waste memory. */
+function trimNode(node: KubeObject): KubeObject {
   const { name, labels, resourceVersion, uid } = node.metadata;
-  const conditions = arrayAt(node, 'status', 'conditions').filter((one) => textAt(one, 'type') === 'Ready');
+  const conditions = arrayAt(node, 'status', 'conditions').filter(
+    (condition) => textAt(condition, 'type') === 'Ready',
+  );
   return {
     apiVersion: node.apiVersion,
     kind: node.kind,

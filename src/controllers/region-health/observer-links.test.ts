@@ -23,7 +23,8 @@ const secretWith = (token: string) => ({
   ),
 });
 const has = (status: object) => async () => anObject('RegionHealth', 'west', { status });
-const refuses = (code: KubeErrorCode) => () => Promise.reject(new KubeError(code, 'no', { cluster: 'east' }));
+const rejectsWith = (code: KubeErrorCode) => () =>
+  Promise.reject(new KubeError(code, 'no', { cluster: 'east' }));
 
 function linked(data: object | undefined, get: Cluster['get']) {
   const world = { data, made: 0, closed: 0 };
@@ -49,7 +50,7 @@ function linked(data: object | undefined, get: Cluster['get']) {
 describe('reading an observer', () => {
   const good = secretWith('one');
 
-  test('takes its own view, whatever else a later version says', async () => {
+  test('returns its view and ignores unknown fields from later versions', async () => {
     const { read } = linked(good, has({ verdict: 'Flooded', view: { ...view, weather: 'rain' } }));
     expect(await read()).toEqual({ kind: 'view', view });
   });
@@ -57,25 +58,30 @@ describe('reading an observer', () => {
   test.each<[string, object | undefined, Cluster['get'], string]>([
     ['the Secret is missing', undefined, has({ view }), 'Secret system/east does not exist: create it'],
     ['the key is missing', {}, has({ view }), 'has no key kubeconfig: put'],
-    ['the kubeconfig is none', { kubeconfig: btoa('[') }, has({ view }), 'replace the kubeconfig in Secret'],
-    ['it refuses the token', good, refuses('Unauthorized'), 'make a new kubeconfig'],
-    ['the account may not read', good, refuses('Forbidden'), 'use the reader account'],
-    ['it does not know the region', good, async () => undefined, 'apply the same manifest there'],
-    ['it is no observer', good, has({ verdict: 'Failed' }), 'part=observer'],
     [
-      'its verdict is a new one',
+      'the kubeconfig is invalid',
+      { kubeconfig: btoa('[') },
+      has({ view }),
+      'replace the kubeconfig in Secret',
+    ],
+    ['it rejects the token', good, rejectsWith('Unauthorized'), 'create a new kubeconfig'],
+    ['the ServiceAccount lacks permission', good, rejectsWith('Forbidden'), 'use the reader ServiceAccount'],
+    ['it does not know the region', good, async () => undefined, 'apply the same manifest there'],
+    ['it is not running as an observer', good, has({ verdict: 'Failed' }), 'part=observer'],
+    [
+      'its verdict is unknown to this version',
       good,
       has({ view: { ...view, verdict: 'Flooded' } }),
-      'status.view.verdict is not understood: upgrade',
+      'status.view.verdict cannot be parsed: upgrade',
     ],
-  ])('says what to do when %s', async (_what, data, get, remedy) => {
+  ])('reports a remedy when %s', async (_what, data, get, remedy) => {
     expect(await linked(data, get).read()).toEqual({
       kind: 'none',
       problem: expect.stringContaining(remedy),
     });
   });
 
-  test('keeps one client until the kubeconfig is replaced or the observer taken out', async () => {
+  test('reuses the client until the kubeconfig changes or the observer is removed', async () => {
     const { world, read } = linked(good, has({ view }));
     await read();
     await read();

@@ -1,6 +1,6 @@
 /**
- * Reads what the observers of a region say, each with the kubeconfig in its Secret and within a
- * deadline. Whatever keeps one from being read is a reading that says what to do, not an exception.
+ * Reads each observer's view of a region, using the kubeconfig in its Secret and a timeout. A failed read is returned
+ * as a problem with a remedy, not thrown.
  */
 import { fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -17,11 +17,11 @@ import { secretReader } from '../../kube/secrets.ts';
 import { resourceOf } from '../resources.ts';
 
 export interface ObserverLinks {
-  /** By name of the observer. Links of the region to others are closed. One call a region at a time. */
+  /** Returns readings by observer name and closes links to unlisted observers. Not concurrent for one region. */
   read(
     region: string,
     observers: readonly ObserverRef[],
-    patience: Millis,
+    timeout: Millis,
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Reading>>;
   /** Closes the links of a region, or all. */
@@ -30,7 +30,7 @@ export interface ObserverLinks {
 
 export interface ObserverLinksDeps {
   readonly objective: Pick<Cluster, 'get'>;
-  /** The operator's: the only one whose Secrets are read. */
+  /** The operator's namespace. Secrets are never read from any other. */
   readonly namespace: string;
   readonly clock: Clock;
   readonly connect: (connection: Connection, name: string) => Client;
@@ -49,11 +49,11 @@ interface Link {
 export function createObserverLinks(deps: ObserverLinksDeps): ObserverLinks {
   const links = new Set<Link>();
   return {
-    async read(region, observers, patience, signal) {
+    async read(region, observers, timeout, signal) {
       const names = new Set(observers.map(({ name }) => name));
       await closeWhere(links, (link) => link.region === region && !names.has(link.observer));
       const readOne = async (observer: ObserverRef): Promise<[string, Reading]> => {
-        const reading = await withinDeadline(deps.clock, patience, signal, async (bounded) => {
+        const reading = await withinDeadline(deps.clock, timeout, signal, async (bounded) => {
           const client = await clientOf(region, observer, links, deps, bounded);
           if (typeof client === 'string') return none(client);
           return viewIn(await client.get(resourceOf(regionHealthKind), { name: region }, bounded), region);
@@ -66,10 +66,10 @@ export function createObserverLinks(deps: ObserverLinksDeps): ObserverLinks {
   };
 }
 
-async function closeWhere(links: Set<Link>, isOver: (link: Link) => boolean): Promise<void> {
-  const over = [...links].filter(isOver);
-  for (const link of over) links.delete(link);
-  await Promise.all(over.map(({ client }) => client.close()));
+async function closeWhere(links: Set<Link>, shouldClose: (link: Link) => boolean): Promise<void> {
+  const closing = [...links].filter(shouldClose);
+  for (const link of closing) links.delete(link);
+  await Promise.all(closing.map(({ client }) => client.close()));
 }
 
 /** @returns the client, or why there is none */
@@ -82,14 +82,14 @@ async function clientOf(
 ): Promise<Client | string> {
   const data = await secretReader(objective, namespace)(secretName, signal);
   const encoded = textAt(data, key);
-  const isIts = (link: Link): boolean => link.region === region && link.observer === name;
-  await closeWhere(links, (link) => isIts(link) && link.encoded !== encoded);
+  const isThisLink = (link: Link): boolean => link.region === region && link.observer === name;
+  await closeWhere(links, (link) => isThisLink(link) && link.encoded !== encoded);
   const secret = `Secret ${namespace}/${secretName}`;
   if (data === undefined)
     return `${secret} does not exist: create it with the kubeconfig under the key ${key}`;
   if (encoded === undefined)
     return `${secret} has no key ${key}: put the kubeconfig under it, or set key in spec.quorum.observers`;
-  const known = [...links].find(isIts);
+  const known = [...links].find(isThisLink);
   if (known !== undefined) return known.client;
   const parsed = parseKubeconfig(decodeText(Buffer.from(encoded, 'base64')), { kind: 'secret' }, clock.now());
   if (parsed.kind !== 'valid') return `replace the kubeconfig in ${secret}: ${parsed.message}`;
@@ -98,29 +98,30 @@ async function clientOf(
   return client;
 }
 
-/** Nothing but the view is looked at: all else may be of any version, and its verdict may be an echo of ours. */
+/** Reads only `status.view`. Other fields may be from any version, and the verdict may echo this cluster's. */
 function viewIn(object: KubeObject | undefined, region: string): Reading {
   if (object === undefined) return none(`it has no RegionHealth ${region}: apply the same manifest there`);
   const view = fieldsAt(object, 'status', 'view');
   if (view === undefined)
     return none(
-      'it shares no view: see that the chart runs there with part=observer, and accepts the RegionHealth',
+      'it publishes no view: check that the chart is installed there with part=observer and that the RegionHealth is accepted',
     );
   const parsed = sharedView.safeParse(view);
   if (parsed.success) return { kind: 'view', view: parsed.data };
   const field = ['status', 'view', ...(parsed.error.issues[0]?.path ?? [])].join('.');
-  return none(`its ${field} is not understood: upgrade this operator to the version of the observer`);
+  return none(`its ${field} cannot be parsed: upgrade this operator to the observer's version`);
 }
 
-const NO_ANSWER = 'its API server does not answer: check that cluster, and the network between';
+const UNREACHABLE = 'its API server is unreachable: check that cluster and the network path to it';
 const PROBLEMS: Readonly<Partial<Record<KubeErrorCode, string>>> = {
-  Unreachable: NO_ANSWER,
-  Unauthorized: 'its API server refuses the credentials: make a new kubeconfig and replace it in the Secret',
-  Forbidden: 'the kubeconfig may not get RegionHealths: use the reader account that part=observer makes',
+  Unreachable: UNREACHABLE,
+  Unauthorized: 'its API server rejects the credentials: create a new kubeconfig and update the Secret',
+  Forbidden:
+    'the kubeconfig has no permission to get RegionHealths: use the reader ServiceAccount that part=observer creates',
 };
 
 function explain(error: unknown): Reading {
-  if (error instanceof DeadlineExceededError) return none(NO_ANSWER);
+  if (error instanceof DeadlineExceededError) return none(UNREACHABLE);
   if (error instanceof KubeError)
     return none(PROBLEMS[error.code] ?? `check its kubeconfig: ${error.message}`);
   throw error;

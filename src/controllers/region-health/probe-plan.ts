@@ -1,16 +1,16 @@
-/** Reads the probes out of a RegionHealth's spec: what to ask, and which zone the answer speaks for. */
+/** Parses the probes in a RegionHealth spec into targets and the zones that they cover. */
 import { createHash } from 'node:crypto';
 import type { RegionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import type { ProbeTarget } from '../../probes/target.ts';
 
 export interface PlannedProbe {
   readonly name: string;
-  /** Undefined: speaks for the region as a whole. */
+  /** Undefined for a region-level probe. */
   readonly zone: string | undefined;
   readonly target: ProbeTarget;
   /**
-   * Digest of what it asks: an edited probe starts with an empty history, and has yet to pass. It is kept in
-   * statuses, so the same question must have the same digest in every version.
+   * A digest of the target. An edited probe starts with an empty history and must pass again. The digest is stored in
+   * the status, so it must stay the same across versions.
    */
   readonly asked: string;
 }
@@ -37,11 +37,11 @@ export function planProbes(spec: RegionHealthSpec): ProbePlan {
 }
 
 function digestOf(target: ProbeTarget): string {
-  const asked =
+  const fields =
     target.kind === 'http'
       ? [target.url.href, target.expectedStatus.toSorted((a, b) => a - b)]
       : [target.host, target.port];
-  return createHash('sha256').update(JSON.stringify(asked)).digest('hex').slice(0, 16);
+  return createHash('sha256').update(JSON.stringify(fields)).digest('hex').slice(0, 16);
 }
 
 function targetOf({ http, tcp }: ProbeSpec): ProbeTarget | undefined {

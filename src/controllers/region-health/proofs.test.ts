@@ -9,7 +9,7 @@ import { proofOf, provenIn, provenStatus } from './proofs.ts';
 
 const released = new URL('../../../test/fixtures/released/6e551e5/protected-drs.yaml', import.meta.url);
 
-test('after an upgrade the probes of a region that was Healthy may prove its loss', async () => {
+test('after an upgrade, the probes of a Healthy region count as passed', async () => {
   const items = arrayAt(load(readFileSync(released, 'utf8')), 'items');
   const region = toObject(items.find((item) => textAt(item, 'metadata', 'name') === 'eu-west'));
   const objective = partialCluster('objective', { get: async () => region });

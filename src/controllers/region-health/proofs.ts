@@ -1,19 +1,18 @@
 /**
- * Which probes have ever passed, and what they asked then. Kept in status, so
- * that an operator that was started a moment before a disaster knows what may
- * prove it. Pure.
+ * Records which probes have ever passed, and with which target. This is stored in the status so that an operator
+ * started just before an outage knows which probes to trust. Pure.
  */
 import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
 import type { ProbeProof } from '../../domain/health/probe-history.ts';
 import type { ValidSubject } from './gather.ts';
 import type { PlannedProbe } from './probe-plan.ts';
 
-/** By name of the probe, what it asked when it last passed. */
+/** Maps a probe's name to the digest of its target when it last passed. */
 export type Proofs = ReadonlyMap<string, string>;
 
 /**
- * What a status says of it. That of the first release has no such notes: there,
- * all probes had passed of a region that was Healthy.
+ * Reads the passed probes from the status. The first release did not record them, so for its statuses every probe of a
+ * Healthy region counts as passed.
  */
 export function provenIn({
   status,
@@ -32,13 +31,13 @@ export function proofOf(proofs: Proofs, { name, asked }: PlannedProbe): ProbePro
   return proven === asked ? 'passed' : 'changed';
 }
 
-/** With those that have passed just now, without those that are not asked any more. */
+/** Adds the probes that have just passed and drops those that are no longer in the spec. */
 export function provenBy(
   before: Proofs,
-  sights: readonly { readonly probe: PlannedProbe; readonly outcome: { readonly kind: string } }[],
+  results: readonly { readonly probe: PlannedProbe; readonly outcome: { readonly kind: string } }[],
 ): Proofs {
   return new Map(
-    sights.flatMap(({ probe: { name, asked }, outcome }) => {
+    results.flatMap(({ probe: { name, asked }, outcome }) => {
       const proven = outcome.kind === 'passed' ? asked : before.get(name);
       return proven === undefined ? [] : [[name, proven]];
     }),

@@ -1,4 +1,4 @@
-/** Writes what was decided as a RegionHealth's status: for people a message and a table, for machines conditions. */
+/** Builds a RegionHealth's status from a decision: the message, the zone table and the conditions. */
 import { fitted } from '../../api/fitted.ts';
 import {
   type RegionHealthStatus,
@@ -18,16 +18,16 @@ import { provenStatus } from './proofs.ts';
 
 type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
 
-/** What is so for all regions. */
+/** Settings that apply to all regions. */
 export interface Surroundings {
   readonly accessPolicy: AccessPolicy;
-  /** Where the operator runs; undefined when its nodes do not say. */
+  /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
 }
 
 export function statusOf(
   subject: ValidSubject,
-  sights: Sights,
+  results: Sights,
   decision: Conferred,
   { accessPolicy, objectiveRegion }: Surroundings,
   now: Instant,
@@ -36,7 +36,7 @@ export function statusOf(
   const before = quorum === undefined ? withoutQuorum(subject.status) : subject.status;
   const healthy = raw.zones.filter((zone) => zone.state === 'Healthy').length;
   const updates = [
-    ...accessConditions(sights, cache, now),
+    ...accessConditions(results, cache, now),
     restricted(subject.spec, accessPolicy),
     discovered(decision),
     health(verdict, decision),
@@ -46,7 +46,7 @@ export function statusOf(
     observedGeneration: subject.generation,
     verdict,
     verdictSince: sinceOf(before, verdict, now),
-    ...failing(before, decision, sights.at, now),
+    ...failing(before, decision, results.at, now),
     lastServedAt: cache.lastServed === undefined ? undefined : toRfc3339(cache.lastServed),
     withheld: decision.withheld,
     message: decision.message,
@@ -72,18 +72,18 @@ function restricted({ access }: ValidSubject['spec'], { isClosed }: AccessPolicy
   const type = 'AccessRestricted';
   if (access === undefined && !isClosed) {
     const message =
-      'whoever may create a DRScenario, in any namespace, can copy everything here and restore anything into it: say in spec.access who may do what';
+      'anyone who can create a DRScenario in any namespace can copy everything from this region and restore anything into it: set spec.access to restrict this';
     return { type, status: 'False', reason: 'OpenToAll', message };
   }
   const count = access?.length ?? 0;
   const message =
     count === 0
-      ? 'no scenario may protect or restore anything here, since spec.access has no rule'
-      : `${counted(count, 'rule')} of spec.access say what scenarios may do here`;
+      ? 'spec.access has no rules, so no scenario may protect or restore anything in this region'
+      : `scenarios are restricted by ${counted(count, 'rule')} in spec.access`;
   return { type, status: 'True', reason: 'AccessRestricted', message };
 }
 
-/** The status of a region that cannot be observed because its spec cannot be understood. */
+/** Builds the status of a region that cannot be observed because its spec is invalid. */
 export function invalidStatus(
   last: RegionHealthStatus,
   generation: number,
@@ -91,7 +91,7 @@ export function invalidStatus(
   now: Instant,
 ): RegionHealthStatus {
   const before = withoutQuorum(last);
-  const message = `the spec cannot be used: ${problem}`;
+  const message = `the spec is invalid: ${problem}`;
   const updates: Update[] = [
     { type: 'Accepted', status: 'False', reason: 'InvalidSpec', message: problem },
     { type: 'Reachable', status: 'Unknown', reason: 'NotAsked', message },
@@ -110,15 +110,14 @@ export function invalidStatus(
 }
 
 /**
- * Whether two statuses tell the same, however their fields are ordered. What moves with every observation (the
- * sequence, the latency, the moment of the last pass) is no news by itself. The sequence of a view is: others
- * tell by it that this cluster lives.
+ * Compares two statuses, ignoring field order and the values that change with every observation (sequence, latency and
+ * time of the last pass). The sequence of the shared view is compared, because other clusters use it as a heartbeat.
  */
 export function tellsTheSame(before: RegionHealthStatus, after: RegionHealthStatus): boolean {
-  return JSON.stringify(newsOf(before)) === JSON.stringify(newsOf(after));
+  return JSON.stringify(significantFields(before)) === JSON.stringify(significantFields(after));
 }
 
-function newsOf(status: RegionHealthStatus) {
+function significantFields(status: RegionHealthStatus) {
   const { observations, zones, lastServedAt: _, ...rest } = regionHealthStatus.parse(status);
   return {
     ...rest,
@@ -132,7 +131,7 @@ function sinceOf(before: RegionHealthStatus, verdict: Verdict, now: Instant): st
   return same && before.verdictSince !== undefined ? before.verdictSince : toRfc3339(now);
 }
 
-/** A verdict of Failed comes a while after the failure began; the moment it began is kept as long as it stands. */
+/** A Failed verdict comes some time after the outage began. The start time is kept while the verdict lasts. */
 function failing(
   before: RegionHealthStatus,
   { verdict, cache, quorum }: Conferred,
@@ -148,7 +147,7 @@ function failing(
 }
 
 function zoneStatus(zone: ZoneVerdict, before: RegionHealthStatus, now: Instant): ZoneStatus {
-  const known = before.zones?.find((one) => one.name === zone.name);
+  const known = before.zones?.find((previous) => previous.name === zone.name);
   const { nodes, probes } = zone;
   return {
     name: zone.name,
@@ -176,9 +175,9 @@ function discovered({ cache: { zones }, anotherCluster }: Decision): Update {
       status: 'False',
       reason: 'AnotherCluster',
       message:
-        'the kubeconfig leads to another cluster than the one that the nodes of the region were seen in: put the right one back',
+        "the kubeconfig points to a different cluster than the one where the region's nodes were discovered: restore the correct kubeconfig",
     };
-  const message = 'no node of the region was seen in its cluster yet, so it cannot be judged Failed';
+  const message = 'no nodes have been discovered for the region yet, so it cannot be marked Failed';
   return { type: 'Discovered', status: 'False', reason: 'NoZonesSeen', message };
 }
 

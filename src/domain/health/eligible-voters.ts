@@ -1,4 +1,4 @@
-/** This file decides whose view counts: one that is fresh, of this region, from a cluster of its own that is not cut off. */
+/** Decides which observers may vote: the view must be fresh, for this region, and from a distinct, connected cluster. */
 import { cut } from '../../api/fitted.ts';
 import type { SharedView, ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
 import { between, formatDuration, type Millis, type Tick } from '../time.ts';
@@ -7,23 +7,23 @@ import type { Heard } from './hearing.ts';
 export interface Voice {
   readonly name: string;
   readonly standing: ViewStanding;
-  /** Undefined when it does not count. That of a blind one does: what it sees after all is seen. */
+  /** Undefined if the view does not count. A `Blind` observer's view counts, since what it does detect is valid. */
   readonly view: SharedView | undefined;
-  /** This process has not listened for long enough to know whether the observer lives. */
+  /** True if this process has not polled long enough to know whether the observer is running. */
   readonly isAwaited: boolean;
-  /** Why it sees what it sees, or what is wrong with it. */
+  /** The reason for the observer's verdict, or the problem with the observer. */
   readonly message: string;
 }
 
 /** No observer can have this name. */
 const THIS_CLUSTER = 'this cluster';
-/** Of what one says: no observer is to crowd the others out of a message. */
-const LONGEST_MESSAGE = 400;
+/** Limits each observer's message so that it cannot crowd out the others. */
+const MAX_MESSAGE_LENGTH = 400;
 
 /**
- * Returns the voice of this cluster, then those of the observers in their order.
- * @param own the view that was made just now
- * @param heard by name of the observer
+ * Returns this cluster's voter, followed by the observers in order.
+ * @param own this cluster's current view
+ * @param heard received observations by observer name
  */
 export function voicesOf(
   own: SharedView,
@@ -31,42 +31,44 @@ export function voicesOf(
   staleAfter: Millis,
   now: Tick,
 ): readonly Voice[] {
-  const voices = [freshVoice(THIS_CLUSTER, own)];
-  const speakers = new Map([[own.cluster, THIS_CLUSTER]]);
-  for (const [name, one] of heard) {
-    const isFresh = one.writtenAfter !== undefined && between(one.writtenAfter, now) <= staleAfter;
-    const view = isFresh ? one.last?.view : undefined;
+  const voters = [freshVoter(THIS_CLUSTER, own)];
+  const voterByCluster = new Map([[own.cluster, THIS_CLUSTER]]);
+  for (const [name, received] of heard) {
+    const isFresh = received.writtenAfter !== undefined && between(received.writtenAfter, now) <= staleAfter;
+    const view = isFresh ? received.last?.view : undefined;
     if (view === undefined) {
-      voices.push(silentVoice(name, one, staleAfter, now));
+      voters.push(staleVoter(name, received, staleAfter, now));
       continue;
     }
-    voices.push(misplaced(name, view, own, speakers.get(view.cluster)) ?? freshVoice(name, view));
-    if (!speakers.has(view.cluster)) speakers.set(view.cluster, name);
+    voters.push(
+      misconfiguredVoter(name, view, own, voterByCluster.get(view.cluster)) ?? freshVoter(name, view),
+    );
+    if (!voterByCluster.has(view.cluster)) voterByCluster.set(view.cluster, name);
   }
-  return voices;
+  return voters;
 }
 
-function freshVoice(name: string, view: SharedView): Voice {
-  if (view.cutOff) return uncounted(name, 'CutOff', 'it reaches no region at all: check its network');
+function freshVoter(name: string, view: SharedView): Voice {
+  if (view.cutOff) return uncounted(name, 'CutOff', 'it cannot reach any region: check its network');
   const standing = view.withheld === undefined ? 'Counts' : 'Blind';
-  const message = cut(view.withheld ?? view.message, LONGEST_MESSAGE);
+  const message = cut(view.withheld ?? view.message, MAX_MESSAGE_LENGTH);
   return { name, standing, view, isAwaited: false, message };
 }
 
-function silentVoice(name: string, heard: Heard, staleAfter: Millis, now: Tick): Voice {
-  const isAwaited = between(heard.firstAsked, now) <= staleAfter;
+function staleVoter(name: string, heard: Heard, staleAfter: Millis, now: Tick): Voice {
+  const isAwaited = between(heard.firstPolledAt, now) <= staleAfter;
   if (heard.problem !== undefined) return { ...uncounted(name, 'Unreadable', heard.problem), isAwaited };
-  if (isAwaited) return { ...uncounted(name, 'Waiting', 'its view counts once it has moved'), isAwaited };
-  const message = `its view was not seen to move within ${formatDuration(staleAfter)}: see that Antipode runs there, with the same spec.interval`;
+  if (isAwaited) return { ...uncounted(name, 'Waiting', 'its view counts after its next update'), isAwaited };
+  const message = `its view was not updated within ${formatDuration(staleAfter)}: check that Antipode is running there with the same spec.interval`;
   return uncounted(name, 'Stale', message);
 }
 
-/** @param twin who has spoken for the same cluster already */
-function misplaced(
+/** @param duplicateOf the earlier voter from the same cluster, if any */
+function misconfiguredVoter(
   name: string,
   view: SharedView,
   own: SharedView,
-  twin: string | undefined,
+  duplicateOf: string | undefined,
 ): Voice | undefined {
   if (view.region !== own.region)
     return uncounted(name, 'Unreadable', `it watches ${view.region}: set spec.region to ${own.region} there`);
@@ -74,10 +76,14 @@ function misplaced(
     return uncounted(
       name,
       'Unreadable',
-      'it does not know its cluster: let it get the namespace kube-system',
+      'it cannot identify its cluster: grant it get permission on the namespace kube-system',
     );
-  if (twin === undefined) return undefined;
-  return uncounted(name, 'Duplicate', `its kubeconfig leads to ${twin}: give it that of another cluster`);
+  if (duplicateOf === undefined) return undefined;
+  return uncounted(
+    name,
+    'Duplicate',
+    `its kubeconfig points to ${duplicateOf}: use the kubeconfig of a different cluster`,
+  );
 }
 
 const uncounted = (name: string, standing: ViewStanding, message: string): Voice => ({
@@ -85,5 +91,5 @@ const uncounted = (name: string, standing: ViewStanding, message: string): Voice
   standing,
   view: undefined,
   isAwaited: false,
-  message: cut(message, LONGEST_MESSAGE),
+  message: cut(message, MAX_MESSAGE_LENGTH),
 });

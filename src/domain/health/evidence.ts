@@ -1,46 +1,46 @@
-/** These types are what a verdict on a region rests on: the evidence of one observation, the user's rules, and how it looks by both. */
+/** The inputs of a region verdict (one observation and the user's rules) and the result of evaluating them. */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import type { ProbeHistory, ProbeTally } from './probe-history.ts';
 import type { ZoneEvidence, ZoneRules, ZoneVerdict } from './zone.ts';
 
 export interface RegionEvidence {
-  /** The provider's name, for messages. */
+  /** The cloud provider's region name, for messages. */
   readonly region: string;
   readonly controlPlane:
     | {
         readonly kind: 'answers';
         readonly regionsSeen: readonly string[];
-        /** Whether nodes of the region are there. */
+        /** True if the cluster has nodes in this region. */
         readonly found: boolean;
-        /** Nodes of the region were seen earlier, but in another cluster than the one that answers. */
+        /** True if the region's nodes were previously seen in a different cluster. */
         readonly another: boolean;
       }
     | {
         readonly kind: 'silent';
-        /** Completes "the control plane …", e.g. `does not answer`. */
+        /** Completes "the API server …", for example `is unreachable`. */
         readonly why: string;
-        /** How that of a lost region looks too. False: we were not let in, or had no way to ask. */
-        readonly asIfLost: boolean;
-        /** There is no way to ask it, so it would look no different if it were lost. */
+        /** True if a region outage would look the same. False if access was denied or no request was sent. */
+        readonly indicatesOutage: boolean;
+        /** True if no request can be sent, so an outage would not change what is observed. */
         readonly unasked?: boolean;
       };
   /** Whether the zones were read from the region's nodes at least once, now or earlier in the same cluster. */
   readonly zonesDiscovered: boolean;
-  /** Zones of the last discovery and those that probes name. */
+  /** The zones from the last discovery, plus those that probes name. */
   readonly zones: readonly ZoneEvidence[];
-  /** Probes that speak for the region as a whole. */
+  /** Region-level probes, which have no zone. */
   readonly probes: readonly ProbeHistory[];
 }
 
 export type ZoneThreshold =
-  /** More zones than are known counts as all known zones. */
+  /** A count above the number of known zones means all of them. */
   | { readonly kind: 'count'; readonly count: number }
   /** 1 to 100, rounded up to whole zones. */
   | { readonly kind: 'percent'; readonly percent: number };
 
 export interface RegionRules extends ZoneRules {
   readonly zones: ZoneThreshold;
-  /** Failing probes need no second kind of evidence. */
+  /** If true, failing probes need no corroboration. */
   readonly probesSuffice: boolean;
 }
 
@@ -48,9 +48,9 @@ export interface RegionView {
   readonly verdict: Verdict;
   readonly zones: readonly ZoneVerdict[];
   readonly zonesFailed: number;
-  /** Those of them of which more than probes says so. */
+  /** The number of failed zones whose failure is corroborated by more than probes. */
   readonly zonesLost: number;
-  /** Lost zones that make the region failed. */
+  /** The number of lost zones at which the region fails. */
   readonly zonesNeeded: number;
   readonly probes: ProbeTally;
 }

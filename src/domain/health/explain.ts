@@ -1,107 +1,123 @@
-/** This file says in one sentence why a region has its verdict, and what to do where something is missing. */
-import { firstFew } from '../first-few.ts';
+/** Explains a region's verdict in one sentence, with a remedy where the configuration is incomplete. */
+import { counted } from '../counted.ts';
+import { summarizeCauses, summarizeGroups } from './causes.ts';
 import type { RegionEvidence, RegionRules, RegionView } from './evidence.ts';
+import { describeUnproven } from './probe-history.ts';
 import { pastLimits, type ZoneVerdict } from './zone.ts';
 
-/** Zones named in a message; the others are in the status. */
-const NAMED_ZONES = 4;
-const NAMED_PROBES = 4;
-
-/** A sentence without a full stop, free of values that move with every observation. */
+/** Returns a sentence without a full stop. It contains no values that change with every observation. */
 export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view: RegionView): string {
   const parts =
     view.verdict === 'Failed'
-      ? [zonesFailed(view), silence(evidence)]
-      : [silence(evidence), unseen(evidence, view), remedy(evidence, view), unproven(view), zonesAre(view)];
+      ? [describeOutage(evidence, view), describeThreshold(view), unproven(view)]
+      : [
+          describeApiServer(evidence),
+          explainMissingNodes(evidence, view),
+          remedy(evidence, view),
+          unproven(view),
+          describeZones(view),
+        ];
   const probes = regionProbes(evidence, rules, view);
-  return [...parts, probes, blame(evidence, view)].filter((part) => part !== '').join('; ');
+  return [...parts, probes, suggestCause(evidence, view)].filter((part) => part !== '').join('; ');
 }
 
-/** Probes that prove nothing, with what they say. */
+/** Describes the probes that have never passed, with their current errors. */
 export const unproven = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): string =>
-  firstFew(
-    [probes, ...zones.map((zone) => zone.probes)].flatMap((tally) => tally.unproven),
-    NAMED_PROBES,
-  );
+  describeUnproven([probes, ...zones.map((zone) => zone.probes)].flatMap((tally) => tally.unproven));
 
-/** What failing probes look like while the region itself is well. */
-function blame({ controlPlane }: RegionEvidence, { verdict, zones, zonesLost, probes }: RegionView): string {
+/** Suggests the likely cause when probes fail although the region itself is healthy. */
+function suggestCause(
+  { controlPlane }: RegionEvidence,
+  { verdict, zones, zonesLost, probes }: RegionView,
+): string {
   const all = [probes, ...zones.map((zone) => zone.probes)];
   const failing = all.reduce((sum, tally) => sum + tally.failing, 0);
-  const strange = all.reduce((sum, tally) => sum + tally.strange, 0);
+  const unexpected = all.reduce((sum, tally) => sum + tally.strange, 0);
   if (controlPlane.kind === 'silent' || verdict !== 'Degraded' || failing === 0 || zonesLost > 0) return '';
   const looksLike =
-    strange < failing
-      ? 'an outage of the application'
-      : 'a mistake in the probes, which are answered, but not as they expect';
-  return `the control plane answers and no zone has lost its nodes, so this looks like ${looksLike}`;
+    unexpected < failing
+      ? 'an application outage'
+      : 'a probe misconfiguration (the endpoints respond, but not as expected)';
+  return `the API server is reachable and no zone has lost its nodes, so this looks like ${looksLike}`;
 }
 
-function zonesFailed(view: RegionView): string {
-  const failed = view.zones.filter((zone) => zone.state === 'Failed');
-  const threshold = view.zonesNeeded === view.zones.length ? 'all' : String(view.zonesNeeded);
-  const count = `${failed.length} of ${view.zones.length} zones failed`;
-  return `${count} (${threshold} needed): ${namedZones(failed)}`;
+/** For example: `All 3 zones are down (connection refused) and the API server is unreachable`. */
+function describeOutage(evidence: RegionEvidence, { zones }: RegionView): string {
+  const failed = zones.filter((zone) => zone.state === 'Failed');
+  const [cause, ...otherCauses] = new Set(failed.map((zone) => zone.cause));
+  const isUniform = failed.length === zones.length && otherCauses.length === 0;
+  const outage = `${countZonesDown(failed, zones.length)} (${isUniform ? cause : summarizeCauses(failed)})`;
+  const apiServer = describeApiServer(evidence);
+  return apiServer === '' ? outage : `${outage} and ${apiServer}`;
 }
 
-function zonesAre(view: RegionView): string {
+function countZonesDown(failed: readonly ZoneVerdict[], total: number): string {
+  if (failed.length < total)
+    return `${failed.length} of ${total} zones ${failed.length === 1 ? 'is' : 'are'} down`;
+  if (total === 1) return `Zone ${failed[0]?.name} is down`;
+  return total === 2 ? 'Both zones are down' : `All ${total} zones are down`;
+}
+
+function describeThreshold({ zones, zonesFailed, zonesNeeded }: RegionView): string {
+  return zonesFailed === zones.length ? '' : `the failure threshold is ${counted(zonesNeeded, 'zone')}`;
+}
+
+function describeZones(view: RegionView): string {
   if (view.zones.length === 0) return '';
-  const unwell = view.zones.filter((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
+  const impaired = view.zones.filter((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
   const healthy = view.zones.filter((zone) => zone.state === 'Healthy').length;
   const count = `${healthy} of ${view.zones.length} zones healthy`;
-  return unwell.length === 0 ? count : `${count}: ${namedZones(unwell)}`;
+  const causes = summarizeGroups(impaired, (names, { state, cause }) => `${names} ${state}: ${cause}`);
+  return impaired.length === 0 ? count : `${count} (${causes})`;
 }
 
-function namedZones(zones: readonly ZoneVerdict[]): string {
-  const texts = zones.map((zone) => `${zone.name} ${zone.state} (${zone.message})`);
-  return firstFew(texts, NAMED_ZONES);
+function describeApiServer({ controlPlane }: RegionEvidence): string {
+  return controlPlane.kind === 'silent' ? `the API server ${controlPlane.why}` : '';
 }
 
-function silence({ controlPlane }: RegionEvidence): string {
-  return controlPlane.kind === 'silent' ? `the control plane ${controlPlane.why}` : '';
-}
-
-/** Why there are no nodes of the region, and what that is for. */
-function unseen(evidence: RegionEvidence, view: RegionView): string {
+/** Explains why no nodes were found for the region, and the consequence. */
+function explainMissingNodes(evidence: RegionEvidence, view: RegionView): string {
   const { controlPlane, region, zonesDiscovered } = evidence;
-  if (controlPlane.kind === 'silent')
-    return zonesDiscovered ? '' : 'its zones were never seen, so it cannot be judged Failed';
-  const seen = controlPlane.regionsSeen.join(', ');
-  // Of a cluster that lost its nodes each zone says so.
-  if (controlPlane.found || (zonesDiscovered && seen === '')) return '';
+  if (controlPlane.kind === 'silent') return zonesDiscovered ? '' : NEVER_DISCOVERED;
+  const regionLabels = controlPlane.regionsSeen.join(', ');
+  // If the cluster has lost its nodes, each zone's message already reports that.
+  if (controlPlane.found || (zonesDiscovered && regionLabels === '')) return '';
   const nodes =
-    seen === ''
+    regionLabels === ''
       ? 'the cluster has no nodes'
-      : `no node carries topology.kubernetes.io/region=${region}, only ${seen}`;
-  const told = controlPlane.another ? anotherCluster(nodes, seen) : `${nodes}${seen === '' ? '' : CORRECT}`;
-  if (zonesDiscovered || view.zonesFailed === 0) return told;
-  return `${told}; its zones were never seen in this cluster, so it cannot be judged Failed`;
+      : `no node has the label topology.kubernetes.io/region=${region} (found: ${regionLabels})`;
+  const message = controlPlane.another
+    ? anotherCluster(nodes, regionLabels)
+    : `${nodes}${regionLabels === '' ? '' : CORRECT}`;
+  if (zonesDiscovered || view.zonesFailed === 0) return message;
+  return `${message}; no zones were discovered in this cluster, so the region cannot be marked Failed`;
 }
 
-const CORRECT = ': correct spec.region, or the kubeconfig if it is of another cluster';
+export const NEVER_DISCOVERED = 'no zones were ever discovered, so the region cannot be marked Failed';
+const CORRECT = ': correct spec.region, or the kubeconfig if it points to the wrong cluster';
 
 function anotherCluster(nodes: string, regionsSeen: string): string {
-  const todo = `put the right kubeconfig back${regionsSeen === '' ? '' : ', or correct spec.region'}`;
-  return `the kubeconfig leads to another cluster than the one that the nodes of the region were seen in, and ${nodes}: ${todo}`;
+  const fix = `restore the correct kubeconfig${regionsSeen === '' ? '' : ', or correct spec.region'}`;
+  return `the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and ${nodes}: ${fix}`;
 }
 
 function remedy(evidence: RegionEvidence, view: RegionView): string {
   const hasProbes = evidence.probes.length > 0 || view.zones.some((zone) => zone.probes.total > 0);
   const { controlPlane } = evidence;
   if (controlPlane.kind === 'answers') return '';
-  if (!controlPlane.asIfLost && (view.zonesFailed > 0 || view.probes.failing > 0))
-    return 'that does not tell that its nodes are lost, and failing probes alone do not make it Failed';
+  if (!controlPlane.indicatesOutage && (view.zonesFailed > 0 || view.probes.failing > 0))
+    return 'node status is unknown, and failing probes alone do not mark the region Failed';
   if (hasProbes) return '';
-  return 'without probes nothing tells whether users are served, so it cannot become Failed: add probes';
+  return 'without probes Antipode cannot tell whether traffic is served, so the region cannot be marked Failed: add probes';
 }
 
 function regionProbes(evidence: RegionEvidence, rules: RegionRules, view: RegionView): string {
   const { total, passing, failing, failures } = view.probes;
   if (evidence.probes.length === 0) return '';
-  if (failing > 0) return `${failing} of ${total} probes of the region fail (${failures.join(', ')})`;
-  const poor = pastLimits(view.probes, rules);
-  if (poor !== undefined) return `the region's ${poor}`;
+  if (failing > 0) return `${failing} of ${total} region-level probes failing (${summarizeCauses(failures)})`;
+  const exceeded = pastLimits(view.probes, rules);
+  if (exceeded !== undefined) return `region-level ${exceeded}`;
   if (passing > 0 && view.zonesFailed >= view.zonesNeeded)
-    return `${passing} of ${total} probes of the region pass, so users are served`;
+    return `${passing} of ${total} region-level probes passing, so traffic is being served`;
   return '';
 }

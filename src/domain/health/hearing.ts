@@ -1,46 +1,56 @@
 /**
- * This file keeps what was heard of one observer, and how old that is at most. No two clocks are
- * compared: a view is as old as the last reading that did not have it yet.
+ * Tracks the last view received from one observer and an upper bound on its age. Clocks of different clusters are
+ * never compared: a view is dated to the last read that did not yet contain it.
  *
- *    reading: 7          (no answer for an hour)          reading: 8
+ *    read: sequence 7     (no response for an hour)      read: sequence 8
  *   ─────┬──────────────────────────────────────────────────────┬────►  the reader's clock
- *        └─ 8 was written after this, and that is all that is known
+ *        └─ all that is known is that 8 was written after this
  *
- * Dated to the reading that brought it, the last word of an observer that died during a
- * partition would be fresh when the partition ends.
+ * If a view were dated to the read that returned it, the last view of an observer that died during a network
+ * partition would appear fresh when the partition ends.
  */
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import type { Tick } from '../time.ts';
 
 export type Reading =
   | { readonly kind: 'view'; readonly view: SharedView }
-  /** `problem` says what to do, too. */
+  /** `problem` includes the remedy. */
   | { readonly kind: 'none'; readonly problem: string };
 
 export interface Heard {
-  /** When this process first asked. */
-  readonly firstAsked: Tick;
-  /** The last view that was read, and when that reading began. */
-  readonly last: { readonly view: SharedView; readonly askedAt: Tick } | undefined;
-  /** That view was written after this; undefined until its sequence was seen to grow. */
+  /** When this process first polled the observer. */
+  readonly firstPolledAt: Tick;
+  /** The last view that was read, and when that read started. */
+  readonly last: { readonly view: SharedView; readonly polledAt: Tick } | undefined;
+  /** The view was written after this time. Undefined until its sequence has been seen to increase. */
   readonly writtenAfter: Tick | undefined;
-  /** Why the newest reading brought no view. */
+  /** Why the latest read returned no view. */
   readonly problem: string | undefined;
 }
 
-/** @param askedAt when the reading began */
-export function hear(before: Heard | undefined, reading: Reading, askedAt: Tick): Heard {
-  const firstAsked = before?.firstAsked ?? askedAt;
+/** @param polledAt when the read started */
+export function hear(before: Heard | undefined, reading: Reading, polledAt: Tick): Heard {
+  const firstPolledAt = before?.firstPolledAt ?? polledAt;
   if (reading.kind === 'none')
-    return { firstAsked, last: before?.last, writtenAfter: before?.writtenAfter, problem: reading.problem };
+    return {
+      firstPolledAt,
+      last: before?.last,
+      writtenAfter: before?.writtenAfter,
+      problem: reading.problem,
+    };
   const { view } = reading;
-  return { firstAsked, last: { view, askedAt }, writtenAfter: dated(view, before), problem: undefined };
+  return {
+    firstPolledAt,
+    last: { view, polledAt },
+    writtenAfter: earliestWriteTime(view, before),
+    problem: undefined,
+  };
 }
 
-/** Another cluster, or one that was put back from a backup, has yet to show that it lives. */
-function dated(view: SharedView, before: Heard | undefined): Tick | undefined {
+/** A different cluster, or one restored from a backup, must first show that it is updating its view. */
+function earliestWriteTime(view: SharedView, before: Heard | undefined): Tick | undefined {
   if (before?.last === undefined) return undefined;
-  const { view: known, askedAt } = before.last;
+  const { view: known, polledAt } = before.last;
   if (view.cluster !== known.cluster || view.sequence < known.sequence) return undefined;
-  return view.sequence > known.sequence ? askedAt : before.writtenAfter;
+  return view.sequence > known.sequence ? polledAt : before.writtenAfter;
 }

@@ -28,20 +28,20 @@ function observe(state: HealthState, raw: Observed, from: number, to: number, st
 }
 
 describe('becoming failed', () => {
-  test('takes the configured time, and until then says how long it has looked so', () => {
+  test('takes the configured time, and reports the elapsed time until then', () => {
     const { state, pending } = observe(resume('Healthy'), failed, 0, 25);
     expect(state.verdict).toBe('Degraded');
     expect(pending).toEqual({ kind: 'failing', elapsed: 25_000, remaining: 5_000 });
     expect(settle(state, failed, timing, true, at(30)).state.verdict).toBe('Failed');
   });
 
-  test('counts from the first suspicion, but is claimed only when confirmed', () => {
+  test('counts from the first suspicion, but is reported only when confirmed', () => {
     const { state } = observe(resume('Healthy'), suspected, 0, 30);
     expect(state.verdict).toBe('Healthy');
     expect(settle(state, failed, timing, true, at(31)).state.verdict).toBe('Failed');
   });
 
-  test('starts anew after a single break', () => {
+  test('restarts after a single interruption', () => {
     const before = observe(resume('Healthy'), failed, 0, 25).state;
     const broken = settle(before, healthy, timing, true, at(28)).state;
     const { state, pending } = settle(broken, failed, timing, true, at(31));
@@ -49,19 +49,19 @@ describe('becoming failed', () => {
     expect(pending).toMatchObject({ elapsed: 0 });
   });
 
-  test('starts anew when nobody has looked for too long', () => {
+  test('restarts after a long gap between observations', () => {
     const before = settle(resume('Healthy'), failed, timing, true, at(0)).state;
     const { state, pending } = settle(before, failed, timing, true, at(40));
     expect(state.verdict).toBe('Degraded');
     expect(pending).toMatchObject({ elapsed: 0 });
   });
 
-  test('starts anew after a restart', () => {
+  test('restarts after a process restart', () => {
     const before = observe(resume('Healthy'), failed, 0, 25).state;
     expect(settle(resume(before.verdict), failed, timing, true, at(5)).state.verdict).toBe('Degraded');
   });
 
-  test('is held while it may not happen, and happens as soon as it may', () => {
+  test('is deferred while mayFail is false', () => {
     const before = observe(resume('Healthy'), failed, 0, 25).state;
     const held = settle(before, failed, timing, false, at(40));
     expect(held).toMatchObject({
@@ -72,12 +72,12 @@ describe('becoming failed', () => {
   });
 });
 
-describe('an application that is down while its region is well', () => {
-  test('is no failure of the region, however long it lasts', () => {
+describe('an application outage in a healthy region', () => {
+  test('never fails the region', () => {
     expect(observe(resume('Healthy'), outage, 0, 600).state.verdict).toBe('Degraded');
   });
 
-  test('makes no lost region out of a control plane that is silent for a moment', () => {
+  test('does not turn a brief API server outage into a region outage', () => {
     const down = observe(resume('Healthy'), outage, 0, 600).state;
     const restarting = observe(down, silent, 605, 625);
     expect(restarting.state.verdict).toBe('Unreachable');
@@ -86,27 +86,27 @@ describe('an application that is down while its region is well', () => {
     expect(observe(back, silent, 665, 695).state.verdict).toBe('Failed');
   });
 
-  test('is the beginning of a loss when the control plane falls silent right after it', () => {
+  test('dates the region outage if the API server becomes unreachable right afterwards', () => {
     const first = settle(resume('Healthy'), outage, timing, true, at(0)).state;
     expect(observe(first, silent, 5, 25).state.verdict).toBe('Unreachable');
     expect(observe(first, silent, 5, 30).state.verdict).toBe('Failed');
   });
 
-  test('was the first sign of a loss when its nodes are reported lost later', () => {
+  test('dates the region outage if nodes are reported lost later', () => {
     const down = observe(resume('Healthy'), outage, 0, 40).state;
     expect(settle(down, failed, timing, true, at(41)).state.verdict).toBe('Failed');
   });
 });
 
 describe('recovering', () => {
-  test('takes the quiet time', () => {
+  test('takes recoverAfter', () => {
     const { state, pending } = observe(resume('Failed'), healthy, 0, 295);
     expect(state.verdict).toBe('Failed');
     expect(pending).toEqual({ kind: 'recovering', elapsed: 295_000, remaining: 5_000 });
     expect(settle(state, healthy, timing, true, at(300)).state.verdict).toBe('Healthy');
   });
 
-  test.each(['Failed', 'Unreachable', 'Unknown'] as const)('starts anew after %s is seen', (verdict) => {
+  test.each(['Failed', 'Unreachable', 'Unknown'] as const)('restarts after a verdict of %s', (verdict) => {
     const quiet = observe(resume('Failed'), healthy, 0, 295).state;
     const raw = verdict === 'Failed' ? failed : calm(verdict);
     const interrupted = settle(quiet, raw, timing, true, at(300)).state;
@@ -114,12 +114,12 @@ describe('recovering', () => {
     expect(settle(interrupted, healthy, timing, true, at(305)).pending).toMatchObject({ elapsed: 0 });
   });
 
-  test('is possible where no probe has ever passed, as the region itself is seen to be well', () => {
+  test('is possible if no probe has ever passed but the region is healthy', () => {
     const unproven = { ...calm('Unknown'), unproven: true };
     expect(observe(resume('Failed'), unproven, 0, 300).state.verdict).toBe('Unknown');
   });
 
-  test('survives a restart as failed, with the quiet time beginning anew', () => {
+  test('stays Failed across a process restart, which resets the timer', () => {
     const quiet = observe(resume('Failed'), healthy, 0, 295).state;
     expect(settle(resume(quiet.verdict), healthy, timing, true, at(10))).toMatchObject({
       state: { verdict: 'Failed' },
@@ -128,7 +128,7 @@ describe('recovering', () => {
   });
 });
 
-describe('whatever row of observations', () => {
+describe('for any series of observations', () => {
   const verdicts = fc.constantFrom<Verdict>('Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown');
   const observed = fc
     .tuple(verdicts, fc.boolean())
@@ -138,7 +138,7 @@ describe('whatever row of observations', () => {
     );
   const steps = fc.array(fc.tuple(observed, fc.integer({ min: 100, max: 30_000 })), { maxLength: 60 });
 
-  test('Failed needs an unbroken time of suspicion as long as configured, and leaves only after an unbroken quiet time', () => {
+  test('Failed requires continuous suspicion for failFor, and ends only after continuous health for recoverAfter', () => {
     fc.assert(
       fc.property(steps, (row) => {
         let state = resume('Healthy');

@@ -1,33 +1,31 @@
 /**
- * Turns a row of observations into a verdict that does not flap: a region fails
- * only after it has looked failed without a break for the configured time, and
- * recovers only after a quiet time. All ages are on this process's monotonic
- * clock, so a restart starts them anew; a verdict of Failed itself survives.
+ * Turns a series of observations into a verdict that does not flap. A region fails only after it has appeared failed
+ * continuously for `failFor`, and recovers only after `recoverAfter`. Timers use this process's monotonic clock, so a
+ * restart resets them; a Failed verdict itself survives a restart.
  *
  *                 suspected for `failFor`, confirmed, allowed
  *   not failed ─────────────────────────────────────────────► Failed
- *        ▲      any break starts the time anew                   │
+ *        ▲      any interruption resets the timer                │
  *        └───────────────────────────────────────────────────────┘
  *                 Healthy or Degraded for `recoverAfter`
  *
- * Unreachable and Unknown are no recovery: a region does not get well by
- * going out of sight. One that is seen, and of which only no probe has ever
- * passed, does.
+ * Unreachable and Unknown do not count as recovery, because losing sight of a region does not make it healthy. The
+ * exception is a visible, healthy region that is Unknown only because no probe has ever passed.
  */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { between, type Millis, millis, type Tick } from '../time.ts';
 
-/** This speaks for a loss. */
+/** The evidence that suggests an outage. */
 export type Suspicion =
   | 'none'
-  /** Only probes do, which would not suffice by themselves. */
+  /** Only failing probes, which are not sufficient on their own. */
   | 'probes'
-  /** Probes do, and a control plane that is silent. */
+  /** Failing probes and an unreachable API server. */
   | 'silence'
-  /** Nodes do, or probes where they suffice. */
+  /** Lost nodes, or failing probes if `probesSuffice` is set. */
   | 'loss';
 
-/** This file needs only this part of a verdict; see RawVerdict. */
+/** The part of RawVerdict that hysteresis needs. */
 export interface Observed {
   readonly verdict: Verdict;
   readonly provisional: Verdict;
@@ -37,25 +35,25 @@ export interface Observed {
 
 export interface HealthState {
   readonly verdict: Verdict;
-  /** It is undefined before this process's first observation. */
+  /** Undefined before this process's first observation. */
   readonly lastSeen: Tick | undefined;
-  /** The region has looked failed without a break since then; `suspicion` says by what. */
+  /** Since when the region has continuously appeared failed. `suspicion` gives the evidence. */
   readonly suspectedSince: Tick | undefined;
   readonly suspicion: Suspicion;
-  /** A failed region has looked well without a break since then. */
+  /** Since when a failed region has continuously appeared healthy. */
   readonly quietSince: Tick | undefined;
 }
 
 export interface Timing {
   readonly failFor: Millis;
   readonly recoverAfter: Millis;
-  /** Observations further apart than this are not continuous: nobody knows what was in between. */
+  /** Observations further apart than this are not continuous, because the state in between is unknown. */
   readonly maxGap: Millis;
 }
 
 export type Pending =
   | { readonly kind: 'none' }
-  /** It looks failed, and becomes Failed when `remaining` is 0 and nothing holds it. */
+  /** The region appears failed, and becomes Failed when `remaining` is 0 unless `mayFail` is false. */
   | { readonly kind: 'failing'; readonly elapsed: Millis; readonly remaining: Millis }
   | { readonly kind: 'recovering'; readonly elapsed: Millis; readonly remaining: Millis };
 
@@ -64,7 +62,7 @@ export interface Settled {
   readonly pending: Pending;
 }
 
-/** Returns the state to begin with: the verdict a former process published, or Unknown. */
+/** Returns the initial state: the verdict that a previous process published, or Unknown. */
 export function resume(verdict: Verdict | undefined): HealthState {
   return {
     verdict: verdict ?? 'Unknown',
@@ -76,19 +74,18 @@ export function resume(verdict: Verdict | undefined): HealthState {
 }
 
 /**
- * Tells whether what speaks for a loss now is the same trouble as before. An application that
- * has been down for hours must not make a lost region out of an API server that restarts:
- * silence goes with failures of probes only when it follows at once, as no region is lost in
- * one instant, and it must last for half of the time in any case. Nodes are reported lost only
- * a while after they are: that agrees with the probes from their first failure on.
+ * Decides whether the current suspicion continues the previous incident. An application that has been down for hours
+ * must not turn an API server restart into a region outage. An unreachable API server therefore joins earlier probe
+ * failures only if it follows them closely (a region does not fail all at once), and it must last at least half of
+ * `failFor` in any case. Nodes are reported lost with a delay, so node loss dates from the first probe failure.
  */
-function isSameTrouble(before: HealthState, suspicion: Suspicion, timing: Timing, now: Tick): boolean {
+function isSameIncident(before: HealthState, suspicion: Suspicion, timing: Timing, now: Tick): boolean {
   if (before.suspicion !== 'probes') return suspicion !== 'probes';
   const since = before.suspectedSince ?? now;
   return suspicion !== 'silence' || between(since, now) <= Math.min(timing.maxGap, timing.failFor / 2);
 }
 
-/** @param mayFail false holds a region that is due to fail where it is, with `remaining` 0 */
+/** @param mayFail if false, a region that is due to fail keeps its provisional verdict, with `remaining` 0 */
 export function settle(
   before: HealthState,
   raw: Observed,
@@ -100,7 +97,7 @@ export function settle(
   const kept = continuous ? before : resume(before.verdict);
   if (before.verdict === 'Failed') return settleFailed(kept, raw, timing, now);
   const { suspicion } = raw;
-  const since = isSameTrouble(kept, suspicion, timing, now) ? (kept.suspectedSince ?? now) : now;
+  const since = isSameIncident(kept, suspicion, timing, now) ? (kept.suspectedSince ?? now) : now;
   const suspectedSince = suspicion === 'none' ? undefined : since;
   const base = { lastSeen: now, suspectedSince, suspicion, quietSince: undefined };
   if (raw.verdict !== 'Failed')

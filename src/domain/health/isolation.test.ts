@@ -13,7 +13,7 @@ const since = tick(90_000);
 const own = observation('west', 100, false);
 
 describe('before a region is declared failed', () => {
-  test('a sign of life elsewhere since the trouble began clears the observer', () => {
+  test('contact with another region since the incident began rules out isolation', () => {
     const elsewhere = lookElsewhere(
       [own, observation('north', 95, true), observation('south', 95, false)],
       'west',
@@ -24,18 +24,18 @@ describe('before a region is declared failed', () => {
     expect(isolationSuspected(own, elsewhere)).toBe(false);
   });
 
-  test('a sign of life from before the trouble proves nothing', () => {
+  test('contact from before the incident is ignored', () => {
     const elsewhere = lookElsewhere([own, observation('north', 89, true)], 'west', since, now);
     expect(elsewhere).toEqual({ kind: 'waiting', regions: ['north'] });
     expect(isolationSuspected(own, elsewhere)).toBe(false);
   });
 
-  test('an old sign of life proves nothing', () => {
+  test('stale contact is ignored', () => {
     const elsewhere = lookElsewhere([own, observation('north', 84, true)], 'west', undefined, now);
     expect(elsewhere.kind).toBe('waiting');
   });
 
-  test('when no region at all shows a sign of life, the observer is the likelier one to be lost', () => {
+  test('the observer is suspected of being isolated when no region responds', () => {
     const elsewhere = lookElsewhere(
       [own, observation('north', 95, false), observation('south', 98, false)],
       'west',
@@ -47,7 +47,7 @@ describe('before a region is declared failed', () => {
     expect(isolationSuspected(observation('west', 100, true), elsewhere)).toBe(false);
   });
 
-  test('with a single region the two cannot be told apart', () => {
+  test('isolation cannot be detected with a single region', () => {
     expect(lookElsewhere([own], 'west', since, now)).toEqual({ kind: 'alone' });
   });
 });

@@ -1,29 +1,28 @@
 /**
- * This file tells a lost region from a lost observer. An observer that is cut off sees every
- * region fail at once; so before a region is declared failed, some other region must have
- * shown a sign of life since the trouble began.
+ * Distinguishes a region outage from an isolated observer. An isolated observer sees every region fail at once, so a
+ * region is marked Failed only if some other region has responded since the incident began.
  */
 import { between, type Millis, type Tick } from '../time.ts';
 
-/** This process saw this of a region when it last looked. */
+/** The result of this process's latest check of a region. */
 export interface RegionObservation {
   readonly region: string;
   readonly at: Tick;
-  /** Something there answered: a probe passed, or the API server answered with anything at all. */
+  /** True if a probe passed or the API server returned any response. */
   readonly contact: boolean;
   /** The observation counts as current for this long. */
   readonly freshFor: Millis;
 }
 
 export type Elsewhere =
-  /** No other region is watched, so the two cannot be told apart. */
+  /** No other region is monitored, so an outage cannot be distinguished from isolation. */
   | { readonly kind: 'alone' }
   | { readonly kind: 'contact'; readonly region: string }
-  /** There is no sign of life, but some regions have not been looked at since. */
+  /** No region has responded, but some have not been checked since the incident began. */
   | { readonly kind: 'waiting'; readonly regions: readonly string[] }
   | { readonly kind: 'nothing'; readonly regions: readonly string[] };
 
-/** @param since when the trouble in `region` began; older observations of others prove nothing */
+/** @param since when the incident in `region` began; older observations of other regions are ignored */
 export function lookElsewhere(
   observations: Iterable<RegionObservation>,
   region: string,
@@ -42,10 +41,7 @@ export function lookElsewhere(
   return { kind: missing.length > 0 ? 'waiting' : 'nothing', regions: names.toSorted() };
 }
 
-/**
- * Tells whether this observer, and not the regions, is the likelier one to be lost: at least
- * two regions are watched and none of them shows any sign of life.
- */
+/** True if the observer is probably isolated: it monitors at least two regions and none of them responds. */
 export function isolationSuspected(own: RegionObservation, elsewhere: Elsewhere): boolean {
   return !own.contact && elsewhere.kind === 'nothing';
 }

@@ -21,7 +21,7 @@ const node = (region: string | undefined, zone: string | undefined, ready: strin
 });
 
 test('nodes are counted by the zones of their region, and only Ready=True is ready', () => {
-  const seen = nodesOfRegion(
+  const result = nodesOfRegion(
     [
       node('west', 'a', 'True'),
       node('west', 'a', 'Unknown'),
@@ -31,13 +31,13 @@ test('nodes are counted by the zones of their region, and only Ready=True is rea
     ],
     'west',
   );
-  expect(seen.zones).toEqual(
+  expect(result.zones).toEqual(
     new Map([
       ['a', { ready: 1, total: 2 }],
       ['b', { ready: 0, total: 1 }],
     ]),
   );
-  expect(seen.regionsSeen).toEqual(['east', 'west']);
+  expect(result.regionsSeen).toEqual(['east', 'west']);
 });
 
 test.each([
@@ -46,7 +46,7 @@ test.each([
   ['one of a few nodes names it', [undefined, undefined, 'west'], 3],
   ['as many nodes name another region', [undefined, 'east'], 0],
   ['most nodes name it', [undefined, 'west', 'west'], 2],
-] as const)('where %s, those without a region count: %o', (_, regions, counted) => {
+] as const)('when %s, of the nodes %o the expected ones count', (_, regions, counted) => {
   const { zones } = nodesOfRegion(
     regions.map((region) => node(region, 'a', 'True')),
     'west',
@@ -54,7 +54,7 @@ test.each([
   expect(zones.get('a')?.total ?? 0).toBe(counted);
 });
 
-test('ready nodes that do not count for the region are noticed', () => {
+test('detects ready nodes outside the region', () => {
   expect(nodesOfRegion([node('east', 'a', 'True'), node('west', 'a', 'False')], 'west').othersReady).toBe(
     true,
   );
@@ -64,14 +64,14 @@ test('ready nodes that do not count for the region are noticed', () => {
 });
 
 test('a label with an empty value counts as none', () => {
-  const seen = nodesOfRegion([node('', 'a', 'True'), node('', '', 'True')], 'west');
-  expect(seen.zones).toEqual(
+  const result = nodesOfRegion([node('', 'a', 'True'), node('', '', 'True')], 'west');
+  expect(result.zones).toEqual(
     new Map([
       ['a', { ready: 1, total: 1 }],
       ['west', { ready: 1, total: 1 }],
     ]),
   );
-  expect(seen.regionsSeen).toEqual([]);
+  expect(result.regionsSeen).toEqual([]);
 });
 
 test('nodes without a zone make up one zone named after the region', () => {

@@ -1,4 +1,4 @@
-/** Sorts a cluster's nodes into the zones of one region. */
+/** Counts a cluster's nodes by zone for one region. */
 import type { KubeObject } from '../../api/object.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 
@@ -12,18 +12,16 @@ export interface NodeCount {
 
 export interface RegionNodes {
   readonly zones: ReadonlyMap<string, NodeCount>;
-  /** Regions that the cluster's nodes name, sorted; what to say when ours is not among them. */
+  /** The sorted region labels of the cluster's nodes, reported if the expected region is not among them. */
   readonly regionsSeen: readonly string[];
-  /** Whether a node that does not belong is ready: a cluster with such a node has not lost all its nodes. */
+  /** True if a node outside the region is ready, in which case the cluster has not lost all its nodes. */
   readonly othersReady: boolean;
 }
 
 /**
- * Nodes belong to a region by the label topology.kubernetes.io/region; where
- * most nodes of the cluster have none, those without belong too, so that one
- * edge or virtual node with a label does not take all others away. Nodes without
- * a zone label make up one zone with the region's name. Ready is the node's
- * Ready condition alone: cordoning is maintenance, not failure.
+ * Nodes belong to a region by the label topology.kubernetes.io/region. If most nodes lack that label, unlabelled nodes
+ * belong too, so that one labelled edge or virtual node does not exclude all the others. Nodes without a zone label
+ * form one zone named after the region. Only the Ready condition counts: cordoning is maintenance, not failure.
  */
 export function nodesOfRegion(nodes: readonly KubeObject[], region: string): RegionNodes {
   const regions = nodes.map((node) => labelOf(node, REGION_LABEL));
@@ -45,7 +43,7 @@ export function nodesOfRegion(nodes: readonly KubeObject[], region: string): Reg
   return { zones, regionsSeen: [...new Set(named)].toSorted(), othersReady };
 }
 
-/** A label may have an empty value, which names nothing. */
+/** An empty label value is treated as absent. */
 function labelOf(node: KubeObject, label: string): string | undefined {
   const value = node.metadata.labels?.[label];
   return value === '' ? undefined : value;

@@ -1,16 +1,14 @@
 /**
- * What is remembered of one probe, and what may be concluded from it. A probe
- * stands for what users see, so a single lost packet must not count: only
- * several failures in a row make it failing. Apart from the zone's verdict,
- * because probes of a zone and of a whole region are weighed the same way.
+ * Tracks the recent results of one probe. A single lost packet must not count, so a probe is failing only after several
+ * consecutive failures. Zone probes and region-level probes are evaluated the same way.
  */
 import { type Millis, millis } from '../time.ts';
+import { type NamedCause, summarizeGroups } from './causes.ts';
 
 /**
- * Two say nothing about the target: `resolver`, when our own DNS resolver gave
- * no answer (while `dns`, a name that does not exist, does), and `elsewhere`,
- * when it sends us to another host, as a login or a page that says sorry does.
- * `status` is an answer that was not expected; `error` one that says the target fails.
+ * Two reasons are inconclusive: `resolver` (the operator's DNS resolver failed, unlike `dns`, where the name does not
+ * exist) and `elsewhere` (a redirect to another host, such as a login or maintenance page). `status` is an unexpected
+ * HTTP status, and `error` is a 5xx status.
  */
 export type ProbeFailureReason =
   | 'timeout'
@@ -24,14 +22,13 @@ export type ProbeFailureReason =
   | 'error'
   | 'protocol';
 
-const TELLS_NOTHING: ReadonlySet<ProbeFailureReason> = new Set(['resolver', 'elsewhere']);
-/** Somebody answers, only not as expected: more likely the probe is wrong than the application down. */
-const STRANGE: ReadonlySet<ProbeFailureReason> = new Set(['status', 'protocol']);
+const INCONCLUSIVE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['resolver', 'elsewhere']);
+/** The endpoint responds, but not as expected. A misconfigured probe is more likely than an application outage. */
+const UNEXPECTED_RESPONSE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['status', 'protocol']);
 
 /**
- * Whether a probe has ever passed as it asks now. One that has not may be wrong
- * itself, or ask for what is not there yet, so its failures prove nothing.
- * `changed`: it passed before it was last changed.
+ * Whether a probe has ever passed with its current target. If not, the probe may be misconfigured or its target may
+ * not exist yet, so its failures are not evidence of an outage. `changed`: it passed only before its last edit.
  */
 export type ProbeProof = 'none' | 'changed' | 'passed';
 
@@ -42,7 +39,7 @@ export type ProbeOutcome =
       /** Time until the failure was known. */
       readonly latency: Millis;
       readonly reason: ProbeFailureReason;
-      /** For people; holds no header, body or credential. */
+      /** Contains no header, body or credential. */
       readonly message: string;
     };
 
@@ -52,28 +49,25 @@ export interface ProbeHistory {
   /** Failures since it last passed. */
   readonly failures: number;
   readonly last: ProbeOutcome;
-  /** Of the last passes, newest last, at most {@link LATENCY_WINDOW}. */
+  /** Latencies of the latest passes, newest last, at most {@link LATENCY_WINDOW}. */
   readonly latencies: readonly Millis[];
-  /** Whether each of the last tries failed that told something, at most {@link ERROR_WINDOW}. */
+  /** Whether each of the latest conclusive attempts failed, at most {@link ERROR_WINDOW}. */
   readonly errors: readonly boolean[];
 }
 
-/** Failures in a row after which a probe counts as failing. */
+/** Consecutive failures after which a probe counts as failing. */
 export const CONFIRM_FAILURES = 3;
-/** Passes that the 95th percentile is taken over: the largest but one of 20. */
+/** Passes over which the 95th percentile is computed, which makes it the second largest of 20. */
 export const LATENCY_WINDOW = 20;
-/** Tries that the share of errors is taken over. Those not made yet count as passed: one error is never 50 %. */
+/** Attempts over which the error rate is computed. Missing attempts count as passed, so one error is never 50%. */
 const ERROR_WINDOW = 20;
 
-/** Failing probes that a message names. */
-const NAMED_FAILURES = 3;
-
-/** `unsettled`: it has told nothing lately. `unproven`: it fails and never passed. */
+/** `unsettled`: the latest result is inconclusive. `unproven`: the probe is failing and has never passed. */
 export type ProbeStanding = 'passing' | 'failing' | 'unsettled' | 'unproven';
 
 /**
- * The history after one more outcome.
- * @param proof what was known of the probe before there was a history
+ * Returns the history with one more outcome added.
+ * @param proof the probe's pass record, used if there is no history yet
  */
 export function remember(
   name: string,
@@ -87,31 +81,35 @@ export function remember(
     const recent = [...latencies, outcome.latency].slice(-LATENCY_WINDOW);
     return { name, proof: 'passed', failures: 0, last: outcome, latencies: recent, errors };
   }
-  const failures = (before?.failures ?? 0) + (TELLS_NOTHING.has(outcome.reason) ? 0 : 1);
+  const failures = (before?.failures ?? 0) + (INCONCLUSIVE_REASONS.has(outcome.reason) ? 0 : 1);
   return { name, proof: before?.proof ?? proof, failures, last: outcome, latencies, errors };
 }
 
 function errorsAfter(before: ProbeHistory | undefined, outcome: ProbeOutcome): readonly boolean[] {
   const errors = before?.errors ?? [];
   const isError = outcome.kind === 'failed';
-  if (isError && (before?.proof !== 'passed' || TELLS_NOTHING.has(outcome.reason))) return errors;
+  if (isError && (before?.proof !== 'passed' || INCONCLUSIVE_REASONS.has(outcome.reason))) return errors;
   return [...errors, isError].slice(-ERROR_WINDOW);
 }
 
 /**
- * @param confirmAfter failures in a row that count; 1 tells what would be
- *   concluded if the newest failures turned out not to be a fluke
+ * @param confirmAfter consecutive failures that count as failing; 1 gives the result that would apply if the latest
+ *   failures were confirmed
  */
 export function standing(history: ProbeHistory, confirmAfter: number): ProbeStanding {
   if (history.last.kind === 'passed') return 'passing';
   if (history.proof !== 'passed') return 'unproven';
-  if (TELLS_NOTHING.has(history.last.reason)) return 'unsettled';
+  if (INCONCLUSIVE_REASONS.has(history.last.reason)) return 'unsettled';
   return history.failures >= confirmAfter ? 'failing' : 'passing';
 }
 
-/** Whether the next outcome may settle what this one left open: worth asking again soon. */
+/** True if the probe has unconfirmed failures, so it should be repeated soon. */
 export function isFaltering(history: ProbeHistory): boolean {
   return history.failures > 0 && history.failures < CONFIRM_FAILURES;
+}
+
+export interface UnprovenProbe extends NamedCause {
+  readonly since: 'declared' | 'changed';
 }
 
 export interface ProbeTally {
@@ -120,14 +118,14 @@ export interface ProbeTally {
   readonly failing: number;
   /** 95th percentile of recent passes; undefined when none passed yet. */
   readonly latency: Millis | undefined;
-  /** Share of recent tries of the passing ones that failed, from 0 to 100. */
+  /** The error rate of the passing probes over their recent attempts, from 0 to 100. */
   readonly errorPercent: number;
-  /** The first few of the failing ones and why, for people: `shop: connection refused`. */
-  readonly failures: readonly string[];
-  /** Those of the failing ones that are answered, only not as expected. */
+  /** The failing probes and their errors. */
+  readonly failures: readonly NamedCause[];
+  /** The number of failing probes that get an unexpected response. */
   readonly strange: number;
-  /** Each that has never passed as it asks now, and why, for people. */
-  readonly unproven: readonly string[];
+  /** The probes that have never passed with their current target. */
+  readonly unproven: readonly UnprovenProbe[];
 }
 
 export function tally(probes: readonly ProbeHistory[], confirmAfter: number): ProbeTally {
@@ -141,22 +139,33 @@ export function tally(probes: readonly ProbeHistory[], confirmAfter: number): Pr
     failing: failing.length,
     latency: percentile95(passing.flatMap((probe) => probe.latencies)),
     errorPercent: errors === 0 ? 0 : (100 * errors) / (ERROR_WINDOW * passing.length),
-    failures: failing.slice(0, NAMED_FAILURES).map(({ name, last }) => `${name}: ${reasonOf(last)}`),
-    strange: failing.filter(({ last }) => last.kind === 'failed' && STRANGE.has(last.reason)).length,
-    unproven: unproven.map(
-      ({ name, last, proof }) =>
-        `${name} has not passed since it was ${proof === 'changed' ? 'changed' : 'declared'} (${reasonOf(last)})`,
-    ),
+    failures: failing.map(({ name, last }) => ({ name, cause: reasonOf(last) })),
+    strange: failing.filter(
+      ({ last }) => last.kind === 'failed' && UNEXPECTED_RESPONSE_REASONS.has(last.reason),
+    ).length,
+    unproven: unproven.map(({ name, last, proof }) => ({
+      name,
+      cause: reasonOf(last),
+      since: proof === 'changed' ? 'changed' : 'declared',
+    })),
   };
 }
 
 const reasonOf = (outcome: ProbeOutcome): string => (outcome.kind === 'failed' ? outcome.message : 'passed');
 
-/** Whether all that can tell anything fail. */
+/** Names the probes that have never passed, grouped by error. Returns an empty string if there are none. */
+export const describeUnproven = (probes: readonly UnprovenProbe[]): string =>
+  summarizeGroups(probes, (names, { since, cause }, count) =>
+    count === 1
+      ? `probe ${names} has not passed since it was ${since} (${cause})`
+      : `probes ${names} have not passed since they were ${since} (${cause})`,
+  );
+
+/** True if every probe that has ever passed is now failing. */
 export const allFail = ({ total, failing, unproven }: ProbeTally): boolean =>
   failing > 0 && failing === total - unproven.length;
 
-/** Nearest-rank 95th percentile; undefined of nothing. */
+/** Returns the nearest-rank 95th percentile, or undefined for an empty list. */
 function percentile95(values: readonly Millis[]): Millis | undefined {
   const sorted = values.toSorted((a, b) => a - b);
   const value = sorted[Math.ceil(sorted.length * 0.95) - 1];

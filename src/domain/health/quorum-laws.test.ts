@@ -1,7 +1,7 @@
 /**
- * Random histories of observers that die, lie, are cut off, restored from backups or named twice,
- * and of a reader that is parted from them, pauses and restarts. Each verdict is held against when
- * the views were really written, which the reader is never told.
+ * Simulates random histories of observers that stop, misreport, are isolated, are restored from backups or are listed
+ * twice, and of a reader that is partitioned, pauses and restarts. Each verdict is checked against the real write times
+ * of the views, which the reader does not know.
  */
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
@@ -16,9 +16,9 @@ const STALE_AFTER = seconds(21);
 const LOSS = { zones: ['a'], seconds: 60 };
 const NO_ANSWER: Reading = { kind: 'none', problem: 'no answer' };
 
-/** Gives whole numbers below a bound. The arbitraries of fast-check would take minutes for as many. */
-type Dice = (bound: number) => number;
-function diceOf(seed: number): Dice {
+/** Returns random integers below a bound. fast-check's arbitraries would take minutes for this many histories. */
+type Random = (bound: number) => number;
+function seededRandom(seed: number): Random {
   let state = Math.imul(seed, 0x9e3779b1);
   return (bound) => {
     state = (Math.imul(state, 1_664_525) + 1_013_904_223) >>> 0;
@@ -30,8 +30,8 @@ interface Written extends SharedView {
   readonly writtenAt: number;
 }
 
-function write(cluster: string, sequence: number, writtenAt: number, dice: Dice): Written {
-  const mood = dice(10);
+function write(cluster: string, sequence: number, writtenAt: number, random: Random): Written {
+  const mood = random(10);
   const verdict = mood < 8 ? 'Failed' : 'Healthy';
   const loss = mood < 7 ? LOSS : undefined;
   return {
@@ -40,7 +40,7 @@ function write(cluster: string, sequence: number, writtenAt: number, dice: Dice)
     writtenAt,
     verdict,
     loss,
-    cutOff: dice(8) === 0,
+    cutOff: random(8) === 0,
     region: 'west-1',
     message: '',
   };
@@ -63,51 +63,53 @@ interface Link {
 interface Round {
   readonly ballot: Ballot;
   readonly isFailed: boolean;
-  /** What the reader has of each voice, in their order. */
+  /** The last view that the reader received from each voter, in order. */
   readonly delivered: readonly (Written | undefined)[];
   readonly now: number;
   readonly startedAt: number;
 }
 
-function linksOf(here: Site, siteOf: (name: string) => Site, dice: Dice): readonly Link[] {
+function linksOf(here: Site, siteOf: (name: string) => Site, random: Random): readonly Link[] {
   let site = here;
-  return ['a', 'b', 'c', 'd'].slice(dice(4)).map((name) => {
-    if (dice(8) !== 0) site = siteOf(name);
+  return ['a', 'b', 'c', 'd'].slice(random(4)).map((name) => {
+    if (random(8) !== 0) site = siteOf(name);
     return { name, site, isParted: false, delivered: undefined };
   });
 }
 
-function live(site: Site, now: number, step: number, dice: Dice): void {
-  if (dice(6) === 0) site.isDead = !site.isDead;
+function live(site: Site, now: number, step: number, random: Random): void {
+  if (random(6) === 0) site.isDead = !site.isDead;
   if (site.isDead) return;
-  const isRestored = dice(30) === 0;
-  site.view = isRestored ? write(site.name, -now, 0, dice) : write(site.name, now, now - dice(step), dice);
+  const isRestored = random(30) === 0;
+  site.view = isRestored
+    ? write(site.name, -now, 0, random)
+    : write(site.name, now, now - random(step), random);
 }
 
 function play(seed: number, check: (round: Round) => void): void {
-  const dice = diceOf(seed);
-  const siteOf = (name: string): Site => ({ name, view: write(name, 0, 0, dice), isDead: dice(6) === 0 });
+  const random = seededRandom(seed);
+  const siteOf = (name: string): Site => ({ name, view: write(name, 0, 0, random), isDead: random(6) === 0 });
   const here = siteOf('here');
-  const links = linksOf(here, siteOf, dice);
+  const links = linksOf(here, siteOf, random);
   const all = links.length + 1;
-  const required = Math.floor(all / 2) + 1 + dice(Math.ceil(all / 2));
+  const required = Math.floor(all / 2) + 1 + random(Math.ceil(all / 2));
   const heard = new Map<string, Heard>();
   let [now, startedAt, wasFailed] = [1_000_000, 0, false];
   for (let round = 0; round < ROUNDS; round += 1) {
-    const step = 1 + dice(dice(8) === 0 ? 60_000 : 12_000);
+    const step = 1 + random(random(8) === 0 ? 60_000 : 12_000);
     now += step;
-    if (dice(15) === 0) heard.clear();
+    if (random(15) === 0) heard.clear();
     if (heard.size === 0) startedAt = now;
-    for (const { site } of links) live(site, now, step, dice);
-    here.view = write(here.name, now, now, dice);
+    for (const { site } of links) live(site, now, step, random);
+    here.view = write(here.name, now, now, random);
     for (const link of links) {
-      if (dice(link.isParted ? 3 : 8) === 0) link.isParted = !link.isParted;
+      if (random(link.isParted ? 3 : 8) === 0) link.isParted = !link.isParted;
       if (!link.isParted) link.delivered = link.site.view;
       const reading: Reading = link.isParted ? NO_ANSWER : { kind: 'view', view: link.site.view };
       heard.set(link.name, hear(heard.get(link.name), reading, tick(now)));
     }
-    const voices = voicesOf(here.view, heard, STALE_AFTER, tick(now));
-    const ballot: Ballot = { voices, required, wasFailed, fromHere: 'Unreachable' };
+    const voters = voicesOf(here.view, heard, STALE_AFTER, tick(now));
+    const ballot: Ballot = { voters, required, wasFailed, localVerdict: 'Unreachable' };
     wasFailed = countVotes(ballot).verdict === 'Failed';
     check({
       ballot,
@@ -119,48 +121,45 @@ function play(seed: number, check: (round: Round) => void): void {
   }
 }
 
-/** How many clusters have really said so lately, and were not cut off. */
-function witnesses({ delivered, now }: Round, says: (view: Written) => boolean): number {
+/** Counts the connected clusters whose fresh view satisfies the predicate. */
+function witnesses({ delivered, now }: Round, predicate: (view: Written) => boolean): number {
   const views = delivered.filter(
-    (view) => view && now - view.writtenAt <= STALE_AFTER && !view.cutOff && says(view),
+    (view) => view && now - view.writtenAt <= STALE_AFTER && !view.cutOff && predicate(view),
   );
   return new Set(views.map((view) => view?.cluster)).size;
 }
 
-/** Each says whether it held; undefined when the round does not put it to the test. */
-const LAWS: Readonly<Record<string, (round: Round) => boolean | undefined>> = {
+/** Each returns whether the property held, or undefined if it does not apply to the round. */
+const PROPERTIES: Readonly<Record<string, (round: Round) => boolean | undefined>> = {
   'no minority ever makes a region Failed': (round) => {
     if (!round.isFailed || round.ballot.wasFailed) return undefined;
     const count = witnesses(round, ({ loss }) => loss !== undefined);
     return count >= round.ballot.required && 2 * count > round.delivered.length;
   },
-  'no region stays Failed without a quorum, once the reader has had time to listen': (round) =>
+  'no region stays Failed without a quorum once the reader has polled long enough': (round) =>
     round.isFailed && round.now - round.startedAt > STALE_AFTER
       ? witnesses(round, ({ verdict }) => verdict === 'Failed') >= round.ballot.required
       : undefined,
-  'no stale view has a part in a verdict': (round) =>
-    isUnheard(round, ({ writtenAt }) => round.now - writtenAt > STALE_AFTER),
-  'whoever is cut off has no part in a verdict': (round) => isUnheard(round, ({ cutOff }) => cutOff),
-  'a reader that is cut off says so': ({ delivered, ballot }) =>
-    delivered[0]?.cutOff === true ? ballot.voices[0]?.standing === 'CutOff' : undefined,
-  'enough views that count and see the loss make it Failed, whatever the others say': ({
-    ballot,
-    isFailed,
-  }) =>
-    ballot.voices.filter(({ view }) => view?.loss !== undefined).length >= ballot.required
+  'no stale view affects a verdict': (round) =>
+    isIgnored(round, ({ writtenAt }) => round.now - writtenAt > STALE_AFTER),
+  'no isolated observer affects a verdict': (round) => isIgnored(round, ({ cutOff }) => cutOff),
+  'an isolated reader reports that it is isolated': ({ delivered, ballot }) =>
+    delivered[0]?.cutOff === true ? ballot.voters[0]?.standing === 'CutOff' : undefined,
+  'enough valid views of an outage make it Failed, regardless of the others': ({ ballot, isFailed }) =>
+    ballot.voters.filter(({ view }) => view?.loss !== undefined).length >= ballot.required
       ? isFailed
       : undefined,
 };
 
-function isUnheard({ delivered, ballot }: Round, isUnfit: (view: Written) => boolean): boolean | undefined {
-  const unfit = ballot.voices.filter(
+function isIgnored({ delivered, ballot }: Round, isUnfit: (view: Written) => boolean): boolean | undefined {
+  const unfit = ballot.voters.filter(
     (_, index) => delivered[index] !== undefined && isUnfit(delivered[index]),
   );
   return unfit.length === 0 ? undefined : unfit.every(({ view }) => view === undefined);
 }
 
 describe(`in ${HISTORIES} histories`, () => {
-  const results = Object.entries(LAWS).map(([name, law]) => ({
+  const results = Object.entries(PROPERTIES).map(([name, law]) => ({
     name,
     law,
     tried: 0,

@@ -1,52 +1,53 @@
 /**
- * This file gives the verdict that several clusters reach together. Of n voices r are required,
- * and r > n/2. n is how many are declared, never how many answer: a partition makes no majority.
+ * Computes the verdict of a quorum of clusters. Of n voters, r must agree, with r > n/2. n is the number of declared
+ * voters and never the number that respond, so a network partition cannot create a majority.
  *
- *                 r fresh views see the loss at the same time
+ *                 r fresh views report the outage at the same time
  *   not failed ───────────────────────────────────────────────► Failed
  *        ▲                                                         │
  *        └─────────────────────────────────────────────────────────┘
- *                 fewer than r fresh views still say Failed
+ *                 fewer than r fresh views still report Failed
  *
- * A view says Failed until it has seen the region well for `recoverAfter`. That keeps a verdict
- * and makes none: two observers that had troubles of their own, one after the other, do not agree.
+ * A view reports Failed until the region has been healthy for `recoverAfter`. Such a view can sustain a Failed verdict
+ * but not cause one, so two observers with separate, consecutive problems do not form a quorum.
  */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Millis, seconds } from '../time.ts';
 import type { Voice } from './eligible-voters.ts';
 
 export interface Ballot {
-  readonly voices: readonly Voice[];
+  readonly voters: readonly Voice[];
   readonly required: number;
-  /** Whether the last verdict was Failed, and given by a quorum. */
+  /** True if the previous verdict was Failed and came from a quorum. */
   readonly wasFailed: boolean;
-  /** How the region looks from here, short of Failed: this cluster is the one that has to reach it. */
-  readonly fromHere: Verdict;
+  /** This cluster's own verdict, short of Failed. It matters because this cluster has to reach the region. */
+  readonly localVerdict: Verdict;
 }
 
 export interface Count {
   readonly verdict: Verdict;
-  /** Those whose views make or keep it Failed, or would if they were enough. */
-  readonly ayes: readonly Voice[];
-  /** For how long enough of them have seen the loss; undefined while they do not. */
+  /** The voters whose views count towards Failed. */
+  readonly failedVotes: readonly Voice[];
+  /** How long a quorum has observed the outage. Undefined without a quorum. */
   readonly lostFor: Millis | undefined;
 }
 
-export function countVotes({ voices, required, wasFailed, fromHere }: Ballot): Count {
-  const ayes = voices.filter(
+export function countVotes({ voters, required, wasFailed, localVerdict }: Ballot): Count {
+  const failedVotes = voters.filter(
     ({ view }) => view?.verdict === 'Failed' && (wasFailed || view.loss !== undefined),
   );
-  // An operator that is started in the middle of a disaster must not end it, and begin a second one.
-  const awaited = wasFailed ? voices.filter(({ isAwaited }) => isAwaited).length : 0;
-  if (ayes.length + awaited >= required) return { verdict: 'Failed', ayes, lostFor: lostFor(ayes, required) };
-  const unwell = voices.filter(({ view }) => view?.verdict === 'Degraded' || view?.loss !== undefined);
-  const verdict = fromHere === 'Healthy' && unwell.length >= required ? 'Degraded' : fromHere;
-  return { verdict, ayes, lostFor: undefined };
+  // An operator that restarts during an outage must not clear the verdict and then report a second outage.
+  const awaited = wasFailed ? voters.filter(({ isAwaited }) => isAwaited).length : 0;
+  if (failedVotes.length + awaited >= required)
+    return { verdict: 'Failed', failedVotes, lostFor: lostFor(failedVotes, required) };
+  const impaired = voters.filter(({ view }) => view?.verdict === 'Degraded' || view?.loss !== undefined);
+  const verdict = localVerdict === 'Healthy' && impaired.length >= required ? 'Degraded' : localVerdict;
+  return { verdict, failedVotes, lostFor: undefined };
 }
 
-/** Not the longest that anybody claims: a failure that is dated too early makes the loss of data look small. */
-function lostFor(ayes: readonly Voice[], required: number): Millis | undefined {
-  const claimed = ayes.flatMap(({ view }) => view?.loss?.seconds ?? []).toSorted((a, b) => b - a);
-  const agreed = claimed[required - 1];
+/** Uses the duration that a quorum agrees on, not the longest: dating an outage too early understates the data loss. */
+function lostFor(failedVotes: readonly Voice[], required: number): Millis | undefined {
+  const reported = failedVotes.flatMap(({ view }) => view?.loss?.seconds ?? []).toSorted((a, b) => b - a);
+  const agreed = reported[required - 1];
   return agreed === undefined ? undefined : seconds(agreed);
 }

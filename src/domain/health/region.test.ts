@@ -17,9 +17,9 @@ const probe = (name: string, failures: number, proof: ProbeProof = 'passed'): Pr
       ? { kind: 'passed', latency: millis(10) }
       : { kind: 'failed', latency: millis(5), reason: 'refused', message: 'connection refused' },
 });
-const strange: ProbeHistory = {
+const unexpected: ProbeHistory = {
   ...probe('p', 3),
-  last: { kind: 'failed', latency: millis(5), reason: 'status', message: 'answered with status 404' },
+  last: { kind: 'failed', latency: millis(5), reason: 'status', message: 'HTTP status 404' },
 };
 const passing = (name = 'p'): ProbeHistory => probe(name, 0);
 const failing = (name = 'p'): ProbeHistory => probe(name, 3);
@@ -49,13 +49,13 @@ const answering = (zones: ZoneEvidence[], probes: ProbeHistory[] = []): RegionEv
   zones,
   probes,
 });
-const silent = (zones: ZoneEvidence[], probes: ProbeHistory[] = []): RegionEvidence => ({
+const unreachable = (zones: ZoneEvidence[], probes: ProbeHistory[] = []): RegionEvidence => ({
   ...answering(zones, probes),
-  controlPlane: { kind: 'silent', why: 'does not answer', asIfLost: true },
+  controlPlane: { kind: 'silent', why: 'is unreachable', indicatesOutage: true },
 });
 const refusing = (zones: ZoneEvidence[], probes: ProbeHistory[] = []): RegionEvidence => ({
   ...answering(zones, probes),
-  controlPlane: { kind: 'silent', why: 'refuses the credentials of the kubeconfig', asIfLost: false },
+  controlPlane: { kind: 'silent', why: 'rejects the credentials', indicatesOutage: false },
 });
 
 const cases: Record<string, [RegionEvidence, string, string]> = {
@@ -63,87 +63,87 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
   'one zone failed of the two needed': [
     answering([zone('a', 0), zone('b', 3), zone('c', 3)]),
     'Degraded',
-    '2 of 3 zones healthy: a Failed (0 of 3 nodes ready)',
+    '2 of 3 zones healthy (a Failed: 0 of 3 nodes ready)',
   ],
   'as many zones failed as needed': [
     answering([zone('a', 0), zone('b', 1), zone('c', 3)]),
     'Failed',
-    '2 of 3 zones failed (2 needed): a Failed (0 of 3 nodes ready), b Failed (1 of 3 nodes ready)',
+    '2 of 3 zones are down (a: 0 of 3 nodes ready; b: 1 of 3 nodes ready); the failure threshold is 2 zones',
   ],
   'all zones failed but a probe of the region passing': [
     answering([zone('a', 0), zone('b', 0)], [passing()]),
     'Degraded',
-    '0 of 2 zones healthy: a Failed (0 of 3 nodes ready), b Failed (0 of 3 nodes ready); 1 of 1 probes of the region pass, so users are served',
+    '0 of 2 zones healthy (a, b Failed: 0 of 3 nodes ready); 1 of 1 region-level probes passing, so traffic is being served',
   ],
   'healthy zones but the probe of the region failing': [
     answering([zone('a', 3), zone('b', 3)], [failing()]),
     'Degraded',
-    '2 of 2 zones healthy; 1 of 1 probes of the region fail (p: connection refused); the control plane answers and no zone has lost its nodes, so this looks like an outage of the application',
+    '2 of 2 zones healthy; 1 of 1 region-level probes failing (p: connection refused); the API server is reachable and no zone has lost its nodes, so this looks like an application outage',
   ],
   'the probes of all zones failing while their nodes are ready': [
     answering([zone('a', 3, [failing()]), zone('b', 3, [failing()])]),
     'Degraded',
-    '0 of 2 zones healthy: a Failed (all 1 probes fail (p: connection refused)), b Failed (all 1 probes fail (p: connection refused)); the control plane answers and no zone has lost its nodes, so this looks like an outage of the application',
+    '0 of 2 zones healthy (a, b Failed: connection refused); the API server is reachable and no zone has lost its nodes, so this looks like an application outage',
   ],
-  'the probes of all zones being answered otherwise than before': [
-    answering([zone('a', 3, [strange]), zone('b', 3, [strange])]),
+  'the probes of all zones getting unexpected responses': [
+    answering([zone('a', 3, [unexpected]), zone('b', 3, [unexpected])]),
     'Degraded',
-    '0 of 2 zones healthy: a Failed (all 1 probes fail (p: answered with status 404)), b Failed (all 1 probes fail (p: answered with status 404)); the control plane answers and no zone has lost its nodes, so this looks like a mistake in the probes, which are answered, but not as they expect',
+    '0 of 2 zones healthy (a, b Failed: HTTP status 404); the API server is reachable and no zone has lost its nodes, so this looks like a probe misconfiguration (the endpoints respond, but not as expected)',
   ],
   'the probes of all zones failing and too few nodes ready': [
     answering([zone('a', 1, [failing()]), zone('b', 0, [failing()])]),
     'Failed',
-    '2 of 2 zones failed (all needed): a Failed (1 of 3 nodes ready; all 1 probes fail (p: connection refused)), b Failed (0 of 3 nodes ready; all 1 probes fail (p: connection refused))',
+    'Both zones are down (a: 1 of 3 nodes ready, connection refused; b: 0 of 3 nodes ready, connection refused)',
   ],
   'no probe that has ever passed': [
     answering([zone('a', 3, [probe('p', 9, 'none')]), zone('b', 3, [probe('q', 9, 'changed')])]),
     'Unknown',
-    'p has not passed since it was declared (connection refused), q has not passed since it was changed (connection refused); 2 of 2 zones healthy',
+    'probe p has not passed since it was declared (connection refused); probe q has not passed since it was changed (connection refused); 2 of 2 zones healthy',
   ],
   'a new probe that does not pass beside one that does': [
     answering([zone('a', 3, [passing()]), zone('b', 3, [probe('q', 9, 'none')])]),
     'Healthy',
-    'q has not passed since it was declared (connection refused); 2 of 2 zones healthy',
+    'probe q has not passed since it was declared (connection refused); 2 of 2 zones healthy',
   ],
-  'control plane silent and probes failing that never passed': [
-    silent([blind('a', [probe('p', 9, 'none')])]),
+  'the API server unreachable and probes failing that never passed': [
+    unreachable([blind('a', [probe('p', 9, 'none')])]),
     'Unreachable',
-    'the control plane does not answer; p has not passed since it was declared (connection refused); 0 of 1 zones healthy',
+    'the API server is unreachable; probe p has not passed since it was declared (connection refused); 0 of 1 zones healthy',
   ],
-  'control plane silent and no probes': [
-    silent([blind('a'), blind('b')]),
+  'the API server unreachable and no probes': [
+    unreachable([blind('a'), blind('b')]),
     'Unreachable',
-    'the control plane does not answer; without probes nothing tells whether users are served, so it cannot become Failed: add probes; 0 of 2 zones healthy',
+    'the API server is unreachable; without probes Antipode cannot tell whether traffic is served, so the region cannot be marked Failed: add probes; 0 of 2 zones healthy',
   ],
-  'control plane silent and probes passing': [
-    silent([blind('a', [passing()]), blind('b', [passing()])]),
+  'the API server unreachable and probes passing': [
+    unreachable([blind('a', [passing()]), blind('b', [passing()])]),
     'Unreachable',
-    'the control plane does not answer; 2 of 2 zones healthy',
+    'the API server is unreachable; 2 of 2 zones healthy',
   ],
-  'control plane silent and the probes of enough zones failing': [
-    silent([blind('a', [failing()]), blind('b', [failing()]), blind('c')]),
+  'the API server unreachable and the probes of enough zones failing': [
+    unreachable([blind('a', [failing()]), blind('b', [failing()]), blind('c')]),
     'Failed',
-    '2 of 3 zones failed (2 needed): a Failed (all 1 probes fail (p: connection refused)), b Failed (all 1 probes fail (p: connection refused)); the control plane does not answer',
+    '2 of 3 zones are down (a, b: connection refused) and the API server is unreachable; the failure threshold is 2 zones',
   ],
-  'control plane silent and all probes of the region failing': [
-    silent([blind('a'), blind('b')], [failing()]),
+  'the API server unreachable and all probes of the region failing': [
+    unreachable([blind('a'), blind('b')], [failing()]),
     'Failed',
-    '2 of 2 zones failed (all needed): a Failed (its nodes cannot be read and all probes of the region fail), b Failed (its nodes cannot be read and all probes of the region fail); the control plane does not answer; 1 of 1 probes of the region fail (p: connection refused)',
+    'Both zones are down (connection refused) and the API server is unreachable; 1 of 1 region-level probes failing (p: connection refused)',
   ],
-  'control plane silent, probes of the region failing but enough zones serving': [
-    silent([blind('a', [passing()]), blind('b', [passing()]), blind('c')], [failing()]),
+  'the API server unreachable, probes of the region failing but enough zones serving': [
+    unreachable([blind('a', [passing()]), blind('b', [passing()]), blind('c')], [failing()]),
     'Unreachable',
-    'the control plane does not answer; 2 of 3 zones healthy: c Failed (its nodes cannot be read and all probes of the region fail); 1 of 1 probes of the region fail (p: connection refused)',
+    'the API server is unreachable; 2 of 3 zones healthy (c Failed: connection refused); 1 of 1 region-level probes failing (p: connection refused)',
   ],
   'credentials refused and all probes of the region failing': [
     refusing([blind('a'), blind('b')], [failing()]),
     'Unreachable',
-    'the control plane refuses the credentials of the kubeconfig; that does not tell that its nodes are lost, and failing probes alone do not make it Failed; 0 of 2 zones healthy; 1 of 1 probes of the region fail (p: connection refused)',
+    'the API server rejects the credentials; node status is unknown, and failing probes alone do not mark the region Failed; 0 of 2 zones healthy; 1 of 1 region-level probes failing (p: connection refused)',
   ],
   'credentials refused and the probes of enough zones failing': [
     refusing([blind('a', [failing()]), blind('b', [failing()])], [failing()]),
     'Unreachable',
-    'the control plane refuses the credentials of the kubeconfig; that does not tell that its nodes are lost, and failing probes alone do not make it Failed; 0 of 2 zones healthy: a Failed (all 1 probes fail (p: connection refused)), b Failed (all 1 probes fail (p: connection refused)); 1 of 1 probes of the region fail (p: connection refused)',
+    'the API server rejects the credentials; node status is unknown, and failing probes alone do not mark the region Failed; 0 of 2 zones healthy (a, b Failed: connection refused); 1 of 1 region-level probes failing (p: connection refused)',
   ],
   'nodes of another region only': [
     {
@@ -152,15 +152,15 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
       controlPlane: { kind: 'answers', regionsSeen: ['eu-west-2'], found: false, another: false },
     },
     'Unknown',
-    'no node carries topology.kubernetes.io/region=eu-west-1, only eu-west-2: correct spec.region, or the kubeconfig if it is of another cluster',
+    'no node has the label topology.kubernetes.io/region=eu-west-1 (found: eu-west-2): correct spec.region, or the kubeconfig if it points to the wrong cluster',
   ],
-  'nodes labelled otherwise than before': [
+  'relabelled nodes': [
     {
       ...answering([{ name: 'a', nodes: { kind: 'none' }, probes: [] }]),
       controlPlane: { kind: 'answers', regionsSeen: ['eu-west-2'], found: false, another: false },
     },
     'Unknown',
-    'no node carries topology.kubernetes.io/region=eu-west-1, only eu-west-2: correct spec.region, or the kubeconfig if it is of another cluster; 0 of 1 zones healthy',
+    'no node has the label topology.kubernetes.io/region=eu-west-1 (found: eu-west-2): correct spec.region, or the kubeconfig if it points to the wrong cluster; 0 of 1 zones healthy',
   ],
   'another cluster than before and probes of its zones passing': [
     {
@@ -169,7 +169,7 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
       controlPlane: { kind: 'answers', regionsSeen: ['eu-west-2'], found: false, another: true },
     },
     'Unknown',
-    'the kubeconfig leads to another cluster than the one that the nodes of the region were seen in, and no node carries topology.kubernetes.io/region=eu-west-1, only eu-west-2: put the right kubeconfig back, or correct spec.region; 1 of 1 zones healthy',
+    "the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and no node has the label topology.kubernetes.io/region=eu-west-1 (found: eu-west-2): restore the correct kubeconfig, or correct spec.region; 1 of 1 zones healthy",
   ],
   'another cluster than before, which is empty, and probes of its zones failing': [
     {
@@ -178,12 +178,12 @@ const cases: Record<string, [RegionEvidence, string, string]> = {
       controlPlane: { kind: 'answers', regionsSeen: [], found: false, another: true },
     },
     'Unknown',
-    'the kubeconfig leads to another cluster than the one that the nodes of the region were seen in, and the cluster has no nodes: put the right kubeconfig back; its zones were never seen in this cluster, so it cannot be judged Failed; 0 of 1 zones healthy: a Failed (all 1 probes fail (p: connection refused))',
+    "the kubeconfig points to a different cluster than the one where the region's nodes were discovered, and the cluster has no nodes: restore the correct kubeconfig; no zones were discovered in this cluster, so the region cannot be marked Failed; 0 of 1 zones healthy (a Failed: connection refused)",
   ],
   'everything failing in a region that was never seen': [
-    { ...silent([blind('a', [failing()]), blind('b', [failing()])]), zonesDiscovered: false },
+    { ...unreachable([blind('a', [failing()]), blind('b', [failing()])]), zonesDiscovered: false },
     'Unreachable',
-    'the control plane does not answer; its zones were never seen, so it cannot be judged Failed; 0 of 2 zones healthy: a Failed (all 1 probes fail (p: connection refused)), b Failed (all 1 probes fail (p: connection refused))',
+    'the API server is unreachable; no zones were ever discovered, so the region cannot be marked Failed; 0 of 2 zones healthy (a, b Failed: connection refused)',
   ],
 };
 
@@ -194,7 +194,7 @@ describe('the verdict on a region is', () => {
     });
   }
 
-  test('Failed by probes alone where the user says that they suffice', () => {
+  test('Failed by probes alone if probesSuffice is set', () => {
     const lenient = { ...rules, probesSuffice: true };
     const byZones = answering([zone('a', 3, [failing()]), zone('b', 3, [failing()])]);
     expect(regionVerdict(byZones, lenient)).toMatchObject({ verdict: 'Failed', suspicion: 'loss' });
@@ -204,10 +204,55 @@ describe('the verdict on a region is', () => {
   });
 
   test('suspected from the first failures on, failed only when they are confirmed', () => {
-    const first = regionVerdict(silent([blind('a', [probe('p', 1)]), blind('b', [probe('p', 1)])]), rules);
+    const first = regionVerdict(
+      unreachable([blind('a', [probe('p', 1)]), blind('b', [probe('p', 1)])]),
+      rules,
+    );
     expect(first).toMatchObject({ verdict: 'Unreachable', suspicion: 'silence' });
-    const confirmed = regionVerdict(silent([blind('a', [failing()]), blind('b', [failing()])]), rules);
+    const confirmed = regionVerdict(unreachable([blind('a', [failing()]), blind('b', [failing()])]), rules);
     expect(confirmed).toMatchObject({ verdict: 'Failed', suspicion: 'silence', provisional: 'Unreachable' });
+  });
+});
+
+describe('the message of a failed region', () => {
+  const failingWith = (name: string, message: string): ZoneEvidence =>
+    blind(name, [
+      {
+        ...failing(`shop-${name}`),
+        last: { kind: 'failed', latency: millis(5), reason: 'refused', message },
+      },
+    ]);
+  const refused = (name: string): ZoneEvidence => failingWith(name, 'connection refused');
+  const messageOf = (zones: ZoneEvidence[]): string => regionVerdict(unreachable(zones), rules).message;
+
+  test('states a cause that all zones share once', () => {
+    expect(messageOf(['a', 'b', 'c'].map(refused))).toBe(
+      'All 3 zones are down (connection refused) and the API server is unreachable',
+    );
+  });
+
+  test('groups zones by cause', () => {
+    expect(messageOf([refused('a'), failingWith('b', 'connection reset'), refused('c')])).toBe(
+      'All 3 zones are down (a, c: connection refused; b: connection reset) and the API server is unreachable',
+    );
+  });
+
+  test('names the only zone of a region', () => {
+    expect(messageOf([refused('a')])).toBe(
+      'Zone a is down (connection refused) and the API server is unreachable',
+    );
+  });
+
+  test('shortens a long list of zones', () => {
+    expect(messageOf([...[...'abcdef'].map(refused), blind('g')])).toContain(
+      '6 of 7 zones are down (a, b, c, d and 2 more: connection refused)',
+    );
+  });
+
+  test('still reports a probe that has never passed', () => {
+    expect(messageOf([refused('a'), blind('b', [failing(), probe('new', 9, 'none')])])).toContain(
+      'probe new has not passed since it was declared',
+    );
   });
 });
 
@@ -231,7 +276,7 @@ const anyCount: fc.Arbitrary<NodeEvidence> = fc
 const anyZones = (nodes: fc.Arbitrary<NodeEvidence>): fc.Arbitrary<ZoneEvidence[]> =>
   fc
     .array(fc.record({ nodes, probes: fc.array(anyProbe, { maxLength: 3 }) }), { maxLength: 5 })
-    .map((zones) => zones.map((one, index) => ({ ...one, name: `z${index}` })));
+    .map((zones) => zones.map((item, index) => ({ ...item, name: `z${index}` })));
 const anyRules: fc.Arbitrary<RegionRules> = fc.record({
   zones: fc.oneof(
     fc.integer({ min: 1, max: 6 }).map((count) => ({ kind: 'count' as const, count })),
@@ -250,17 +295,17 @@ const anyEvidence: fc.Arbitrary<RegionEvidence> = fc.oneof(
     .map(([zones, probes]) => answering(zones, probes)),
   fc
     .tuple(anyZones(fc.constant<NodeEvidence>({ kind: 'unknown' })), fc.array(anyProbe, { maxLength: 2 }))
-    .map(([zones, probes]) => silent(zones, probes)),
+    .map(([zones, probes]) => unreachable(zones, probes)),
 );
 
-const calm = (probes: readonly ProbeHistory[]): ProbeHistory[] => probes.filter((one) => one.failures < 3);
+const calm = (probes: readonly ProbeHistory[]): ProbeHistory[] => probes.filter((item) => item.failures < 3);
 const RANK = { Unknown: 0, Healthy: 0, Degraded: 1, Unreachable: 1, Failed: 2 } as const;
 const broken = (probes: readonly ProbeHistory[]): ProbeHistory[] =>
-  probes.map((one) => ({ ...one, ...failing(one.name) }));
+  probes.map((item) => ({ ...item, ...failing(item.name) }));
 const fewer = (nodes: NodeEvidence): NodeEvidence =>
   nodes.kind === 'counted' ? { ...nodes, ready: Math.max(0, nodes.ready - 1) } : nodes;
 
-describe('whatever is observed', () => {
+describe('for any observation', () => {
   test('a region whose nodes are ready is never failed by its probes alone', () => {
     fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
@@ -280,18 +325,18 @@ describe('whatever is observed', () => {
     );
   });
 
-  test('a silent control plane without any failing probe never fails a region', () => {
+  test('an unreachable API server without failing probes never fails a region', () => {
     fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const zones = evidence.zones.map(
-          (one): ZoneEvidence => ({ ...one, nodes: { kind: 'unknown' }, probes: calm(one.probes) }),
+          (item): ZoneEvidence => ({ ...item, nodes: { kind: 'unknown' }, probes: calm(item.probes) }),
         );
-        expect(regionVerdict(silent(zones, calm(evidence.probes)), anyRule).verdict).toBe('Unreachable');
+        expect(regionVerdict(unreachable(zones, calm(evidence.probes)), anyRule).verdict).toBe('Unreachable');
       }),
     );
   });
 
-  test('a control plane that refuses us never fails a region by probes of the region alone', () => {
+  test('region-level probes alone never fail a region whose API server denies access', () => {
     fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const zones = evidence.zones.map(({ name }) => blind(name));
@@ -318,11 +363,11 @@ describe('whatever is observed', () => {
         fc.nat(5),
         fc.constantFrom('probes', 'nodes', 'region'),
         (evidence, anyRule, at, what) => {
-          const zones = evidence.zones.map((one, index): ZoneEvidence => {
-            if (index !== at) return one;
+          const zones = evidence.zones.map((item, index): ZoneEvidence => {
+            if (index !== at) return item;
             return what === 'probes'
-              ? { ...one, probes: broken(one.probes) }
-              : { ...one, nodes: what === 'nodes' ? fewer(one.nodes) : one.nodes };
+              ? { ...item, probes: broken(item.probes) }
+              : { ...item, nodes: what === 'nodes' ? fewer(item.nodes) : item.nodes };
           });
           const worse = {
             ...evidence,
@@ -338,7 +383,7 @@ describe('whatever is observed', () => {
     );
   });
 
-  test('what is failed is also suspected', () => {
+  test('a Failed region always has a suspicion', () => {
     fc.assert(
       fc.property(anyEvidence, anyRules, (evidence, anyRule) => {
         const { verdict, suspicion } = regionVerdict(evidence, anyRule);

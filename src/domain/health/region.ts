@@ -1,22 +1,18 @@
 /**
- * This file gives the verdict on a region from one observation alone: zones, probes of the
- * region as a whole, and whether its control plane answers. What must have
- * lasted before anything is concluded is the business of hysteresis.ts.
+ * Evaluates a region from a single observation of its zones, region-level probes and API server. hysteresis.ts decides
+ * how long a result must persist.
  *
- * Four rules keep a living region from being declared lost:
- * - a control plane that does not answer is `Unreachable`; only the user's own
- *   probes can turn that into `Failed`;
- * - probes that fail while the control plane answers and the nodes are ready are
- *   an outage of the application or a mistake in the probes, not a lost region,
- *   unless the user says that probes suffice;
- * - a probe of the whole region that passes means users are served, whatever
- *   the zones look like;
- * - a region whose zones were never seen is never failed: a typing error in a
- *   new RegionHealth looks just like a disaster, and so does the kubeconfig of
- *   another cluster. With that one nothing is called well either, for a failover
- *   into the region would restore into that cluster.
+ * Four rules prevent a working region from being marked Failed:
+ * - An unreachable API server gives `Unreachable`. Only the user's probes can turn that into `Failed`.
+ * - Probes that fail while the API server responds and the nodes are ready indicate an application outage or a
+ *   misconfigured probe, unless `probesSuffice` is set.
+ * - A passing region-level probe means that traffic is being served, whatever the state of the zones.
+ * - A region whose zones were never discovered is never Failed, because a typo in a new RegionHealth or a kubeconfig
+ *   for the wrong cluster looks like an outage. With the wrong kubeconfig the region is not Healthy either, because a
+ *   failover to it would restore into the wrong cluster.
  */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
+import { distinctCauses } from './causes.ts';
 import type { RegionEvidence, RegionRules, RegionView, ZoneThreshold } from './evidence.ts';
 import { explainRegion } from './explain.ts';
 import type { Suspicion } from './hysteresis.ts';
@@ -24,23 +20,23 @@ import { allFail, CONFIRM_FAILURES, type ProbeTally, tally } from './probe-histo
 import { hasLostNodes, pastLimits, type ZoneVerdict, zoneVerdict } from './zone.ts';
 
 export interface RawVerdict extends RegionView {
-  /** The message says why, as a sentence without a full stop. */
+  /** The reason for the verdict, as a sentence without a full stop. */
   readonly message: string;
-  /** This is said instead of `Failed` until it has lasted long enough. */
+  /** The verdict to report instead of `Failed` until the failure has lasted long enough. */
   readonly provisional: Verdict;
   /**
-   * This speaks for a loss if the newest probe failures are not flukes. A failure is dated
-   * from here, and claimed only once it is confirmed.
+   * The evidence of an outage, counting unconfirmed probe failures. An outage is dated from the first suspicion but
+   * reported only once it is confirmed.
    */
   readonly suspicion: Suspicion;
-  /** The verdict is `Unknown` only because no probe has ever passed: the region itself is seen, and well. */
+  /** True if the verdict is `Unknown` only because no probe has ever passed, while the region itself is healthy. */
   readonly unproven: boolean;
 }
 
 export function regionVerdict(evidence: RegionEvidence, rules: RegionRules): RawVerdict {
-  const view = weigh(evidence, rules, CONFIRM_FAILURES);
-  const suspicion = suspicionOf(evidence, rules, weigh(evidence, rules, 1));
-  const provisional = view.verdict === 'Failed' ? unlessFailed(evidence) : view.verdict;
+  const view = evaluate(evidence, rules, CONFIRM_FAILURES);
+  const suspicion = suspicionOf(evidence, rules, evaluate(evidence, rules, 1));
+  const provisional = view.verdict === 'Failed' ? provisionalVerdict(evidence) : view.verdict;
   const unproven =
     view.verdict === 'Unknown' && view.zones.some((zone) => zone.state === 'Healthy') && isUnproven(view);
   return { ...view, provisional, suspicion, unproven, message: explainRegion(evidence, rules, view) };
@@ -52,75 +48,78 @@ export function zonesNeeded(threshold: ZoneThreshold, known: number): number {
   return Math.max(1, Math.min(wanted, known));
 }
 
-type Seen = Omit<RegionView, 'verdict'>;
+type RegionCounts = Omit<RegionView, 'verdict'>;
 
-function weigh(evidence: RegionEvidence, rules: RegionRules, confirmAfter: number): RegionView {
+function evaluate(evidence: RegionEvidence, rules: RegionRules, confirmAfter: number): RegionView {
   const probes = tally(evidence.probes, confirmAfter);
   const zones = evidence.zones
     .map((zone) => zoneVerdict(zone, rules, confirmAfter))
-    .map((zone) => inherit(zone, evidence, rules, probes));
+    .map((zone) => inheritRegionProbes(zone, evidence, rules, probes));
   const failed = zones.filter((zone) => zone.state === 'Failed');
-  const seen: Seen = {
+  const counts: RegionCounts = {
     zones,
     zonesFailed: failed.length,
     zonesLost: failed.filter((zone) => isLost(zone, evidence, rules)).length,
     zonesNeeded: zonesNeeded(rules.zones, zones.length),
     probes,
   };
-  const verdict = isEnough(evidence, seen, seen.zonesLost) ? 'Failed' : unfailed(evidence, rules, seen);
-  return { ...seen, verdict };
+  const verdict = reachesThreshold(evidence, counts, counts.zonesLost)
+    ? 'Failed'
+    : verdictBelowThreshold(evidence, rules, counts);
+  return { ...counts, verdict };
 }
 
-const isEnough = ({ zonesDiscovered }: RegionEvidence, seen: Seen, zones: number): boolean =>
-  zonesDiscovered && zones >= seen.zonesNeeded && seen.probes.passing === 0;
+const reachesThreshold = (
+  { zonesDiscovered }: RegionEvidence,
+  counts: RegionCounts,
+  zones: number,
+): boolean => zonesDiscovered && zones >= counts.zonesNeeded && counts.probes.passing === 0;
 
-/**
- * Tells whether something else agrees with the probes of a failed zone: alone, they may just
- * as well be wrong.
- */
+/** True if other evidence corroborates a failed zone's probes, which on their own may be misconfigured. */
 function isLost(zone: ZoneVerdict, { controlPlane }: RegionEvidence, rules: RegionRules): boolean {
   if (rules.probesSuffice) return true;
-  return controlPlane.kind === 'silent' ? controlPlane.asIfLost : hasLostNodes(zone.nodes, rules);
+  return controlPlane.kind === 'silent' ? controlPlane.indicatesOutage : hasLostNodes(zone.nodes, rules);
 }
 
 function suspicionOf(evidence: RegionEvidence, rules: RegionRules, view: RegionView): Suspicion {
-  if (view.verdict !== 'Failed') return isEnough(evidence, view, view.zonesFailed) ? 'probes' : 'none';
+  if (view.verdict !== 'Failed')
+    return reachesThreshold(evidence, view, view.zonesFailed) ? 'probes' : 'none';
   return evidence.controlPlane.kind === 'silent' && !rules.probesSuffice ? 'silence' : 'loss';
 }
 
 /**
- * With the control plane silent, a zone without probes of its own is as the region's probes
- * say: when they all fail, nothing is known to serve users. That is not so when it is only us
- * who are not let in: then its nodes may be as well as ever, and what fails is the
- * application.
+ * While the API server is unreachable, a zone without its own probes inherits the result of the region-level probes:
+ * if they all fail, nothing is known to serve traffic. This does not apply if the API server only denies access,
+ * because the nodes may then be healthy and only the application down.
  */
-function inherit(
+function inheritRegionProbes(
   zone: ZoneVerdict,
   { controlPlane }: RegionEvidence,
   { probesSuffice }: RegionRules,
   probes: ProbeTally,
 ): ZoneVerdict {
-  const isSilent = controlPlane.kind === 'silent' && controlPlane.asIfLost;
-  if (!(isSilent || probesSuffice) || zone.probes.total > 0 || !allFail(probes)) return zone;
-  const nodes = isSilent ? 'its nodes cannot be read and ' : '';
-  return { ...zone, state: 'Failed', message: `${nodes}all probes of the region fail` };
+  const isUnreachable = controlPlane.kind === 'silent' && controlPlane.indicatesOutage;
+  if (!(isUnreachable || probesSuffice) || zone.probes.total > 0 || !allFail(probes)) return zone;
+  const nodes = isUnreachable ? 'node status is unavailable and ' : '';
+  const message = `${nodes}all region-level probes are failing`;
+  return { ...zone, state: 'Failed', message, cause: distinctCauses(probes.failures) };
 }
 
-const unlessFailed = (evidence: RegionEvidence): Verdict =>
+const provisionalVerdict = (evidence: RegionEvidence): Verdict =>
   evidence.controlPlane.kind === 'silent' ? 'Unreachable' : 'Degraded';
 
-function unfailed(evidence: RegionEvidence, rules: RegionRules, seen: Seen): Verdict {
-  const { zones, probes } = seen;
+function verdictBelowThreshold(evidence: RegionEvidence, rules: RegionRules, counts: RegionCounts): Verdict {
+  const { zones, probes } = counts;
   if (evidence.controlPlane.kind === 'silent') return 'Unreachable';
   if (evidence.controlPlane.another) return 'Unknown';
   if (zones.every((zone) => zone.state === 'Unknown')) return 'Unknown';
   const impaired = zones.some((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
   if (impaired || probes.failing > 0 || pastLimits(probes, rules) !== undefined) return 'Degraded';
-  return isUnproven(seen) ? 'Unknown' : 'Healthy';
+  return isUnproven(counts) ? 'Unknown' : 'Healthy';
 }
 
-/** Tells whether there are probes that were to tell how users are served, and none ever could. */
-function isUnproven({ zones, probes }: Seen): boolean {
+/** True if some probe has never passed and none is passing. */
+function isUnproven({ zones, probes }: RegionCounts): boolean {
   const all = [probes, ...zones.map((zone) => zone.probes)];
   return all.some(({ unproven }) => unproven.length > 0) && all.every(({ passing }) => passing === 0);
 }

@@ -17,8 +17,8 @@ describe('reading the rules of a RegionHealth', () => {
         },
         timing: { failFor: 60_000, recoverAfter: 300_000, maxGap: 21_000 },
         interval: 5_000,
-        probePatience: 2_000,
-        controlPlanePatience: 2_000,
+        probeTimeout: 2_000,
+        controlPlaneTimeout: 2_000,
       },
     });
   });
@@ -28,14 +28,14 @@ describe('reading the rules of a RegionHealth', () => {
     ['500ms', '800ms', 800],
     ['1s', '500ms', 2000],
   ])(
-    'looks every %s, with %s for a probe, give the control plane %i ms',
-    (interval, probeTimeout, patience) => {
+    'an interval of %s and a probe timeout of %s give an API server timeout of %i ms',
+    (interval, probeTimeout, timeout) => {
       const outcome = rulesOf({ ...spec, interval, probeTimeout });
-      expect(outcome).toMatchObject({ rules: { controlPlanePatience: patience } });
+      expect(outcome).toMatchObject({ rules: { controlPlaneTimeout: timeout } });
     },
   );
 
-  test('every field that cannot be used is named', () => {
+  test('every invalid field is reported', () => {
     const failure = { ...spec.failure, for: 's', zones: 0, maxLatency: '0s' };
     const outcome = rulesOf({ ...spec, interval: '10ms', failure });
     expect(outcome).toEqual({
@@ -43,7 +43,7 @@ describe('reading the rules of a RegionHealth', () => {
       message:
         'spec.interval: must be at least 500 ms; spec.failure.for: "s" is not a duration such as 30s; ' +
         'spec.failure.maxLatency: must be at least 1 ms; ' +
-        'spec.failure.zones: "0" is neither a number from 1 up nor a percentage from 1% to 100%',
+        'spec.failure.zones: "0" must be a positive integer or a percentage from 1% to 100%',
     });
   });
 

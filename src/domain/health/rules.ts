@@ -1,4 +1,4 @@
-/** Reads the thresholds and times out of a RegionHealth's spec; says which field cannot be used and why. */
+/** Parses the thresholds and durations in a RegionHealth spec, and reports every invalid field. */
 import type { RegionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import { type Millis, millis, parseDuration, seconds } from '../time.ts';
 import type { RegionRules, ZoneThreshold } from './evidence.ts';
@@ -11,42 +11,42 @@ export interface HealthRules {
   readonly required: number | undefined;
   /** Time from the start of one observation to the start of the next. */
   readonly interval: Millis;
-  /** Longest wait for a probe. */
-  readonly probePatience: Millis;
-  /** Longest wait for the API server. */
-  readonly controlPlanePatience: Millis;
+  /** Timeout for one probe. */
+  readonly probeTimeout: Millis;
+  /** Timeout for the API server check. */
+  readonly controlPlaneTimeout: Millis;
 }
 
 export type RulesOutcome =
   | { readonly kind: 'rules'; readonly rules: HealthRules }
   | { readonly kind: 'invalid'; readonly message: string };
 
-/** Shorter intervals would make the observer itself a load on what it watches. */
-const SHORTEST_INTERVAL = millis(500);
-/** A probe of a nearby port may be given 100 ms; a TLS handshake with a far API server needs more. */
-const USUAL_CONTROL_PLANE_PATIENCE = seconds(2);
+/** A shorter interval would put noticeable load on the monitored region. */
+const MIN_INTERVAL = millis(500);
+/** A probe timeout may be as low as 100 ms, but a TLS handshake with a distant API server needs longer. */
+const DEFAULT_CONTROL_PLANE_TIMEOUT = seconds(2);
 /**
- * Who looks more often than this wants to know exactly when a region was lost. A control plane that does not
- * answer puts off the next look, and with it the moment a loss is dated to, so it is given no longer than that.
+ * An interval below this signals that the outage time must be precise. An unresponsive API server delays the next
+ * check, and with it the recorded start of the outage, so its timeout is then reduced to the interval.
  */
-const EXACT_BELOW = seconds(1);
-/** Observations that may be missed in a row before ages start anew. */
-const MISSABLE = 3;
+const PRECISE_INTERVAL_LIMIT = seconds(1);
+/** Consecutive observations that may be missed before the timers reset. */
+const MAX_MISSED_OBSERVATIONS = 3;
 
 export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
   const problems: string[] = [];
-  const read = (field: string, text: string, shortest: Millis): Millis => {
+  const read = (field: string, text: string, minimum: Millis): Millis => {
     const value = parseDuration(text);
-    if (value !== undefined && value >= shortest) return value;
+    if (value !== undefined && value >= minimum) return value;
     problems.push(
       value === undefined
         ? `${field}: "${text}" is not a duration such as 30s`
-        : `${field}: must be at least ${shortest} ms`,
+        : `${field}: must be at least ${minimum} ms`,
     );
     return millis(0);
   };
-  const interval = read('spec.interval', spec.interval, SHORTEST_INTERVAL);
-  const probePatience = read('spec.probeTimeout', spec.probeTimeout, millis(1));
+  const interval = read('spec.interval', spec.interval, MIN_INTERVAL);
+  const probeTimeout = read('spec.probeTimeout', spec.probeTimeout, millis(1));
   const failFor = read('spec.failure.for', spec.failure.for, millis(0));
   const recoverAfter = read('spec.failure.recoverAfter', spec.failure.recoverAfter, millis(0));
   const { maxLatency, maxErrors } = spec.failure;
@@ -55,13 +55,15 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
   const zones = readThreshold(spec.failure.zones);
   if (zones === undefined)
     problems.push(
-      `spec.failure.zones: "${spec.failure.zones}" is neither a number from 1 up nor a percentage from 1% to 100%`,
+      `spec.failure.zones: "${spec.failure.zones}" must be a positive integer or a percentage from 1% to 100%`,
     );
   const required = readRequired(spec, problems);
   if (zones === undefined || problems.length > 0) return { kind: 'invalid', message: problems.join('; ') };
-  const forControlPlane = interval < EXACT_BELOW ? interval : USUAL_CONTROL_PLANE_PATIENCE;
-  const controlPlanePatience = millis(Math.max(probePatience, forControlPlane));
-  const maxGap = millis(MISSABLE * (interval + Math.max(probePatience, USUAL_CONTROL_PLANE_PATIENCE)));
+  const forControlPlane = interval < PRECISE_INTERVAL_LIMIT ? interval : DEFAULT_CONTROL_PLANE_TIMEOUT;
+  const controlPlaneTimeout = millis(Math.max(probeTimeout, forControlPlane));
+  const maxGap = millis(
+    MAX_MISSED_OBSERVATIONS * (interval + Math.max(probeTimeout, DEFAULT_CONTROL_PLANE_TIMEOUT)),
+  );
   const minReadyPercent = Number(spec.failure.minReadyNodes.replace('%', ''));
   return {
     kind: 'rules',
@@ -76,8 +78,8 @@ export function rulesOf(spec: RegionHealthSpec): RulesOutcome {
       timing: { failFor, recoverAfter, maxGap },
       required,
       interval,
-      probePatience,
-      controlPlanePatience,
+      probeTimeout,
+      controlPlaneTimeout,
     },
   };
 }
@@ -88,7 +90,7 @@ function readRequired({ quorum }: RegionHealthSpec, problems: string[]): number 
   const majority = Math.floor(all / 2) + 1;
   const { required = majority } = quorum;
   if (required < majority || required > all)
-    problems.push(`spec.quorum.required: must be from ${majority} to ${all}, as ${all} clusters watch`);
+    problems.push(`spec.quorum.required: must be from ${majority} to ${all}, because ${all} clusters vote`);
   return required;
 }
 

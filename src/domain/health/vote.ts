@@ -1,18 +1,18 @@
 /**
- * This file decides whether one cluster votes for the loss of a region. Its own verdict does not
- * tell: that stays Failed while the region recovers or is out of sight. A vote ends with the first
- * observation that does not bear it out, and the next takes the whole of `failFor` again.
+ * Decides whether this cluster votes that a region is down. Its verdict is not enough, because that stays Failed while
+ * the region is recovering or unreachable. A vote ends with the first observation that does not support it, and the
+ * next vote requires the full `failFor` again.
  */
 import { between, type Millis, type Tick } from '../time.ts';
 import { type HealthState, type Observed, settle, type Timing } from './hysteresis.ts';
 
 export interface Vote {
   readonly state: HealthState;
-  /** For how long the region has looked failed; undefined when that is no vote. */
+  /** How long the region has appeared failed. Undefined if this cluster does not vote for an outage. */
   readonly lostFor: Millis | undefined;
 }
 
-/** @param hasContact whether anything shows that it is not this cluster that is lost */
+/** @param hasContact true if some response shows that this cluster is not isolated */
 export function castVote(
   before: HealthState,
   raw: Observed,

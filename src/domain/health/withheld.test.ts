@@ -10,14 +10,14 @@ const rules: RegionRules = {
   maxLatency: undefined,
   probesSuffice: false,
 };
-const message = 'answered with status 302, a redirect to another host';
+const message = 'HTTP status 302, a redirect to another host';
 const redirected = (name: string, proof: ProbeProof = 'none') =>
   remember(name, undefined, { kind: 'failed', latency: millis(1), reason: 'elsewhere', message }, proof);
 const passing = (name: string) => remember(name, undefined, { kind: 'passed', latency: millis(1) });
-const unasked = { kind: 'silent', why: 'cannot be asked', asIfLost: false, unasked: true } as const;
-const refusing = { ...unasked, why: 'refuses the credentials of the kubeconfig', unasked: false } as const;
+const unasked = { kind: 'silent', why: 'cannot be queried', indicatesOutage: false, unasked: true } as const;
+const refusing = { ...unasked, why: 'rejects the credentials', unasked: false } as const;
 
-/** A region that is well, with the probes of each of its zones. */
+/** A healthy region with the given probes in each zone. */
 function region(
   zones: Readonly<Record<string, readonly ReturnType<typeof remember>[]>>,
   more: Partial<RegionEvidence> = {},
@@ -42,10 +42,10 @@ test.each([
   ['with one probe for all of it', region({ a: [], b: [] }, { probes: [passing('shop')] })],
   ['whose probe passed once', region({ a: [redirected('shop', 'passed')] })],
   [
-    'that refuses our credentials, as it will be silent when it is lost',
+    'that rejects the credentials but would be unreachable in an outage',
     region(watched, { controlPlane: refusing }),
   ],
-])('the loss of a region %s would be seen as one', (_, evidence) => {
+])('an outage of a region %s would be detected', (_, evidence) => {
   expect(whyWithheld(evidence, rules)).toBeUndefined();
 });
 
@@ -53,28 +53,28 @@ test.each([
   [
     'without probes',
     region({ a: [], b: [] }),
-    'it has no probes, so its loss would look like that of its control plane alone: add probes',
+    'the region has no probes, so a region outage cannot be distinguished from an API server outage: add probes',
   ],
   [
-    'of which no probe has ever passed',
+    'whose probes have never passed',
     region({ a: [redirected('shop-a')] }),
-    `no probe has ever passed as it asks now: shop-a has not passed since it was declared (${message})`,
+    `no probe has ever passed with its current target: probe shop-a has not passed since it was declared (${message})`,
   ],
   [
     'with probes of too few zones',
     region({ a: [passing('shop-a')], b: [redirected('shop-b', 'changed')], c: [] }),
-    `its loss would fail only 1 of the 2 zones that must: no probe that ever passed tells of b, c (shop-b has not passed since it was changed (${message}))`,
+    `an outage would fail only 1 of the 2 zones required: no working probe covers b, c; probe shop-b has not passed since it was changed (${message})`,
   ],
   [
     'whose kubeconfig cannot be used',
     region(watched, { controlPlane: unasked }),
-    'its control plane cannot be asked, and failing probes alone do not make it Failed: mend its kubeconfig',
+    'the API server cannot be queried, and failing probes alone do not mark the region Failed: fix the kubeconfig',
   ],
   [
     'whose zones were never seen',
     region(watched, { zonesDiscovered: false }),
-    'its zones were never seen in its cluster, so it cannot be judged Failed',
+    'no zones were ever discovered, so the region cannot be marked Failed',
   ],
-])('the loss of a region %s would start nothing, and it is said why', (_, evidence, why) => {
+])('an outage of a region %s would not be detected, and the reason is reported', (_, evidence, why) => {
   expect(whyWithheld(evidence, rules)).toBe(why);
 });

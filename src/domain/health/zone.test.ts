@@ -6,12 +6,12 @@ import { type NodeEvidence, type ZoneRules, zoneVerdict } from './zone.ts';
 /** `++xxx`: two passes, then three failures. */
 function history(
   name: string,
-  course: string,
+  pattern: string,
   latency = 10,
   reason: ProbeFailureReason = 'refused',
 ): ProbeHistory {
   let probe: ProbeHistory | undefined;
-  for (const mark of course) {
+  for (const mark of pattern) {
     const time = { latency: millis(latency) };
     const message = 'connection refused';
     probe = remember(
@@ -34,74 +34,74 @@ const cases: Record<string, [NodeEvidence, ProbeHistory[], string, string]> = {
   'some nodes not ready': [nodes(2, 3), [], 'Degraded', '2 of 3 nodes ready'],
   'exactly the required share ready': [nodes(2, 4), [], 'Degraded', '2 of 4 nodes ready'],
   'less than the required share ready': [nodes(1, 3), [], 'Failed', '1 of 3 nodes ready'],
-  'no node left in the region': [nodes(0, 0), [], 'Failed', 'none of its nodes is left'],
+  'no node left in the region': [nodes(0, 0), [], 'Failed', 'no nodes remain'],
   'nodes cannot be read and no probe': [
     unknown,
     [],
     'Unknown',
-    'its nodes cannot be read and it has no probe',
+    'node status is unavailable and the zone has no probes',
   ],
-  'neither nodes nor probes': [none, [], 'Unknown', 'it has neither nodes nor probes'],
-  'probe passes and nodes cannot be read': [unknown, [history('a', '+')], 'Healthy', '1 of 1 probes pass'],
-  'one lost packet': [unknown, [history('a', '+x')], 'Healthy', '1 of 1 probes pass'],
-  'two lost packets': [unknown, [history('a', '+xx')], 'Healthy', '1 of 1 probes pass'],
+  'neither nodes nor probes': [none, [], 'Unknown', 'the zone has no nodes and no probes'],
+  'probe passes and nodes cannot be read': [unknown, [history('a', '+')], 'Healthy', '1 of 1 probes passing'],
+  'one lost packet': [unknown, [history('a', '+x')], 'Healthy', '1 of 1 probes passing'],
+  'two lost packets': [unknown, [history('a', '+xx')], 'Healthy', '1 of 1 probes passing'],
   'three failures in a row': [
     unknown,
     [history('a', '+xxx')],
     'Failed',
-    'all 1 probes fail (a: connection refused)',
+    '1 of 1 probes failing (a: connection refused)',
   ],
-  'failures that are not in a row': [unknown, [history('a', 'xx+xx+xx')], 'Healthy', '1 of 1 probes pass'],
+  'failures that are not in a row': [unknown, [history('a', 'xx+xx+xx')], 'Healthy', '1 of 1 probes passing'],
   'a probe that never passed and failed twice': [
     unknown,
     [history('a', 'xx')],
     'Unknown',
-    'a has not passed since it was declared (connection refused)',
+    'probe a has not passed since it was declared (connection refused)',
   ],
   'one of two probes fails': [
     nodes(3, 3),
     [history('a', '+xxx'), history('b', '+')],
     'Degraded',
-    '1 of 2 probes fail (a: connection refused)',
+    '1 of 2 probes failing (a: connection refused)',
   ],
   'all probes fail while nodes are ready': [
     nodes(3, 3),
     [history('a', '+xxx'), history('b', '+xxxx')],
     'Failed',
-    'all 2 probes fail (a: connection refused, b: connection refused)',
+    '2 of 2 probes failing (a, b: connection refused)',
   ],
   'a probe that never passed while nodes are ready': [
     nodes(3, 3),
     [history('a', 'xxxx')],
     'Healthy',
-    '3 of 3 nodes ready; a has not passed since it was declared (connection refused)',
+    '3 of 3 nodes ready; probe a has not passed since it was declared (connection refused)',
   ],
   'a probe that never passed beside the one that did, which fails': [
     nodes(3, 3),
     [history('a', '+xxx'), history('b', 'xxxx')],
     'Failed',
-    'all 1 probes that ever passed fail (a: connection refused); b has not passed since it was declared (connection refused)',
+    '1 of 2 probes failing (a: connection refused); probe b has not passed since it was declared (connection refused)',
   ],
   'nodes failed while a probe passes': [
     nodes(0, 3),
     [history('a', '+'), history('b', '+xxx')],
     'Degraded',
-    '0 of 3 nodes ready, but 1 of 2 probes pass, so users are served; 1 of 2 probes fail (b: connection refused)',
+    '0 of 3 nodes ready, but 1 of 2 probes passing, so traffic is being served; 1 of 2 probes failing (b: connection refused)',
   ],
-  'no node left while probes pass': [
+  'no node left while probes passing': [
     nodes(0, 0),
     [history('a', '+')],
     'Degraded',
-    'none of its nodes is left, but 1 of 1 probes pass, so users are served',
+    'no nodes remain, but 1 of 1 probes passing, so traffic is being served',
   ],
   'slow probes': [nodes(3, 3), [history('a', '++', 501)], 'Degraded', 'probes take longer than 500ms'],
-  'our own resolver fails': [
+  'a failing local resolver': [
     unknown,
     [history('a', 'xxxxx', 10, 'resolver')],
     'Unknown',
-    'a has not passed since it was declared (connection refused)',
+    'probe a has not passed since it was declared (connection refused)',
   ],
-  'a probe that is sent to another host': [
+  'a probe that is redirected to another host': [
     nodes(3, 3),
     [history('a', '+xxxxx', 10, 'elsewhere')],
     'Healthy',
@@ -111,7 +111,7 @@ const cases: Record<string, [NodeEvidence, ProbeHistory[], string, string]> = {
     unknown,
     [history('a', '+xxxxx', 10, 'elsewhere')],
     'Unknown',
-    'its probes tell nothing (a: connection refused)',
+    'probes are inconclusive (a: connection refused)',
   ],
 };
 
@@ -141,7 +141,7 @@ describe('the verdict on a zone is', () => {
     expect(verdict).toMatchObject({ state: 'Healthy', probes: { latency: 10 } });
   });
 
-  test('failures of our own resolver neither count nor are forgiven', () => {
+  test('failures of the local resolver neither count nor reset the count', () => {
     let probe = history('a', '+');
     for (const reason of ['refused', 'resolver', 'resolver', 'refused'] as const)
       probe = remember('a', probe, failed(reason));
@@ -151,13 +151,13 @@ describe('the verdict on a zone is', () => {
 });
 
 describe('with a limit of 10% on errors, a zone', () => {
-  const judged = (probe: ProbeHistory) =>
+  const evaluate = (probe: ProbeHistory) =>
     zoneVerdict({ name: 'a', nodes: nodes(3, 3), probes: [probe] }, { ...rules, maxErrorPercent: 10 });
 
   test('is Degraded by a probe that fails often, though never three times in a row', () => {
-    expect(judged(history('a', '+x+x+x+'))).toMatchObject({
+    expect(evaluate(history('a', '+x+x+x+'))).toMatchObject({
       state: 'Degraded',
-      message: 'probes fail in more than 10% of their tries',
+      message: 'probes fail in more than 10% of attempts',
     });
   });
 
@@ -165,8 +165,8 @@ describe('with a limit of 10% on errors, a zone', () => {
     ['at the limit', history('a', '+x+x+')],
     ['once the errors are 20 tries ago', history('a', `+x+x+x${'+'.repeat(16)}`)],
     ['after errors from before its probe ever passed', history('a', 'xxxxx+')],
-    ['after errors of our own resolver', history('a', '+x+x+x+', 10, 'resolver')],
+    ['after errors of the local resolver', history('a', '+x+x+x+', 10, 'resolver')],
   ])('is Healthy %s', (_when, probe) => {
-    expect(judged(probe).state).toBe('Healthy');
+    expect(evaluate(probe).state).toBe('Healthy');
   });
 });

@@ -1,20 +1,26 @@
 /**
- * This file gives the verdict on one zone from its nodes and its probes. Nodes count only while they
- * can be read: with the control plane unreachable the probes decide alone, and
- * without either nothing is claimed. Nodes never fail a zone of which a probe
- * passes: a probe is what users see, and a control plane that lost touch with
- * its nodes reports them all as not ready while they serve.
+ * Evaluates one zone from its nodes and probes. If the API server is unreachable, the probes alone decide; with neither
+ * the state is Unknown. Nodes never fail a zone that has a passing probe: probes reflect what users see, and a control
+ * plane that has lost contact with its nodes reports them as not ready even while they serve traffic.
  */
 import type { ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { formatDuration, type Millis } from '../time.ts';
-import { allFail, CONFIRM_FAILURES, type ProbeHistory, type ProbeTally, tally } from './probe-history.ts';
+import { distinctCauses, summarizeCauses } from './causes.ts';
+import {
+  allFail,
+  CONFIRM_FAILURES,
+  describeUnproven,
+  type ProbeHistory,
+  type ProbeTally,
+  tally,
+} from './probe-history.ts';
 
 export type NodeEvidence =
-  /** The control plane cannot be asked. */
+  /** The API server could not be queried. */
   | { readonly kind: 'unknown' }
-  /** It answers, and this zone is not one that has nodes: known from a probe, or from labels that are gone. */
+  /** The zone has no nodes. It is known only from a probe, or from labels that have since been removed. */
   | { readonly kind: 'none' }
-  /** With `total` 0 it had nodes, and no ready one is left in the whole cluster. */
+  /** `total` is 0 if the zone had nodes and the whole cluster now has no ready node. */
   | { readonly kind: 'counted'; readonly ready: number; readonly total: number };
 
 export interface ZoneEvidence {
@@ -24,7 +30,7 @@ export interface ZoneEvidence {
 }
 
 export interface ZoneRules {
-  /** With a smaller share of ready nodes, in percent from 0 to 100, the zone is failed. */
+  /** The zone fails if a smaller percentage (0 to 100) of its nodes is ready. */
   readonly minReadyPercent: number;
   /** Probes slower than this make the zone degraded; undefined means no limit. */
   readonly maxLatency: Millis | undefined;
@@ -36,6 +42,8 @@ export interface ZoneVerdict {
   readonly name: string;
   readonly state: ZoneState;
   readonly message: string;
+  /** A short form of `message` without probe names, so that zones with the same cause can be grouped. */
+  readonly cause: string;
   readonly nodes: NodeEvidence;
   readonly probes: ProbeTally;
 }
@@ -46,14 +54,24 @@ export function zoneVerdict(
   confirmAfter = CONFIRM_FAILURES,
 ): ZoneVerdict {
   const probes = tally(zone.probes, confirmAfter);
-  const found = [unlessServing(nodeFinding(zone.nodes, rules), probes), probeFinding(probes, rules)].filter(
-    (finding) => finding.state !== 'Unknown',
-  );
-  const worst = STATES.find((state) => found.some((finding) => finding.state === state));
+  const findings = [
+    unlessServing(nodeFinding(zone.nodes, rules), probes),
+    probeFinding(probes, rules),
+  ].filter((finding) => finding.state !== 'Unknown');
+  const worst = STATES.find((state) => findings.some((finding) => finding.state === state));
   const base = { name: zone.name, nodes: zone.nodes, probes };
-  if (worst === undefined) return { ...base, state: 'Unknown', message: whyUnknown(zone, probes) };
-  const told = found.filter((finding) => finding.state === worst).map((finding) => finding.message);
-  return { ...base, state: worst, message: [...told, ...probes.unproven].join('; ') };
+  if (worst === undefined) {
+    const message = whyUnknown(zone, probes);
+    return { ...base, state: 'Unknown', message, cause: message };
+  }
+  const decisive = findings.filter((finding) => finding.state === worst);
+  const parts = [...decisive.map((finding) => finding.message), describeUnproven(probes.unproven)];
+  return {
+    ...base,
+    state: worst,
+    message: parts.filter((part) => part !== '').join('; '),
+    cause: decisive.map((finding) => finding.cause ?? finding.message).join(', '),
+  };
 }
 
 /** The worst state comes first. */
@@ -62,11 +80,13 @@ const STATES = ['Failed', 'Degraded', 'Healthy'] as const;
 interface Finding {
   readonly state: ZoneState;
   readonly message: string;
+  /** Default: `message`. */
+  readonly cause?: string;
 }
 
 /**
- * Tells whether its nodes say so too when its probes fail. None that is ready says it even
- * where nodes never fail a zone by themselves.
+ * True if the nodes corroborate failing probes. Zero ready nodes does so even with a threshold of 0%, where nodes never
+ * fail a zone on their own.
  */
 export const hasLostNodes = (nodes: NodeEvidence, rules: ZoneRules): boolean =>
   nodes.kind === 'counted' && (nodes.ready === 0 || nodeFinding(nodes, rules).state === 'Failed');
@@ -75,8 +95,8 @@ function nodeFinding(nodes: NodeEvidence, rules: ZoneRules): Finding {
   if (nodes.kind !== 'counted') return { state: 'Unknown', message: '' };
   const { ready, total } = nodes;
   if (total === 0) {
-    // This is a share of 0 %, which is not below a threshold of 0 %: then nodes never fail a zone.
-    return { state: rules.minReadyPercent > 0 ? 'Failed' : 'Degraded', message: 'none of its nodes is left' };
+    // 0% ready is not below a threshold of 0%, with which nodes never fail a zone.
+    return { state: rules.minReadyPercent > 0 ? 'Failed' : 'Degraded', message: 'no nodes remain' };
   }
   const count = `${ready} of ${total} nodes ready`;
   if (ready * 100 < rules.minReadyPercent * total) return { state: 'Failed', message: count };
@@ -87,51 +107,49 @@ function unlessServing(nodes: Finding, { passing, total }: ProbeTally): Finding 
   if (nodes.state !== 'Failed' || passing === 0) return nodes;
   return {
     state: 'Degraded',
-    message: `${nodes.message}, but ${passing} of ${total} probes pass, so users are served`,
+    message: `${nodes.message}, but ${passing} of ${total} probes passing, so traffic is being served`,
   };
 }
 
 function probeFinding(probes: ProbeTally, rules: ZoneRules): Finding {
-  const why = probes.failures.join(', ');
-  if (allFail(probes)) {
-    const all =
-      probes.unproven.length > 0 ? `${probes.failing} probes that ever passed` : `${probes.total} probes`;
-    return { state: 'Failed', message: `all ${all} fail (${why})` };
-  }
   if (probes.failing > 0) {
-    return { state: 'Degraded', message: `${probes.failing} of ${probes.total} probes fail (${why})` };
+    const count = `${probes.failing} of ${probes.total} probes failing`;
+    const message = `${count} (${summarizeCauses(probes.failures)})`;
+    const cause = distinctCauses(probes.failures);
+    return allFail(probes)
+      ? { state: 'Failed', message, cause }
+      : { state: 'Degraded', message, cause: `${count}, ${cause}` };
   }
   if (probes.passing === 0) return { state: 'Unknown', message: '' };
-  const poor = pastLimits(probes, rules);
-  if (poor !== undefined) return { state: 'Degraded', message: poor };
-  return { state: 'Healthy', message: `${probes.passing} of ${probes.total} probes pass` };
+  const exceeded = pastLimits(probes, rules);
+  if (exceeded !== undefined) return { state: 'Degraded', message: exceeded };
+  return { state: 'Healthy', message: `${probes.passing} of ${probes.total} probes passing` };
 }
 
 /**
- * Says which limits of latency and errors the probes are past, and not the measured values,
- * which move with every observation; undefined when none.
+ * Describes the latency and error limits that the probes exceed, or returns undefined. Measured values are omitted
+ * because they change with every observation.
  */
 export function pastLimits(
   probes: ProbeTally,
   { maxLatency, maxErrorPercent = 100 }: ZoneRules,
 ): string | undefined {
   const isSlow = maxLatency !== undefined && probes.latency !== undefined && probes.latency > maxLatency;
-  const past = [
+  const exceeded = [
     ...(isSlow ? [`take longer than ${formatDuration(maxLatency)}`] : []),
-    ...(probes.errorPercent > maxErrorPercent
-      ? [`fail in more than ${maxErrorPercent}% of their tries`]
-      : []),
+    ...(probes.errorPercent > maxErrorPercent ? [`fail in more than ${maxErrorPercent}% of attempts`] : []),
   ];
-  return past.length === 0 ? undefined : `probes ${past.join(' and ')}`;
+  return exceeded.length === 0 ? undefined : `probes ${exceeded.join(' and ')}`;
 }
 
 function whyUnknown(zone: ZoneEvidence, { unproven }: ProbeTally): string {
-  if (unproven.length > 0) return unproven.join('; ');
-  const unsettled = zone.probes.map(({ name, last }) =>
-    last.kind === 'failed' ? `${name}: ${last.message}` : name,
-  );
-  if (unsettled.length > 0) return `its probes tell nothing (${unsettled.join(', ')})`;
+  if (unproven.length > 0) return describeUnproven(unproven);
+  const unsettled = zone.probes.map(({ name, last }) => ({
+    name,
+    cause: last.kind === 'failed' ? last.message : 'passed',
+  }));
+  if (unsettled.length > 0) return `probes are inconclusive (${summarizeCauses(unsettled)})`;
   return zone.nodes.kind === 'unknown'
-    ? 'its nodes cannot be read and it has no probe'
-    : 'it has neither nodes nor probes';
+    ? 'node status is unavailable and the zone has no probes'
+    : 'the zone has no nodes and no probes';
 }

@@ -1,4 +1,4 @@
-/** For tests: one cluster that watches the regions west and north, in memory, over a network of its own. */
+/** An in-memory cluster that monitors the regions west and north over its own simulated network. */
 
 import { regionHealthReconciler } from '../../../src/controllers/region-health/controller.ts';
 import type { ObserverLinks } from '../../../src/controllers/region-health/observer-links.ts';
