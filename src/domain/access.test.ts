@@ -29,7 +29,7 @@ const patch = {
   patch: [{ op: 'remove', path: '/spec/tls' }],
 };
 
-test('a region whose owner has said nothing is open, unless the installation closes such regions', () => {
+test('a region without spec.access allows all scenarios, unless the installation denies by default', () => {
   const open = { ...facts, source: undefined, recovery: undefined };
   expect(accessProblem(spec(), open)).toBeUndefined();
   const closed = { ...open, policy: { isClosed: true, stores: undefined } };
@@ -38,13 +38,13 @@ test('a region whose owner has said nothing is open, unless the installation clo
 
 describe('a scenario of a team', () => {
   test.each([
-    ['protects its own', { source: rules({ ...team, namespaces: ['shop'] }) }, spec()],
+    ['protects its own namespace', { source: rules({ ...team, namespaces: ['shop'] }) }, spec()],
     [
       'protects what a pattern covers',
       { source: rules({ ...team, namespaces: ['sh*p-*'] }) },
       spec({}, ['shop-data']),
     ],
-    ['restores into its own', { recovery: rules({ ...team, into: ['shop'] }) }, spec()],
+    ['restores into its own namespace', { recovery: rules({ ...team, into: ['shop'] }) }, spec()],
     [
       'restores under another name',
       { recovery: rules({ ...team, into: ['pay'] }) },
@@ -60,7 +60,7 @@ describe('a scenario of a team', () => {
       { recovery: rules({ ...team, into: ['shop'], patches: true }) },
       spec({ transforms: [patch] }),
     ],
-  ])('%s where a rule lets it', (_what, changes, requested) => {
+  ])('%s if a rule allows it', (_what, changes, requested) => {
     expect(accessProblem(requested, { ...facts, ...changes })).toBeUndefined();
   });
 
@@ -69,40 +69,40 @@ describe('a scenario of a team', () => {
       'another namespace',
       { source: rules({ ...team, namespaces: ['shop'] }) },
       spec({}, ['shop', 'pay']),
-      'RegionHealth eu-west does not let scenarios of team-shop protect the namespace pay: whoever owns the region can add { scenariosIn: [team-shop], namespaces: [pay] } to its spec.access',
+      "RegionHealth eu-west does not allow scenarios in team-shop to protect the namespace pay: the region's owner can add { scenariosIn: [team-shop], namespaces: [pay] } to its spec.access",
     ],
     [
       'the rule of another team',
       { source: rules({ scenariosIn: ['team-pay'], namespaces: ['*'] }) },
       spec(),
-      'does not let scenarios of team-shop protect the namespace shop',
+      'does not allow scenarios in team-shop to protect the namespace shop',
     ],
     [
-      'a namespace of others in the recovery region',
+      "another team's namespace in the recovery region",
       { recovery: rules({ ...team, into: ['shop'] }) },
       spec({ transforms: [to('pay')] }),
-      'RegionHealth eu-north does not let scenarios of team-shop restore into the namespace pay',
+      'RegionHealth eu-north does not allow scenarios in team-shop to restore into the namespace pay',
     ],
     [
       'hooks with a rule for the namespace alone',
       { source: rules({ ...team, namespaces: ['shop'] }, { ...team, hooks: true }) },
       spec({ hooks: [hook('AfterCapture')] }),
-      'run hooks in the namespace shop: whoever owns the region can add { scenariosIn: [team-shop], namespaces: [shop], hooks: true }',
+      "run hooks in the namespace shop: the region's owner can add { scenariosIn: [team-shop], namespaces: [shop], hooks: true }",
     ],
     [
-      'hooks after a restore, in the namespace as it is called there',
+      'post-restore hooks in the renamed namespace',
       { recovery: rules({ ...team, into: ['pay'] }) },
       spec({ transforms: [to('pay')], hooks: [hook('AfterRestore')] }),
-      'RegionHealth eu-north does not let scenarios of team-shop run hooks in the namespace pay',
+      'RegionHealth eu-north does not allow scenarios in team-shop to run hooks in the namespace pay',
     ],
     [
       'patches',
       { recovery: rules({ ...team, into: ['*'] }) },
       spec({ transforms: [patch] }),
-      'patch objects by transforms: whoever owns the region can add { scenariosIn: [team-shop], patches: true }',
+      "patch objects with transforms: the region's owner can add { scenariosIn: [team-shop], patches: true }",
     ],
     ['no rule at all', { source: rules() }, spec(), 'protect the namespace shop'],
-  ])('is refused %s, with the rule that is missing', (_what, changes, requested, message) => {
+  ])('is denied with %s, and the missing rule is reported', (_what, changes, requested, message) => {
     expect(accessProblem(requested, { ...facts, ...changes })).toContain(message);
   });
 });
@@ -123,7 +123,7 @@ test.each([
   [{ s3: { bucket: 'points' } }, false],
   [{ s3: { bucket: 'points', prefix: 'shop', endpoint: 'https://elsewhere.test' } }, false],
   [{ s3: { bucket: 'points', endpoint: 'https://s3.test' } }, true],
-])('the store %j is allowed with what the installation lists: %s', (store, isAllowed) => {
+])('checks the store %j against access.stores: %s', (store, isAllowed) => {
   const problem = accessProblem(spec({ store }), { ...facts, policy }) ?? 'allowed';
   expect(problem).toMatch(isAllowed ? /^allowed$/ : /access\.stores/);
 });

@@ -1,7 +1,6 @@
 /**
- * This file decides what the owner of a region lets scenarios do there, by the namespace that
- * they are in. In a company teams write their own scenarios; what these can reach is then for
- * the owner of the region to say, not for whoever writes one.
+ * Enforces a region's `spec.access` rules, which limit what scenarios may do there based on the namespace they are in.
+ * Teams write their own scenarios, so the region's owner, not the scenario's author, decides what they can reach.
  */
 import { normalize } from 'node:path/posix';
 import type { AccessRule } from '../api/v1alpha1/access.ts';
@@ -10,37 +9,37 @@ import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import { renaming } from './renaming.ts';
 import { fits } from './wildcard.ts';
 
-/** A RegionHealth has these rules; they are undefined when its owner has said nothing. */
+/** The `spec.access` rules of a RegionHealth, or undefined if the field is not set. */
 export type RegionAccess = readonly AccessRule[] | undefined;
 
-/** Whoever installed the operator has decided this for all regions and scenarios. */
+/** Installation-wide settings that apply to all regions and scenarios. */
 export interface AccessPolicy {
-  /** A region whose owner has said nothing lets nobody in. Otherwise it is open to every scenario. */
+  /** If true, a region without `spec.access` denies all scenarios. Otherwise it allows all. */
   readonly isClosed: boolean;
-  /** Scenarios may name these directories and buckets as their store, with all below them; undefined: any. */
+  /** The directories and buckets, including everything below them, allowed as stores. Undefined allows any. */
   readonly stores: readonly string[] | undefined;
 }
 
 export const OPEN_TO_ALL: AccessPolicy = { isClosed: false, stores: undefined };
 
 export interface AccessFacts {
-  /** The scenario is in this namespace. */
+  /** The scenario's namespace. */
   readonly namespace: string;
   readonly source: RegionAccess;
   readonly recovery: RegionAccess;
   readonly policy: AccessPolicy;
 }
 
-/** A scenario would do this one thing in a region. */
+/** One action that a scenario would perform in a region. */
 interface AccessRequest {
-  /** This completes "does not let scenarios of team-shop …". */
+  /** Completes "does not allow scenarios in team-shop to …". */
   readonly what: string;
   readonly isGranted: (rule: AccessRule) => boolean;
-  /** The owner of the region would add this for it. */
+  /** The rule fields that would grant it. */
   readonly missing: string;
 }
 
-/** Says why a spec may not come or stay in force, with the rules that are missing; undefined when it may. */
+/** Returns why a spec is not allowed, with the missing rules, or undefined if it is allowed. */
 export function accessProblem(
   spec: DRScenarioSpec,
   { namespace, source, recovery, policy }: AccessFacts,
@@ -72,7 +71,7 @@ export function accessProblem(
   return problems.length === 0 ? undefined : problems.join('; ');
 }
 
-/** Says why a scenario may not end Pods in these namespaces of a region: whoever may restore into them may. */
+/** Returns why a scenario may not fence these namespaces. Permission to restore into a namespace includes fencing it. */
 export function closingProblem(
   { region, namespaces }: { readonly region: string; readonly namespaces: readonly string[] },
   access: RegionAccess,
@@ -90,14 +89,14 @@ function problemIn(
 ): string | undefined {
   if (access === undefined) return undefined;
   const rules = access.filter(({ scenariosIn }) => covers(scenariosIn, namespace));
-  const refused = new Map(
+  const denied = new Map(
     requests
       .filter((request) => !rules.some(request.isGranted))
       .map((request) => [request.what, request.missing]),
   );
-  if (refused.size === 0) return undefined;
-  const rule = [`scenariosIn: [${namespace}]`, ...new Set(refused.values())].join(', ');
-  return `RegionHealth ${region} does not let scenarios of ${namespace} ${[...refused.keys()].join(' or ')}: whoever owns the region can add { ${rule} } to its spec.access`;
+  if (denied.size === 0) return undefined;
+  const rule = [`scenariosIn: [${namespace}]`, ...new Set(denied.values())].join(', ');
+  return `RegionHealth ${region} does not allow scenarios in ${namespace} to ${[...denied.keys()].join(' or ')}: the region's owner can add { ${rule} } to its spec.access`;
 }
 
 const namespaceRequest = (name: string, field: 'namespaces' | 'into'): AccessRequest => ({
@@ -112,9 +111,9 @@ const hookRequest = (name: string, field: 'namespaces' | 'into'): AccessRequest 
   missing: `${field}: [${name}], hooks: true`,
 });
 
-/** Patches reach what the whole cluster shares, and can make Pods that the source would not let in. */
+/** Patches can modify cluster-scoped objects and create Pods that the source cluster would not admit. */
 const PATCH: AccessRequest = {
-  what: 'patch objects by transforms',
+  what: 'patch objects with transforms',
   isGranted: (rule) => rule.patches,
   missing: 'patches: true',
 };
@@ -122,20 +121,21 @@ const PATCH: AccessRequest = {
 const covers = (patterns: readonly string[], name: string): boolean =>
   patterns.some((pattern) => fits(pattern, name));
 
-/** A scenario that names none is given the operator's own, which is always allowed. */
+/** A scenario without a store uses the operator's default store, which is always allowed. */
 function storeProblem(store: StoreSpec, allowed: AccessPolicy['stores']): string | undefined {
-  const place = placeText(store);
-  if (place === undefined || allowed === undefined) return undefined;
-  if (allowed.some((one) => `${place}/`.startsWith(one.endsWith('/') ? one : `${one}/`))) return undefined;
-  const known = allowed.length === 0 ? "none but the operator's own" : allowed.join(', ');
-  return `spec.replication.store is ${place}, which the installation of Antipode does not let scenarios name (it does: ${known}): choose another, or have it added to access.stores of the chart`;
+  const location = storeLocation(store);
+  if (location === undefined || allowed === undefined) return undefined;
+  if (allowed.some((prefix) => `${location}/`.startsWith(prefix.endsWith('/') ? prefix : `${prefix}/`)))
+    return undefined;
+  const known = allowed.length === 0 ? "only the operator's default store" : allowed.join(', ');
+  return `spec.replication.store is ${location}, which this Antipode installation does not allow (allowed: ${known}): choose another store, or have it added to the chart value access.stores`;
 }
 
 /**
- * Returns `/points/shop`, `s3://bucket/folder`, or with the server's own address
+ * Returns `/points/shop`, `s3://bucket/folder`, or with a custom endpoint
  * `https://s3.example.com/bucket/folder`.
  */
-function placeText({ filesystem, s3 }: StoreSpec): string | undefined {
+function storeLocation({ filesystem, s3 }: StoreSpec): string | undefined {
   if (s3 === undefined) return filesystem && normalize(filesystem.path).replace(/(?<=.)\/$/, '');
   return [s3.endpoint ?? 's3:/', s3.bucket, ...(s3.prefix === undefined ? [] : [s3.prefix])].join('/');
 }

@@ -1,4 +1,4 @@
-/** Setting status conditions without losing when they last changed. */
+/** Updates and finds status conditions. */
 import type { Condition } from '../api/v1alpha1/common.ts';
 import { type Instant, toRfc3339 } from './time.ts';
 
@@ -8,13 +8,13 @@ export interface ConditionUpdate {
   /** From the catalogue of the kind, in src/api/v1alpha1/reasons/. */
   readonly reason: string;
   readonly message: string;
-  /** The generation that it speaks of. Default: that of the object. */
+  /** The generation that the condition describes. Default: the object's generation. */
   readonly observedGeneration?: number | undefined;
 }
 
 /**
- * The conditions after an update: the time of transition moves only when the
- * status does, order is kept, types that are not named stay as they are.
+ * Applies updates to conditions. `lastTransitionTime` changes only when the status does. The order is preserved, and
+ * conditions without an update are unchanged.
  */
 export function withConditions(
   before: readonly Condition[],

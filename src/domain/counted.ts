@@ -1,3 +1,3 @@
-/** `1 object`, `2 objects`: a number of things, for people. @param singular which takes an s */
+/** Formats a count with its noun: `1 object`, `2 objects`. @param singular a noun whose plural adds an s */
 export const counted = (count: number, singular: string): string =>
   `${count} ${singular}${count === 1 ? '' : 's'}`;

@@ -5,6 +5,6 @@ test.each([
   [[], ''],
   [['a', 'b'], 'a, b'],
   [['a', 'b', 'c', 'd'], 'a, b and 2 more'],
-])('of %j two are told, and the others counted', (texts, told) => {
-  expect(firstFew(texts, 2)).toBe(told);
+])('lists two of %j and counts the rest', (texts, expected) => {
+  expect(firstFew(texts, 2)).toBe(expected);
 });

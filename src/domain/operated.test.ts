@@ -27,19 +27,15 @@ test.each<[string, KubeObject, string | undefined]>([
     owned('StatefulSet', database),
     objectKey(database),
   ],
-  ['what holds state is not', owned('Secret', database), undefined],
+  ['an object that holds state is restored', owned('Secret', database), undefined],
   [
-    'what a workload of Kubernetes owns is not',
+    'an object owned by a built-in workload is restored',
     owned('Service', aWorkload('Deployment', 'shop/guests')),
     undefined,
   ],
+  ['an object whose owner is not in the point is restored', owned('StatefulSet', custom('Cache')), undefined],
   [
-    'what belongs to a resource that is not restored is not',
-    owned('StatefulSet', custom('Cache')),
-    undefined,
-  ],
-  [
-    'a Secret that its controller makes from the sealed one is',
+    'a Secret created from a SealedSecret is left to its controller',
     owned('Secret', custom('SealedSecret')),
     objectKey(custom('SealedSecret')),
   ],
@@ -47,7 +43,7 @@ test.each<[string, KubeObject, string | undefined]>([
   expect(operatedFor(object, pointOf(database, custom('SealedSecret')))).toBe(by);
 });
 
-test('a resource without a status is unattended after a while, if anything is to be restored in its stead', () => {
+test('a custom resource without a status has no operator after a timeout, if the point has objects created from it', () => {
   const whole = pointOf(database, owned('StatefulSet', database));
 
   expect(isUnattended(database, seconds(5), whole)).toBe(false);

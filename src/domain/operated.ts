@@ -1,8 +1,7 @@
 /**
- * Objects that an operator makes out of a custom resource: the StatefulSet of a
- * Database. In another region its operator makes them again; copies would come
- * from another release of it, and stand in its way. Where none runs there, they
- * are all that is left of the application. Pure.
+ * Identifies objects that an operator creates from a custom resource, such as the StatefulSet of a Database. In the
+ * recovery region the operator recreates them, and restored copies could come from another operator version and
+ * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
  */
 import { arrayAt, fieldsAt } from '../api/fields.ts';
 import { groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
@@ -15,39 +14,38 @@ interface Point {
   object(key: string): KubeObject | undefined;
 }
 
-/** An operator keeps what it finds of these: the old password, the old data. So they are restored, before it begins. */
-const STATE: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'PersistentVolumeClaim']);
+/** Operators adopt existing objects of these kinds (passwords, data), so they are restored before the operator starts. */
+const STATEFUL_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'PersistentVolumeClaim']);
 
-/** Its controller refuses a Secret that it has not made, and always makes the same one. */
-const MAKES_THE_SAME = 'SealedSecret';
+/** The Sealed Secrets controller rejects a Secret that it did not create, and always produces the same one. */
+const SEALED_SECRET = 'SealedSecret';
 
-/** @returns the key of the custom resource of the point that an operator makes the object of; undefined when none does */
+/** @returns the key of the custom resource in the point that the object is created from, or undefined if there is none */
 export function operatedFor(object: KubeObject, point: Pick<Point, 'object'>): string | undefined {
   const { namespace, ownerReferences = [] } = object.metadata;
   const owner = ownerReferences.find(({ controller }) => controller === true);
   if (owner === undefined || !isCustom(groupOf(owner.apiVersion))) return undefined;
-  if (STATE.has(kindOf(object)) && owner.kind !== MAKES_THE_SAME) return undefined;
+  if (STATEFUL_KINDS.has(kindOf(object)) && owner.kind !== SEALED_SECRET) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
   const keys = [refKey(namespace === undefined ? ref : { ...ref, namespace }), refKey(ref)];
   return keys.find((key) => point.object(key) !== undefined);
 }
 
-/** Since a custom resource was restored: an operator that runs has written something of it by then. */
+/** A running operator is expected to write a restored custom resource's status within this time. */
 export const FIRST_SIGN = seconds(20);
 
 /**
- * Whether a custom resource has been in the target for long enough, no operator
- * has touched it, and the point has what one made of it in the source: then
- * waiting for it to become ready would keep that from being restored.
- * @param live as the target has it
- * @param waited since it was restored
+ * True if a restored custom resource still has no status after the timeout, and the point contains objects that its
+ * operator created in the source. Waiting for the resource to become ready would then block restoring those objects.
+ * @param live the custom resource in the target cluster
+ * @param waited the time since it was restored
  */
 export function isUnattended(live: KubeObject, waited: Millis, point: Point): boolean {
   if (waited < FIRST_SIGN || !isCustom(groupOf(live.apiVersion))) return false;
   if (Object.keys(fieldsAt(live, 'status') ?? {}).length > 0) return false;
   return point.manifest.objects.some(({ key }) => {
-    const made = point.object(key);
-    if (made === undefined || arrayAt(made, 'metadata', 'ownerReferences').length === 0) return false;
-    return operatedFor(made, point) === objectKey(live);
+    const owned = point.object(key);
+    if (owned === undefined || arrayAt(owned, 'metadata', 'ownerReferences').length === 0) return false;
+    return operatedFor(owned, point) === objectKey(live);
   });
 }

@@ -1,21 +1,20 @@
 /**
- * Fields by which an object acts beyond its own cluster or namespace: addresses from
- * outside, names, defaults for everybody. What only stands ready, or is only a test,
- * has to be without them. Pure.
+ * Finds the fields through which an object has effects outside its namespace or cluster: external addresses, DNS
+ * records and cluster-wide defaults. Standby and DR test copies must not have them. Pure.
  */
 import { at, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { compareText } from './graph/sorting.ts';
 import type { Pointer } from './transforms/patch.ts';
 
-/** A field as it has to be; without a value it has to be absent. */
+/** The required value of a field. Without `value`, the field must be absent. */
 export interface Setting {
   readonly path: Pointer;
   readonly value?: unknown;
 }
 
-/** Annotations that make something happen, on any kind; one that ends in `/` stands for all below it. */
-const ACTING_ANNOTATIONS: readonly string[] = [
+/** Annotations with side effects on any kind. An entry that ends in `/` matches every annotation with that prefix. */
+const SIDE_EFFECT_ANNOTATIONS: readonly string[] = [
   'external-dns.alpha.kubernetes.io/',
   'external-dns.kubernetes.io/',
   'groupsnapshot.storage.kubernetes.io/is-default-class',
@@ -25,7 +24,7 @@ const ACTING_ANNOTATIONS: readonly string[] = [
   'storageclass.kubernetes.io/is-default-class',
 ];
 
-/** Fields of a Service that the API allows only where there is an address from outside. */
+/** Service fields that the API allows only on externally reachable Services. */
 const BALANCER_FIELDS: readonly string[] = [
   'allocateLoadBalancerNodePorts',
   'externalTrafficPolicy',
@@ -35,7 +34,7 @@ const BALANCER_FIELDS: readonly string[] = [
   'loadBalancerSourceRanges',
 ];
 
-/** What a Service must not have to be reached from its cluster only. */
+/** Returns the changes that make a Service reachable only from inside its cluster. */
 export function withoutAddress(object: KubeObject): readonly Setting[] {
   const type = textAt(object, 'spec', 'type');
   const removed = (name: string): readonly Setting[] =>
@@ -53,7 +52,9 @@ export function withoutAddress(object: KubeObject): readonly Setting[] {
 export function actingAnnotations({ metadata }: KubeObject): readonly Setting[] {
   return Object.keys(metadata.annotations ?? {})
     .filter((name) =>
-      ACTING_ANNOTATIONS.some((each) => (each.endsWith('/') ? name.startsWith(each) : name === each)),
+      SIDE_EFFECT_ANNOTATIONS.some((entry) =>
+        entry.endsWith('/') ? name.startsWith(entry) : name === entry,
+      ),
     )
     .toSorted(compareText)
     .map((name) => ({ path: ['metadata', 'annotations', name] }));

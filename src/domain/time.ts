@@ -1,6 +1,6 @@
 /**
- * Time in named units. A bare `number` never says whether it is seconds or
- * milliseconds, nor whether it may be compared with one from another machine.
+ * Branded time types. A plain `number` does not show whether it is seconds or milliseconds, or whether it can be
+ * compared with a value from another machine.
  */
 
 declare const unit: unique symbol;
@@ -9,12 +9,12 @@ export type Millis = number & { readonly [unit]: 'ms' };
 /** A wall-clock moment: milliseconds since 1970 on *this* machine's clock. For display and records. */
 export type Instant = number & { readonly [unit]: 'epoch-ms' };
 /**
- * A moment on this process's monotonic clock. The only kind of moment that
- * decisions about ages may use: wall clocks jump and differ between machines.
+ * A moment on this process's monotonic clock. Decisions about ages must use it, because wall clocks jump and differ
+ * between machines.
  */
 export type Tick = number & { readonly [unit]: 'monotonic-ms' };
 
-/** Source of time; passed to whatever needs it, never imported. */
+/** The source of time. It is always injected, never imported. */
 export interface Clock {
   now(): Instant;
   tick(): Tick;
@@ -35,7 +35,7 @@ export const between = (earlier: Tick, later: Tick): Millis => (later - earlier)
 /** Wall-clock difference; for reports only, both moments from the same machine. */
 export const elapsed = (earlier: Instant, later: Instant): Millis => (later - earlier) as Millis;
 
-/** A user's duration may be longer than dates go. */
+/** Adds a duration, capped at the year 9999 because a user-supplied duration may exceed the range of dates. */
 export const laterBy = (moment: Instant, duration: Millis): Instant =>
   instant(Math.min(moment + duration, Date.UTC(9999, 11, 31)));
 
@@ -58,7 +58,7 @@ const DURATION = /^(?:(\d+)d)?(?:(\d+)h)?(?:(\d+)m)?(?:(\d+)s)?(?:(\d+)ms)?$/;
 
 /**
  * Parses `90s`, `5m`, `1h30m`, `250ms`, `1d12h` (Go's notation and days, whole numbers, largest unit first).
- * @returns undefined when `text` is anything else, the empty string included, or no clock would live to see its end.
+ * @returns undefined for any other text, including the empty string, and for durations too large to represent.
  */
 export function parseDuration(text: string): Millis | undefined {
   const match = DURATION.exec(text);

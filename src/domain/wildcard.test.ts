@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { fits } from './wildcard.ts';
 
-test('a star stands for any text and its neighbours never share a letter of the name', () => {
+test('* matches any text, and the parts around it never overlap', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '-'), maxLength: 6 });
   fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (parts, name) => {

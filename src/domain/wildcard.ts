@@ -1,6 +1,6 @@
-/** Names with `*` in them, as users write them for more than one thing. */
+/** Matches names against user-supplied `*` patterns. */
 
-/** Whether a text is what the pattern says, in which `*` stands for any characters, or none. */
+/** True if the text matches the pattern, in which `*` matches zero or more characters. */
 export function fits(pattern: string, text: string): boolean {
   const parts = pattern.split('*');
   const first = parts.shift() ?? '';

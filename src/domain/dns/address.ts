@@ -1,7 +1,4 @@
-/**
- * This file tells IP addresses from names and writes each in one form, so that
- * what is desired and what a server answers can be compared as text.
- */
+/** Parses DNS targets (IP addresses and host names) into a canonical form, so that they can be compared as text. */
 
 export type RecordType = 'A' | 'AAAA' | 'CNAME';
 
@@ -10,7 +7,7 @@ const NAME = /^(?=.{1,253}$)[a-z0-9_]([-a-z0-9_]{0,61}[a-z0-9_])?(\.[a-z0-9_]([-
 
 export interface Target {
   readonly type: RecordType;
-  /** The value is canonical: IPv6 is as RFC 5952 writes it, names are in lower case without final dot. */
+  /** IPv6 addresses follow RFC 5952. Names are lower case, without a trailing dot. */
   readonly value: string;
 }
 

@@ -4,11 +4,11 @@ import { classifyAddresses, type Hosts, type Resolution } from './alias.ts';
 const [first, second, third] = ['198.51.100.1', '198.51.100.2', '198.51.100.3'] as const;
 const old = '192.0.2.1';
 const resolved = (...addresses: string[]): Resolution => ({ kind: 'resolved', addresses });
-const unresolved: Resolution = { kind: 'unresolved', message: 'the DNS resolver does not answer' };
+const unresolved: Resolution = { kind: 'unresolved', message: 'the DNS resolver is unreachable' };
 const desired = (found: Resolution) => ({ name: 'shop.eu-north.elb.test', found });
 const left = (found: Resolution) => ({ name: 'shop.eu-west.elb.test', found });
 
-/** Both sides are host names in the spec, and the name answered with the old one's address, unless it is told otherwise. */
+/** By default both sides are host names in the spec, and the record previously resolved to the old host. */
 const hosts = (changes: Partial<Hosts> = {}): Hosts => ({
   desired: desired(resolved(first, second)),
   left: left(resolved(old)),
@@ -16,82 +16,92 @@ const hosts = (changes: Partial<Hosts> = {}): Hosts => ({
   isBalancer: false,
   ...changes,
 });
-/** Both sides are Services, and nothing is remembered of before. */
+/** Both sides are Services, and by default the previous answer is unknown. */
 const balancers = (found: Resolution, before?: readonly string[]) =>
   hosts({ desired: desired(found), left: undefined, before, isBalancer: true });
 
 describe('addresses that are served for a host name', () => {
   test.each<[string, readonly string[], Hosts]>([
-    ['all of those it has', [first, second], hosts()],
-    ['some of those it has, as of a balancer with many', [second], hosts()],
-    ['those of a balancer, which nobody else has', [first], balancers(resolved(first))],
-    ['those of a balancer that the name led to before already', [first], balancers(resolved(first), [first])],
-    ['those it has, in another spelling', ['2001:db8:0::1'], balancers(resolved('2001:db8::1'))],
+    ['all addresses of the host', [first, second], hosts()],
+    ['some addresses of the host, as with a large load balancer', [second], hosts()],
+    ['addresses that are unique to a load balancer', [first], balancers(resolved(first))],
     [
-      'others than before, when the old host name has none any more',
+      'addresses of a load balancer that was already the target',
       [first],
-      hosts({ left: left(resolved()) }),
+      balancers(resolved(first), [first]),
     ],
-    ['others than before, when the old host name is not known', [first], hosts({ left: undefined })],
-    ['some where nothing was served before', [first], hosts({ before: [] })],
-  ])('show that the name has moved: %s', (_, served, known) => {
+    ['addresses of the host in another notation', ['2001:db8:0::1'], balancers(resolved('2001:db8::1'))],
+    ['new addresses, when the old host no longer has any', [first], hosts({ left: left(resolved()) })],
+    ['new addresses, when the old host is unknown', [first], hosts({ left: undefined })],
+    ['any addresses, when nothing was served before', [first], hosts({ before: [] })],
+  ])('confirm the switch: %s', (_, served, known) => {
     expect(classifyAddresses(served, known)).toMatchObject({ kind: 'shown' });
   });
 
   test.each<[string, readonly string[], Hosts, RegExp]>([
     [
-      'one of them is not among those it has now, as a balancer may exchange them',
+      'one is not a current address, since load balancers rotate them',
       [first, third],
       hosts(),
-      /198\.51\.100\.3 is not among those that shop\.eu-north\.elb\.test has now/,
+      /198\.51\.100\.3 is not among the current addresses of shop\.eu-north\.elb\.test/,
     ],
     [
-      'they are those it has, but what was served before is not remembered',
+      'they match, but the earlier answer is unknown',
       [first, second],
       hosts({ before: undefined }),
-      /others may have them too/,
+      /other hosts may share them/,
     ],
-  ])('make it likely: %s', (_, served, known, says) => {
+  ])('make the switch likely: %s', (_, served, known, pattern) => {
     const evidence = classifyAddresses(served, known);
-    expect(evidence).toMatchObject({ kind: 'likely', message: expect.stringMatching(says) });
+    expect(evidence).toMatchObject({ kind: 'likely', message: expect.stringMatching(pattern) });
   });
 
   test.each<[string, readonly string[], Hosts, RegExp]>([
-    ['they are those of the old host name', [old], hosts(), /192\.0\.2\.1 is of shop\.eu-west\.elb\.test$/],
-    ['one of them is of the old host name', [first, old], hosts(), /192\.0\.2\.1 is of shop\.eu-west/],
     [
-      'one of them was served before, though only the old region knows whose it is',
+      'they belong to the old host',
+      [old],
+      hosts(),
+      /192\.0\.2\.1 is from the previous target shop\.eu-west\.elb\.test$/,
+    ],
+    [
+      'one belongs to the old host',
+      [first, old],
+      hosts(),
+      /192\.0\.2\.1 is from the previous target shop\.eu-west/,
+    ],
+    [
+      'one was served before, and the old host is unknown',
       [first, old],
       balancers(resolved(first), [old]),
-      /192\.0\.2\.1 is from before it was announced$/,
+      /192\.0\.2\.1 is from before the change was published$/,
     ],
     [
       'both host names have them, as behind one proxy',
       [first],
       hosts({ left: left(resolved(first, second)), before: undefined }),
-      /shop\.eu-west\.elb\.test has it too.* does not show where the name leads$/,
+      /shop\.eu-west\.elb\.test has it too.* target cannot be determined$/,
     ],
     [
-      'they were served before too, as by a proxy that the new host name is also behind',
+      'they were also served before, as by a proxy in front of both hosts',
       [first, second],
       hosts({ before: [first, second] }),
-      /did so before it was announced.* does not show where the name leads$/,
+      /already did before the change was published.* target cannot be determined$/,
     ],
     [
-      'neither has them, as of a proxy',
+      'neither host has them, as with a proxy',
       ['203.0.113.9'],
       hosts(),
       /, which has 198\.51\.100\.1, 198\.51\.100\.2$/,
     ],
     ['the desired name has none yet', ['203.0.113.9'], balancers(resolved()), /, which has no address$/],
     [
-      'those of the desired name cannot be found',
+      'the desired host cannot be resolved',
       [first],
       balancers(unresolved),
-      /cannot be compared with it: the DNS resolver does not answer$/,
+      /could not be resolved for comparison: the DNS resolver is unreachable$/,
     ],
-  ])('do not show it: %s', (_, served, known, says) => {
+  ])('do not confirm the switch: %s', (_, served, known, pattern) => {
     const evidence = classifyAddresses(served, known);
-    expect(evidence).toMatchObject({ kind: 'not-shown', message: expect.stringMatching(says) });
+    expect(evidence).toMatchObject({ kind: 'not-shown', message: expect.stringMatching(pattern) });
   });
 });

@@ -1,17 +1,16 @@
 /**
- * This file decides whether a name leads to the host name it was announced with, though its
- * zone does not say so: Route 53 turns the host name of a load balancer into an ALIAS and
- * others flatten a CNAME, and both answer with the addresses that the host name has at the
- * moment. Such an answer comes of one host name as a whole, so a single address that only the
- * desired one has tells of all of them; those around it may have been exchanged since. A proxy
- * answers with addresses of its own, before and after a change alike, and these tell nothing.
+ * Decides whether a record points to its desired host name when the zone serves addresses instead of a CNAME. Route 53
+ * turns a load balancer's host name into an ALIAS, and other providers flatten CNAMEs; both serve the host's current
+ * addresses. Such an answer comes from a single host, so one address that is unique to the desired host vouches for
+ * the rest, which may have been rotated since. A proxy serves its own addresses before and after a switch, so those
+ * are inconclusive.
  */
 import { parseTarget } from './address.ts';
 import type { Desired } from './desired.ts';
 
-/** A resolver finds these addresses of a host name. */
+/** The result of resolving a host name. */
 export type Resolution =
-  /** There are none when it does not exist or has none. */
+  /** `addresses` is empty if the name does not exist or has no address. */
   | { readonly kind: 'resolved'; readonly addresses: readonly string[] }
   | { readonly kind: 'unresolved'; readonly message: string };
 
@@ -21,71 +20,70 @@ export interface Host {
 }
 
 export interface Hosts {
-  /** The name was announced with this. */
+  /** The currently published target. */
   readonly desired: Host;
-  /** The name was announced with this before, where that is another host name and known. */
+  /** The previously published target, if it is known and is a different host name. */
   readonly left: Host | undefined;
-  /**
-   * These addresses were served when it was announced; undefined when that was before this
-   * process, or they were not to be had.
-   */
+  /** The addresses served at the time of publishing. Undefined if that predates this process or the query failed. */
   readonly before: readonly string[] | undefined;
-  /** The desired host is a load balancer's own name, whose addresses are nobody else's. */
+  /** True if the desired host is a load balancer's own name, so no other host shares its addresses. */
   readonly isBalancer: boolean;
 }
 
 export type Evidence =
   | { readonly kind: 'shown' }
-  /** Not all of it can be explained. */
+  /** The record has probably been switched, but the addresses are not conclusive. */
   | { readonly kind: 'likely'; readonly message: string }
   | { readonly kind: 'not-shown'; readonly message: string };
 
-/** Returns the host name that a name is to be an alias of. */
+/** Returns the CNAME target, if there is one. */
 export const aliasOf = ({ targets }: Pick<Desired, 'targets'>): string | undefined =>
   targets.find(({ type }) => type === 'CNAME')?.value;
 
-/** @param served by one server, at least one */
+/** @param served the addresses from one server; must not be empty */
 export function classifyAddresses(served: readonly string[], hosts: Hosts): Evidence {
   const { desired, before, isBalancer } = hosts;
   const answer = canonical(served);
-  const said = `answers ${answer.join(', ')} instead of ${desired.name}`;
+  const prefix = `returns ${answer.join(', ')} instead of ${desired.name}`;
   if (desired.found.kind === 'unresolved')
-    return notShown(`${said} and cannot be compared with it: ${desired.found.message}`);
-  const ours = canonical(desired.found.addresses);
-  const rest = answer.filter((address) => !ours.includes(address));
-  const old = oldAmong(rest, hosts);
-  if (old !== undefined) return notShown(`${said}: ${old}`);
-  const known = answer.filter((address) => ours.includes(address));
-  if (known.length === 0) return notShown(`${said}, which has ${ours.join(', ') || 'no address'}`);
-  const shared = isBalancer ? undefined : sharedBy(known, hosts);
+    return notShown(`${prefix}, which could not be resolved for comparison: ${desired.found.message}`);
+  const desiredAddresses = canonical(desired.found.addresses);
+  const rest = answer.filter((address) => !desiredAddresses.includes(address));
+  const old = describeStale(rest, hosts);
+  if (old !== undefined) return notShown(`${prefix}: ${old}`);
+  const known = answer.filter((address) => desiredAddresses.includes(address));
+  if (known.length === 0)
+    return notShown(`${prefix}, which has ${desiredAddresses.join(', ') || 'no address'}`);
+  const shared = isBalancer ? undefined : describeShared(known, hosts);
   if (shared !== undefined)
-    return notShown(`${said}: ${shared}, so that it does not show where the name leads`);
+    return notShown(`${prefix}: ${shared}, so the record's target cannot be determined`);
   if (rest.length > 0)
     return likely(
-      `${said}: ${are(rest)} not among those that ${desired.name} has now, the others are; load balancers exchange theirs`,
+      `${prefix}: ${listWithVerb(rest)} not among the current addresses of ${desired.name}, but the others are; load balancers rotate their addresses`,
     );
   return isBalancer || before !== undefined
     ? { kind: 'shown' }
-    : likely(`${said}, which has these addresses; others may have them too`);
+    : likely(`${prefix}, which has these addresses; other hosts may share them`);
 }
 
-/** Says which of these show that the old answer is still given, if any do. */
-function oldAmong(addresses: readonly string[], { left, before = [] }: Hosts): string | undefined {
-  const theirs = addressesOf(left);
-  const foreign = addresses.filter((address) => theirs.includes(address));
-  if (left !== undefined && foreign.length > 0) return `${are(foreign)} of ${left.name}`;
+/** Describes the addresses that show the old target is still being served, if there are any. */
+function describeStale(addresses: readonly string[], { left, before = [] }: Hosts): string | undefined {
+  const previousAddresses = addressesOf(left);
+  const foreign = addresses.filter((address) => previousAddresses.includes(address));
+  if (left !== undefined && foreign.length > 0)
+    return `${listWithVerb(foreign)} from the previous target ${left.name}`;
   const earlier = addresses.filter((address) => canonical(before).includes(address));
-  return earlier.length > 0 ? `${are(earlier)} from before it was announced` : undefined;
+  return earlier.length > 0 ? `${listWithVerb(earlier)} from before the change was published` : undefined;
 }
 
-/** Says why these are no evidence of the desired host name, though it has them; undefined when they are. */
-function sharedBy(addresses: readonly string[], { left, before = [] }: Hosts): string | undefined {
-  const theirs = addressesOf(left);
-  if (left !== undefined && addresses.every((address) => theirs.includes(address)))
+/** Explains why addresses of the desired host are inconclusive. Returns undefined if they are unique to it. */
+function describeShared(addresses: readonly string[], { left, before = [] }: Hosts): string | undefined {
+  const previousAddresses = addressesOf(left);
+  if (left !== undefined && addresses.every((address) => previousAddresses.includes(address)))
     return `${left.name} has ${addresses.length === 1 ? 'it' : 'them'} too`;
   const earlier = canonical(before);
   return addresses.some((address) => earlier.includes(address))
-    ? 'it did so before it was announced'
+    ? 'it already did before the change was published'
     : undefined;
 }
 
@@ -95,9 +93,9 @@ const addressesOf = (host: Host | undefined): readonly string[] =>
 const notShown = (message: string): Evidence => ({ kind: 'not-shown', message });
 const likely = (message: string): Evidence => ({ kind: 'likely', message });
 
-const are = (addresses: readonly string[]): string =>
+const listWithVerb = (addresses: readonly string[]): string =>
   `${addresses.join(', ')} ${addresses.length === 1 ? 'is' : 'are'}`;
 
-/** Returns the values sorted, without repetition, each in its one spelling. */
+/** Returns the values in canonical form, sorted and deduplicated. */
 export const canonical = (values: readonly string[]): readonly string[] =>
   [...new Set(values.map((value) => parseTarget(value)?.value ?? value))].toSorted();

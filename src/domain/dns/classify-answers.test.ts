@@ -22,10 +22,10 @@ const answers = (
 const views = (...replies: ServerReply[]): ServerView[] =>
   replies.map((reply, index) => ({ server: `ns${index + 1}`, reply }));
 const right = answers(['192.0.2.2', '192.0.2.1']);
-const silent: ServerReply = { kind: 'silent', message: 'does not answer' };
-const unable: ServerReply = { kind: 'unable', message: 'refuses the question' };
+const silent: ServerReply = { kind: 'silent', message: 'is unreachable' };
+const unable: ServerReply = { kind: 'unable', message: 'refused the query' };
 
-describe('the servers of a name', () => {
+describe('the authoritative servers of a record', () => {
   test('match when each answers exactly the desired set, in any order', () => {
     expect(classifyAnswers(desired, views(right, right))).toMatchObject({ kind: 'matches' });
   });
@@ -34,9 +34,9 @@ describe('the servers of a name', () => {
     ['the old address', answers(['203.0.113.9'])],
     ['old and new addresses together', answers(['192.0.2.1', '192.0.2.2', '203.0.113.9'])],
     ['only some of the addresses', answers(['192.0.2.1'])],
-    ['an IPv6 address that was left behind', answers(['192.0.2.1', '192.0.2.2'], { aaaa: ['2001:db8::9'] })],
+    ['a stale IPv6 address', answers(['192.0.2.1', '192.0.2.2'], { aaaa: ['2001:db8::9'] })],
     [
-      'an alias that leads to the right addresses',
+      'a CNAME that resolves to the right addresses',
       answers(['192.0.2.1', '192.0.2.2'], { cname: ['lb.test'] }),
     ],
     ['that the name does not exist', { kind: 'nxdomain' }],
@@ -46,7 +46,7 @@ describe('the servers of a name', () => {
     expect(result.message).toContain('ns2');
   });
 
-  test('match in part when all that speak agree and some are silent', () => {
+  test('match partially when some are unreachable and the rest agree', () => {
     expect(classifyAnswers(desired, views(right, silent))).toMatchObject({
       kind: 'partial',
       silent: ['ns2'],
@@ -54,24 +54,24 @@ describe('the servers of a name', () => {
     expect(classifyAnswers(desired, views(right, unable))).toMatchObject({
       kind: 'partial',
       silent: ['ns2'],
-      message: expect.stringContaining('ns2 refuses the question'),
+      message: expect.stringContaining('ns2 refused the query'),
     });
   });
 
-  test('do not match when all are silent or refuse, or none is known', () => {
+  test('do not match when all are unreachable or refuse, or none is known', () => {
     expect(classifyAnswers(desired, views(silent, silent)).kind).toBe('differs');
-    expect(classifyAnswers(desired, views(silent, unable)).message).toContain('ns2 refuses the question');
+    expect(classifyAnswers(desired, views(silent, unable)).message).toContain('ns2 refused the query');
     expect(classifyAnswers(desired, []).kind).toBe('differs');
   });
 
-  test('are compared by meaning: letter case, final dots and spelling of IPv6 do not count', () => {
+  test('are compared ignoring case, trailing dots and IPv6 notation', () => {
     const alias: Desired = { ...desired, targets: [{ type: 'CNAME', value: 'lb.example.com' }] };
     expect(classifyAnswers(alias, views(answers([], { cname: ['LB.example.com.'] }))).kind).toBe('matches');
     const six: Desired = { ...desired, targets: [{ type: 'AAAA', value: '2001:db8::1' }] };
     expect(classifyAnswers(six, views(answers([], { aaaa: ['2001:0db8:0:0::1'] }))).kind).toBe('matches');
   });
 
-  test('match with a warning when clients are told to remember the answer for longer than asked for', () => {
+  test('match with a warning when the TTL is longer than requested', () => {
     expect(
       classifyAnswers(desired, views(answers(['192.0.2.1', '192.0.2.2'], { ttl: 300 }))).message,
     ).toContain('TTL of 300s instead of 30s');
@@ -91,12 +91,12 @@ describe('a host name whose zone answers with addresses, as Route 53 does with a
     expect(classifyAnswers(alias, views(right, answers(['192.0.2.2'])), hosts)).toMatchObject({
       kind: 'matches',
       message: expect.stringContaining(
-        'answers 192.0.2.1, 192.0.2.2, addresses of new.elb.test, on ns1, ns2',
+        'resolves to 192.0.2.1, 192.0.2.2 (addresses of new.elb.test) on ns1, ns2',
       ),
     });
   });
 
-  test('matches in part when some of them are not explained, and says which', () => {
+  test('matches partially when some addresses are unexplained, and lists them', () => {
     const result = classifyAnswers(alias, views(right, answers(['192.0.2.1', '192.0.2.7']), silent), hosts);
     expect(result).toMatchObject({
       kind: 'partial',
@@ -107,23 +107,24 @@ describe('a host name whose zone answers with addresses, as Route 53 does with a
     });
   });
 
-  test('does not match while one server answers with the addresses that it is to leave', () => {
+  test('does not match while one server returns the old addresses', () => {
     expect(classifyAnswers(alias, views(right, answers(['203.0.113.9'])), hosts)).toMatchObject({
       kind: 'differs',
-      message: 'ns2 answers 203.0.113.9 instead of new.elb.test: 203.0.113.9 is of old.elb.test',
+      message:
+        'ns2 returns 203.0.113.9 instead of new.elb.test: 203.0.113.9 is from the previous target old.elb.test',
     });
   });
 
-  test('is not classified by its addresses when there is an alias to another name, nothing at all, or no look-up', () => {
+  test('does not match on a different CNAME, an empty answer, or unresolved hosts', () => {
     const another = answers(['192.0.2.1'], { cname: ['old.elb.test'] });
     expect(classifyAnswers(alias, views(another), hosts).kind).toBe('differs');
     expect(classifyAnswers(alias, views(answers([])), hosts).message).toBe(
-      'ns1 answers nothing instead of new.elb.test',
+      'ns1 returns nothing instead of new.elb.test',
     );
     expect(classifyAnswers(alias, views(right)).kind).toBe('differs');
   });
 
-  test('has served what its servers say together, and what is not known while none speaks', () => {
+  test('combines the addresses from all servers, and has none to report if no server answers', () => {
     expect(addressesServed(views(right, answers(['192.0.2.7']), silent))).toEqual([
       '192.0.2.1',
       '192.0.2.2',

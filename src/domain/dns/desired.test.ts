@@ -34,7 +34,7 @@ describe('desiredOf', () => {
     expect(targets('LB.example.com.')).toEqual([{ type: 'CNAME', value: 'lb.example.com' }]);
   });
 
-  test('has nothing to say while there is no address', () => {
+  test('returns empty while there is no address', () => {
     expect(desiredOf(record, [])).toMatchObject({ kind: 'empty' });
   });
 
@@ -50,12 +50,12 @@ describe('desiredOf', () => {
   });
 });
 
-describe('a name that is to change', () => {
+describe('a record change', () => {
   test('may get other addresses of the same kind', () => {
     expect(changeProblem('a', targets('192.0.2.1'), targets('198.51.100.1', '198.51.100.2'))).toBeUndefined();
   });
 
-  test('may be announced for the first time', () => {
+  test('may publish a record for the first time', () => {
     expect(changeProblem('a', [], targets('192.0.2.1'))).toBeUndefined();
   });
 
@@ -79,7 +79,7 @@ describe('a name that is to change', () => {
   });
 });
 
-describe('what a name is to be announced with in place of what is announced', () => {
+describe('replacing the published targets', () => {
   const announced = (...addresses: string[]) => ({
     service: 'dr/antipode-shop',
     targets: targets(...addresses),
@@ -97,19 +97,19 @@ describe('what a name is to be announced with in place of what is announced', ()
   });
 
   test.each(['source', 'recovery'] as const)(
-    'says what brings a type into force that both sides have by now, from the side of the %s',
+    'explains how to recreate a record whose sides both changed type, from the %s side',
     (side) => {
       const after = targets(...(aliases[side].addresses ?? []));
       const problem = announcementProblem(aliases, side, after, announced('192.0.2.1'));
 
       expect(problem).toContain('from A (192.0.2.1) to CNAME');
-      expect(problem).toContain('both sides of the record are CNAME by now');
+      expect(problem).toContain('both sides of the record are now CNAME');
       expect(problem).toMatch(/delete Service dr\/antipode-shop .* once.*TXT records.*expect a gap/);
       expect(problem).not.toContain('use the same types');
     },
   );
 
-  test('asks for the same types where the sides differ', () => {
+  test('recommends the same types if the sides differ', () => {
     const problem = announcementProblem(
       { ...record, source: service },
       'source',
@@ -119,7 +119,7 @@ describe('what a name is to be announced with in place of what is announced', ()
     expect(problem).toMatch(/use the same types on both sides$/);
   });
 
-  test('offers both where the other side is known to its region only', () => {
+  test('offers both remedies if the other side comes from a Service', () => {
     const problem = announcementProblem(
       { ...record, source: service },
       'recovery',
@@ -129,7 +129,7 @@ describe('what a name is to be announced with in place of what is announced', ()
     expect(problem).toMatch(/use the same types on both sides, or delete Service dr\/antipode-shop/);
   });
 
-  test('may have addresses of another family besides, once both sides have them', () => {
+  test('may add an address family once both sides have it', () => {
     const both = { addresses: ['192.0.2.1', '2001:db8::1'] };
     const dual: DnsRecord = { ...record, source: both, recovery: both };
     const after = targets(...both.addresses);
@@ -141,23 +141,23 @@ describe('what a name is to be announced with in place of what is announced', ()
   });
 });
 
-describe('a name whose source is a Service', () => {
+describe('a record whose source is a Service', () => {
   const mixed: DnsRecord = { ...record, source: { service: { namespace: 'shop', name: 'web' } } };
   const balancer = targets('shop-1.eu-west-1.elb.amazonaws.com');
   const service = 'dr/antipode-shop';
 
-  test('cannot be moved when it is announced with a host name and is to get addresses', () => {
+  test('cannot be switched from a host name to addresses', () => {
     expect(moveProblem(mixed, balancer)).toMatch(
       /from CNAME .* to A \(198\.51\.100\.1\).*same types on both sides$/,
     );
   });
 
-  test('can be moved between addresses, and is not decided while the recovery region alone knows its address', () => {
+  test('can be switched between addresses, and is undecided while the recovery address is unknown', () => {
     expect(moveProblem(mixed, targets('192.0.2.1'))).toBeUndefined();
     expect(moveProblem({ ...mixed, recovery: mixed.source }, balancer)).toBeUndefined();
   });
 
-  test('is told of, with the way out, before a failover comes to it', () => {
+  test('is reported with a remedy before a failover reaches it', () => {
     const names = [{ hostname: record.hostname, service, targets: balancer }];
     const [stuck, ...others] = stuckNames([mixed, { ...record, hostname: 'new.example.com' }], names);
 

@@ -1,36 +1,34 @@
 /**
- * What a name should answer, from the record of a scenario and the addresses it
- * resolves to; or why that cannot be asked of a DNS server. A name is either
- * A/AAAA records or one CNAME, and stays what it is: providers add the new type
- * and remove the old in separate messages, so that a change of type fails or
- * leaves a gap in which the name does not exist.
+ * Computes the desired targets of a scenario's DNS record and rejects changes that DNS cannot make safely. A record is
+ * either A/AAAA addresses or one CNAME, and must keep its type: providers add the new type and remove the old one in
+ * separate requests, so a type change either fails or leaves a gap in which the name does not exist.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseTarget, type RecordType, type Target } from './address.ts';
 
 export type DnsRecord = DRScenarioSpec['dns']['records'][number];
-/** Which of a record's two answers. */
+/** Selects one of a record's two sets of targets. */
 export type Side = 'source' | 'recovery';
 
 export interface Desired {
   readonly hostname: string;
   /** Seconds. */
   readonly ttl: number;
-  /** Sorted, without repetition, never empty; canonical. */
+  /** Canonical, sorted, deduplicated and never empty. */
   readonly targets: readonly Target[];
 }
 
 export type DesiredResult =
   | { readonly kind: 'desired'; readonly desired: Desired }
-  /** There is nothing to answer with yet. */
+  /** No address is available yet. */
   | { readonly kind: 'empty'; readonly message: string }
   | { readonly kind: 'refused'; readonly message: string };
 
-/** The names that a failover moves. */
+/** Returns the hostnames that a failover switches. */
 export const hostnamesOf = ({ dns }: DRScenarioSpec): readonly string[] =>
   dns.records.map(({ hostname }) => hostname);
 
-/** @param addresses those of the record's side: as written, or as found in a Service's status */
+/** @param addresses the addresses of one side, from the spec or from a Service's status */
 export function desiredOf(record: DnsRecord, addresses: readonly string[]): DesiredResult {
   const { hostname, ttl } = record;
   if (addresses.length === 0) return { kind: 'empty', message: `there is no address for ${hostname} yet` };
@@ -40,7 +38,7 @@ export function desiredOf(record: DnsRecord, addresses: readonly string[]): Desi
     if (target === undefined) {
       return {
         kind: 'refused',
-        message: `"${address}" of ${hostname} is neither an IP address nor a host name`,
+        message: `target "${address}" of ${hostname} is neither an IP address nor a host name`,
       };
     }
     targets.set(target.value, target);
@@ -50,7 +48,7 @@ export function desiredOf(record: DnsRecord, addresses: readonly string[]): Desi
   if (names.length > 1 || (names.length === 1 && sorted.length > 1)) {
     return {
       kind: 'refused',
-      message: `${hostname} would answer with ${valuesOf(sorted)}: a name is either IP addresses or exactly one host name`,
+      message: `${hostname} would resolve to ${valuesOf(sorted)}: a record must have either IP addresses or exactly one host name`,
     };
   }
   return { kind: 'desired', desired: { hostname, ttl, targets: sorted } };
@@ -65,10 +63,9 @@ const typesOf = (targets: readonly Target[]): readonly RecordType[] =>
 const describeTypes = (targets: readonly Target[]): string => typesOf(targets).join('+');
 
 /**
- * Why a name that answers `before` must not be given `after`; undefined when it
- * may. Also a family of addresses that only one side has is refused: external-dns
- * in its safe policy (upsert-only) never removes, so it would be left behind.
- * What helps is for the caller to say.
+ * Returns why a record cannot change from `before` to `after`, or undefined if it can. An address family that only one
+ * side has is also rejected: external-dns never deletes records under its safe policy (upsert-only), so the old
+ * addresses would remain. The caller adds the remedy.
  */
 export function changeProblem(
   hostname: string,
@@ -77,12 +74,12 @@ export function changeProblem(
 ): string | undefined {
   const [was, becomes] = [describeTypes(before), describeTypes(after)];
   if (was === becomes || was === '' || becomes === '') return undefined;
-  return `${hostname} would change from ${was} (${valuesOf(before)}) to ${becomes} (${valuesOf(after)}): DNS providers cannot do that without a gap or without leaving the old answer`;
+  return `${hostname} would change from ${was} (${valuesOf(before)}) to ${becomes} (${valuesOf(after)}): DNS providers cannot change the record type without downtime or a stale record`;
 }
 
 const SAME_TYPES = 'use the same types on both sides';
 
-/** As far as it can be told from the spec alone: addresses of Services are known only later. */
+/** Checks the spec alone for a type change. The addresses of Services are only known later. */
 export function typeChange(record: DnsRecord): string | undefined {
   const sides: Target[][] = [];
   for (const side of ['source', 'recovery'] as const) {
@@ -101,16 +98,16 @@ export function typeChange(record: DnsRecord): string | undefined {
 }
 
 /**
- * Why a failover could not move a name that is announced with `targets`;
- * undefined when it could, and when only the recovery region will know.
+ * Returns why a failover could not switch a record that is published with `targets`. Returns undefined if it could, or
+ * if the recovery addresses come from a Service and are not known yet.
  */
 export function moveProblem(record: DnsRecord, targets: readonly Target[]): string | undefined {
-  const recovery = writtenTargets(record, 'recovery');
+  const recovery = specTargets(record, 'recovery');
   const problem = recovery === undefined ? undefined : changeProblem(record.hostname, targets, recovery);
   return problem === undefined ? undefined : `${problem}; ${SAME_TYPES}`;
 }
 
-/** What the Service of a name says now. */
+/** The targets that a record's Service currently publishes. */
 export interface Announced {
   /** `namespace/name` of that Service, in the objective cluster. */
   readonly service: string;
@@ -118,9 +115,8 @@ export interface Announced {
 }
 
 /**
- * Why `after`, the answer of `side`, must not be announced in place of what is,
- * and what helps: types that differ between the sides are to be made the same;
- * once they are, only a name that is made anew can have them.
+ * Returns why `after`, the targets of `side`, must not replace the published targets, with the remedy. If the two sides
+ * have different types, they must be made the same. If they already match, the record must be recreated.
  */
 export function announcementProblem(
   record: DnsRecord,
@@ -130,31 +126,31 @@ export function announcementProblem(
 ): string | undefined {
   const problem = changeProblem(record.hostname, targets, after);
   if (problem === undefined) return undefined;
-  const anew = `delete Service ${service} of the objective cluster once, and at the DNS provider the old records of ${record.hostname} with their TXT records, which external-dns leaves there under --policy=upsert-only; expect a gap in which the name does not exist`;
-  const other = writtenTargets(record, side === 'source' ? 'recovery' : 'source');
-  if (other === undefined) return `${problem}; ${SAME_TYPES}, or ${anew}`;
+  const recreateRemedy = `delete Service ${service} in the objective cluster once, then delete the old records of ${record.hostname} and their TXT records at the DNS provider (external-dns keeps them under --policy=upsert-only); expect a gap in which the name does not resolve`;
+  const other = specTargets(record, side === 'source' ? 'recovery' : 'source');
+  if (other === undefined) return `${problem}; ${SAME_TYPES}, or ${recreateRemedy}`;
   const types = describeTypes(after);
   if (describeTypes(other) !== types) return `${problem}; ${SAME_TYPES}`;
-  // A family that is added leaves nothing behind, and the other side has it too.
+  // Adding an address family leaves no stale record, and the other side has that family too.
   if (typesOf(targets).every((type) => typesOf(after).includes(type))) return undefined;
-  return `${problem}; both sides of the record are ${types} by now: ${anew}`;
+  return `${problem}; both sides of the record are now ${types}: ${recreateRemedy}`;
 }
 
-/** Those of `records` that a failover cannot move as they are announced, with why and what helps, as far as is known before it. */
+/** Returns the cause and remedy for each published record that a failover is already known to be unable to switch. */
 export function stuckNames(
   records: readonly DnsRecord[],
   names: readonly (Announced & { readonly hostname: string })[],
 ): readonly string[] {
   return records.flatMap((record) => {
-    const recovery = writtenTargets(record, 'recovery');
+    const recovery = specTargets(record, 'recovery');
     const announced = names.find(({ hostname }) => hostname === record.hostname);
     if (recovery === undefined || announced === undefined) return [];
     return announcementProblem(record, 'recovery', recovery, announced) ?? [];
   });
 }
 
-/** Undefined for those of a Service, which its region alone knows. */
-function writtenTargets(record: DnsRecord, side: Side): readonly Target[] | undefined {
+/** Returns the targets listed in the spec, or undefined if they come from a Service. */
+function specTargets(record: DnsRecord, side: Side): readonly Target[] | undefined {
   const result = desiredOf(record, record[side].addresses ?? []);
   return result.kind === 'desired' ? result.desired.targets : undefined;
 }

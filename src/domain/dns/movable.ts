@@ -1,7 +1,6 @@
 /**
- * This file decides whether a name can be moved when it must be, as far as its authoritative
- * servers tell long before: they answer what is announced, external-dns holds the record, and
- * the answer to come is of the type that is there.
+ * Checks in advance whether a DNS record could be switched in a failover: the authoritative servers return the
+ * published targets, external-dns owns the record, and the next target has the same record type.
  */
 import { aliasOf, type Hosts } from './alias.ts';
 import { answerOf, classifyAnswers, isSaid, type ServerView } from './classify-answers.ts';
@@ -10,22 +9,22 @@ import { type Claim, explainStillness } from './owner.ts';
 
 export interface SeenName {
   readonly hostname: string;
-  /** With `unclear` it answers as announced, or nobody says; whether it could be moved is not known. */
+  /** `unclear`: the record resolves as published or no server answers, and it is unknown if it can be switched. */
   readonly state: 'ready' | 'not-served' | 'stuck' | 'unclear';
   readonly message: string;
 }
 
-/** These facts were read about a name. */
+/** The observed state of one DNS record. */
 export interface NameFacts {
-  /** This is announced. */
+  /** The published targets. */
   readonly desired: Desired;
   readonly views: readonly ServerView[];
   /** See `needsHosts`. */
   readonly hosts?: Hosts | undefined;
   readonly claims: readonly Claim[];
-  /** This is our announcing Service as external-dns names it, `service/<namespace>/<name>`. */
+  /** The Service that publishes the record, as external-dns names it: `service/<namespace>/<name>`. */
   readonly resource: string;
-  /** The name would be moved to this host name, where it is known and is one. */
+  /** The target after a failover, if it is known and is a host name. */
   readonly next: string | undefined;
 }
 
@@ -42,26 +41,23 @@ export function classifyName(facts: NameFacts): SeenName {
   const mixed = aliasProblem(facts);
   if (mixed !== undefined) return { hostname, ...mixed };
   const [claim] = claims;
-  if (claim !== undefined && claims.every((one) => one.resource !== resource)) {
+  if (claim !== undefined && claims.every((ownership) => ownership.resource !== resource)) {
     const why = explainStillness(claims, resource, answerOf(views));
-    return { hostname, state: 'unclear', message: `${hostname} answers as announced, but ${why}` };
+    return { hostname, state: 'unclear', message: `${hostname} resolves as published, but ${why}` };
   }
   return { hostname, state: 'ready', message: message + ownerNote(claim) };
 }
 
-/**
- * On Route 53 external-dns makes an ALIAS of these (`canonicalHostedZone`); any other host
- * name becomes a CNAME.
- */
+/** On Route 53, external-dns creates an ALIAS for these hosts (`canonicalHostedZone`) and a CNAME for any other. */
 const ALIASED = /\.elb\.([a-z0-9-]+\.)?amazonaws\.com(\.cn)?$|\.(awsglobalaccelerator\.com|cloudfront\.net)$/;
 
-/** An ALIAS is a record of type A: a CNAME in its place is a change of type, which leaves the name as it is. */
+/** An ALIAS is a type A record, so replacing it with a CNAME is a type change and would not take effect. */
 function aliasProblem({ desired, views, next }: NameFacts): Omit<SeenName, 'hostname'> | undefined {
   const now = aliasOf(desired);
   if (now === undefined || next === undefined || ALIASED.test(now) === ALIASED.test(next)) return undefined;
   const change = `${desired.hostname} would change between an ALIAS and a CNAME, from ${now} to ${next}`;
   const remedy =
-    'give both sides host names of AWS load balancers or neither, or run external-dns with --aws-prefer-cname';
+    'use AWS load balancer host names on both sides or on neither, or run external-dns with --aws-prefer-cname';
   if (answerOf(views) === 'addresses') return { state: 'stuck', message: `${change}: ${remedy}` };
   const isRoute53 = views.some(({ server }) => server.includes('.awsdns-'));
   if (!isRoute53 || ALIASED.test(now)) return undefined;
@@ -71,10 +67,10 @@ function aliasProblem({ desired, views, next }: NameFacts): Omit<SeenName, 'host
   };
 }
 
-/** External-dns calls itself so where nobody has said otherwise. */
+/** The owner ID that external-dns uses if --txt-owner-id is not set. */
 const DEFAULT_OWNER = 'default';
 
 const ownerNote = (claim: Claim | undefined): string =>
   claim?.owner === DEFAULT_OWNER
-    ? '; warning: external-dns has the owner id "default", and any other one with that id deletes the name: set --txt-owner-id'
+    ? '; warning: external-dns uses the owner ID "default", so any other instance with that ID will delete the record: set --txt-owner-id'
     : '';

@@ -5,7 +5,7 @@ const ours = 'service/dr/antipode-shop-test-1234';
 const ownClaims = [{ record: 'a-shop.test', owner: 'dr', resource: ours }];
 
 describe('a TXT record of external-dns', () => {
-  test('says who owns a name and for which object', () => {
+  test('gives the owner and the source object', () => {
     const text = `"heritage=external-dns,external-dns/owner=region-a,external-dns/resource=ingress/shop/web"`;
     expect(parseClaim('a-shop.test', text)).toEqual({
       record: 'a-shop.test',
@@ -14,12 +14,12 @@ describe('a TXT record of external-dns', () => {
     });
   });
 
-  test('is told from any other TXT record', () => {
+  test('is distinguished from other TXT records', () => {
     expect(parseClaim('shop.test', 'v=spf1 -all')).toBeUndefined();
     expect(parseClaim('shop.test', 'heritage=other,external-dns/owner=x')).toBeUndefined();
   });
 
-  test('is looked for under the names of every record type and the bare one', () => {
+  test('is looked up with every record type prefix and without one', () => {
     expect(claimNames('shop.test')).toEqual([
       'a-shop.test',
       'aaaa-shop.test',
@@ -33,17 +33,17 @@ describe('a TXT record of external-dns', () => {
     ['a prefix that is a zone', { txtPrefix: 'txt.' }, 'shop.test', 'txt.a-shop.test'],
     ['a prefix with the type', { txtPrefix: '%{record_type}-owner-' }, 'shop.test', 'aaaa-owner-shop.test'],
     ['a suffix with the type', { txtSuffix: '-%{record_type}' }, 'shop.test', 'shop-a.test'],
-    ['a word for the star', { txtWildcardReplacement: 'any' }, '*.shop.test', 'a-any.shop.test'],
-  ])('is looked for where external-dns puts it with %s', (_what, naming, hostname, record) => {
+    ['a wildcard replacement', { txtWildcardReplacement: 'any' }, '*.shop.test', 'a-any.shop.test'],
+  ])('is looked up where external-dns puts it with %s', (_what, naming, hostname, record) => {
     expect(claimNames(hostname, naming)).toContain(record);
   });
 });
 
-describe('a name that does not follow its announcement', () => {
-  test('is explained by the other owner that holds it', () => {
+describe('a record that does not resolve as published', () => {
+  test('is explained by a different owner', () => {
     const claims = [{ record: 'a-shop.test', owner: 'region-a', resource: 'ingress/shop/web' }];
     const why = explainStillness(claims, ours, 'addresses');
-    expect(why).toContain('held by external-dns owner "region-a" for ingress/shop/web (TXT a-shop.test)');
+    expect(why).toContain('belongs to external-dns owner "region-a" for ingress/shop/web (TXT a-shop.test)');
     expect(why).toContain('--txt-owner-id');
   });
 
@@ -53,17 +53,17 @@ describe('a name that does not follow its announcement', () => {
     expect(why).not.toContain('proxy');
   });
 
-  test('is explained by either that or a proxy where addresses are served, without a claim that it has moved', () => {
+  test('is explained by a delay or a proxy if addresses are served, without claiming that it was switched', () => {
     expect(explainStillness(ownClaims, ours, 'addresses')).toMatch(
-      /either has not published the change yet.*or it has, and a proxy.*where the name leads is not known/,
+      /Either it has not published the change yet.*or it has and a proxy.*target cannot be determined/,
     );
   });
 
-  test('is explained by a record made by hand', () => {
-    expect(explainStillness([], ours, 'addresses')).toContain('made by hand');
+  test('is explained by a manually created record', () => {
+    expect(explainStillness([], ours, 'addresses')).toContain('created manually');
   });
 
-  test('is explained by nobody publishing it', () => {
+  test('is explained by external-dns not publishing it', () => {
     expect(explainStillness([], ours, 'nothing')).toContain('--source=service');
   });
 });

@@ -1,29 +1,28 @@
 /**
- * Who holds a name, by the TXT records external-dns writes beside its own
- * (`heritage=external-dns,external-dns/owner=…`, registry/txt). An external-dns
- * never touches a name that another owner holds and says nothing of it above
- * its debug log, so a switch that does not happen is explained from here.
+ * Determines who owns a DNS record from external-dns's TXT registry (`heritage=external-dns,external-dns/owner=…`).
+ * external-dns never changes a record that has another owner and logs this only at debug level, so this module
+ * explains why a record was not switched.
  */
 
 export interface Claim {
   /** The TXT record's name. */
   readonly record: string;
   readonly owner: string;
-  /** `service/dr/antipode-…`: the object it was made for. */
+  /** The object that the record was created for, such as `service/dr/antipode-…`. */
   readonly resource: string | undefined;
 }
 
-/** What external-dns was told to call its TXT records, in its own flags: each is undefined where it is not given. */
+/** The external-dns flags that name its TXT records. Each is undefined if the flag is not set. */
 export interface TxtNaming {
   readonly txtPrefix?: string | undefined;
   readonly txtSuffix?: string | undefined;
   readonly txtWildcardReplacement?: string | undefined;
 }
 
-/** In a prefix or suffix it stands for the type of the record. */
+/** Placeholder for the record type in a prefix or suffix. */
 const TYPE = '%{record_type}';
 
-/** Names of the TXT records that may speak of `hostname`: with the record type before it (since v0.12), or bare (before). */
+/** Returns the possible TXT record names for `hostname`: prefixed with the record type (since v0.12), or bare. */
 export function claimNames(hostname: string, naming: TxtNaming = {}): readonly string[] {
   const { txtPrefix = '', txtSuffix = '', txtWildcardReplacement = '*' } = naming;
   const [first = '', ...rest] = hostname.split('.');
@@ -37,7 +36,7 @@ export function claimNames(hostname: string, naming: TxtNaming = {}): readonly s
   return [...types.map((type) => named(type, `${type}-`)), named('', '')];
 }
 
-/** @returns undefined when the text is not external-dns's */
+/** @returns undefined if the text is not an external-dns ownership record */
 export function parseClaim(record: string, text: string): Claim | undefined {
   const fields = new Map<string, string>();
   for (const part of text.replaceAll('"', '').split(',')) {
@@ -50,9 +49,9 @@ export function parseClaim(record: string, text: string): Claim | undefined {
 }
 
 /**
- * Why a name does not follow its announcement, and what to do.
- * @param resource our announcing Service as external-dns names it, `service/<namespace>/<name>`
- * @param answer what the name answers with now
+ * Explains why a record does not resolve as published, with the remedy.
+ * @param resource the Service that publishes the record, as external-dns names it: `service/<namespace>/<name>`
+ * @param answer the kind of record currently served
  */
 export function explainStillness(
   claims: readonly Claim[],
@@ -61,19 +60,19 @@ export function explainStillness(
 ): string {
   const foreign = claims.find((claim) => claim.resource !== resource);
   if (foreign !== undefined) {
-    const made = foreign.resource === undefined ? '' : ` for ${foreign.resource}`;
+    const createdFor = foreign.resource === undefined ? '' : ` for ${foreign.resource}`;
     return (
-      `it is held by external-dns owner "${foreign.owner}"${made} (TXT ${foreign.record}). If that is not the external-dns of ` +
-      'the objective cluster, that one will never change it: set external-dns/owner in the TXT record to its --txt-owner-id'
+      `the record belongs to external-dns owner "${foreign.owner}"${createdFor} (TXT ${foreign.record}). Unless that is the external-dns in ` +
+      'the objective cluster, the record will never be updated: set external-dns/owner in the TXT record to the --txt-owner-id used in the objective cluster'
     );
   }
   if (claims.length > 0 && answer === 'addresses') {
-    return "external-dns holds it for this scenario and either has not published the change yet (see its log in the objective cluster), or it has, and a proxy of the DNS provider, such as Cloudflare's, answers with addresses of its own: then where the name leads is not known from its answer";
+    return "external-dns owns the record for this scenario. Either it has not published the change yet (check its log in the objective cluster), or it has and a proxy at the DNS provider, such as Cloudflare's, returns its own addresses, in which case the record's target cannot be determined";
   }
   if (claims.length > 0) {
-    return 'external-dns holds it for this scenario but has not published the change yet: see the log of external-dns in the objective cluster';
+    return 'external-dns owns the record for this scenario but has not published the change yet: check the external-dns log in the objective cluster';
   }
   return answer !== 'nothing'
-    ? 'the record was made by hand or by something else than external-dns, which never changes such records: delete it once, or give it an owner TXT record; if external-dns runs with --txt-prefix or --txt-suffix, set dns.txtPrefix or dns.txtSuffix too'
-    : 'nothing has published it: check that external-dns runs in the objective cluster with --source=service, and that its namespace, domain and annotation filters admit the announcing Service';
+    ? 'the record was created manually or by another tool, so external-dns will not change it: delete it once, or add an owner TXT record. If external-dns runs with --txt-prefix or --txt-suffix, also set dns.txtPrefix or dns.txtSuffix'
+    : "the record has not been published: check that external-dns runs in the objective cluster with --source=service, and that its namespace, domain and annotation filters match the record's Service";
 }

@@ -1,7 +1,6 @@
 /**
- * What the workloads of a recovery point ask of the recovery cluster: how many
- * pods, and what one of them requests. The arithmetic is the scheduler's
- * (KEP-753 for sidecars, KEP-2837 for requests of the pod as a whole).
+ * Computes what a recovery point's workloads need from the recovery cluster: the number of pods and each pod's
+ * requests. The arithmetic follows the scheduler (KEP-753 for sidecars, KEP-2837 for pod-level requests).
  */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
@@ -15,23 +14,23 @@ export interface Demand {
   readonly key: string;
   readonly namespace: string | undefined;
   readonly labels: Labels;
-  /** Its pods that run at the same time; `each-node` for a DaemonSet, whose nodes decide. */
+  /** The number of concurrent pods, or `each-node` for a DaemonSet. */
   readonly pods: number | 'each-node';
-  /** Runs only now and then (CronJob): must fit, but nothing is kept free for it. */
+  /** True for a CronJob, whose pods must fit but have no capacity reserved. */
   readonly isOccasional: boolean;
-  /** Of one pod, with `pods: 1`. */
+  /** The requests of one pod, including `pods: 1`. */
   readonly requests: Amounts;
-  /** Of one pod, as quotas count them. */
+  /** The limits of one pod, as quotas count them. */
   readonly limits: Amounts;
-  /** The spec of its pods, for what it asks of nodes. */
+  /** The pod spec, for its scheduling constraints. */
   readonly pod: unknown;
   /** No two of its pods may share a node. */
   readonly isAlone: boolean;
 }
 
 /**
- * The demands of all objects that run pods, in their order. Custom resources are
- * left out: how many pods come of one is known to its operator alone.
+ * Returns the demands of all objects that run pods, in input order. Custom resources are skipped, because only their
+ * operator knows how many pods they create.
  */
 export function demandsOf(objects: readonly KubeObject[]): readonly Demand[] {
   const autoscaled = minimumReplicas(objects);
@@ -75,7 +74,7 @@ function podsOf(object: KubeObject): number | 'each-node' {
   }
 }
 
-/** A suspended Job waits for whoever suspended it: a person, or a queue that resumes it when there is room. */
+/** A suspended Job needs no pods until a user or a queueing system resumes it. */
 function jobPods(object: KubeObject, ...path: readonly string[]): number {
   if (isSuspended(object, ...path)) return 0;
   const spec = fieldsAt(object, ...path);
@@ -89,7 +88,7 @@ const isSuspended = (object: KubeObject, ...path: readonly string[]): boolean =>
 const scaleTarget = (namespace: string | undefined, { kind, metadata }: KubeObject): string =>
   `${namespace ?? ''}/${kind}/${metadata.name}`;
 
-/** By target: what its autoscaler will not go below. */
+/** Returns each autoscaler's `minReplicas` by scale target. */
 function minimumReplicas(objects: readonly KubeObject[]): ReadonlyMap<string, number> {
   return new Map(
     objects
@@ -103,7 +102,7 @@ function minimumReplicas(objects: readonly KubeObject[]): ReadonlyMap<string, nu
   );
 }
 
-/** What one pod counts for: containers and sidecars together, or the greediest init container with the sidecars before it. */
+/** A pod's effective amount: the larger of containers plus sidecars, and any init container plus earlier sidecars. */
 export function podAmounts(spec: unknown, which: 'requests' | 'limits'): Amounts {
   const running = plus(...arrayAt(spec, 'containers').map((container) => containerAmounts(container, which)));
   let sidecars: Amounts = new Map();
@@ -118,13 +117,13 @@ export function podAmounts(spec: unknown, which: 'requests' | 'limits'): Amounts
   return plus(whole, amountsAt(spec, 'overhead'));
 }
 
-/** A request that is not given is the limit: the server fills it in when the pod is made. */
+/** A missing request defaults to the limit, as the API server does when it creates the pod. */
 function containerAmounts(container: unknown, which: 'requests' | 'limits'): Amounts {
   const limits = amountsAt(container, 'resources', 'limits');
   return which === 'limits' ? limits : new Map([...limits, ...amountsAt(container, 'resources', 'requests')]);
 }
 
-/** A port of the node, or required anti-affinity to its own kind by host. */
+/** True if the pod uses a host port or has required per-host anti-affinity to its own labels. */
 function isAlone(spec: unknown, labels: Labels): boolean {
   const usesHostPort = arrayAt(spec, 'containers').some((container) =>
     arrayAt(container, 'ports').some((port) => (numberAt(port, 'hostPort') ?? 0) > 0),
@@ -133,10 +132,10 @@ function isAlone(spec: unknown, labels: Labels): boolean {
     fieldsAt(spec, 'affinity', 'podAntiAffinity'),
     'requiredDuringSchedulingIgnoredDuringExecution',
   );
-  return usesHostPort || terms.some((term) => repels(term, labels));
+  return usesHostPort || terms.some((term) => isSelfAntiAffinity(term, labels));
 }
 
-function repels(term: unknown, labels: Labels): boolean {
+function isSelfAntiAffinity(term: unknown, labels: Labels): boolean {
   const selector = selectorAt(term, 'labelSelector');
   return (
     textAt(term, 'topologyKey') === 'kubernetes.io/hostname' &&

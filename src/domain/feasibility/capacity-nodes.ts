@@ -1,8 +1,7 @@
 /**
- * This file shows the nodes of the recovery cluster as pods see them: what is still free on
- * each, and whether a pod may run there at all (labels, taints). The rules are the
- * scheduler's; affinity between pods and spread over zones are not checked here, so "fits"
- * means only that requests, labels and taints allow it.
+ * Computes the free capacity of each node in the recovery cluster and whether a pod may be scheduled on it. The rules
+ * follow the scheduler, except that inter-pod affinity and topology spread are not checked: "fits" means only that
+ * requests, labels and taints allow it.
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -15,18 +14,17 @@ import { type Amounts, amountsAt, plus } from './capacity-quantity.ts';
 export interface NodeRoom {
   readonly name: string;
   readonly labels: Labels;
-  /** These taints keep pods away. */
+  /** The NoSchedule and NoExecute taints. */
   readonly taints: readonly unknown[];
   readonly allocatable: Amounts;
-  /** The pods that are there request so much. */
+  /** The total requests of the pods already on the node. */
   readonly requested: Amounts;
 }
 
 /**
- * Returns the nodes that take pods: they are ready and not cordoned.
- * @param pods all of the cluster
- * @param demands pods of these workloads that run there already (from an earlier recovery) are
- *   not counted twice
+ * Returns the capacity of the nodes that are ready and not cordoned.
+ * @param pods all pods in the cluster
+ * @param demands workloads whose existing pods (from an earlier recovery) must not be counted twice
  */
 export function roomOf(
   nodes: readonly KubeObject[],
@@ -43,11 +41,11 @@ export function roomOf(
   }));
 }
 
-/** Tells whether the node takes some pods at least: its taints keep away others. */
+/** True if the node is ready and not cordoned. Its taints may still exclude some pods. */
 export const takesPods = (node: KubeObject): boolean =>
   conditionOf(node, 'Ready')?.status === 'True' && at(node, 'spec', 'unschedulable') !== true;
 
-/** Returns the taints that keep pods away. */
+/** Returns the taints that prevent scheduling. */
 export const taintsOf = (node: KubeObject): readonly unknown[] =>
   arrayAt(node, 'spec', 'taints').filter(
     (taint) => textAt(taint, 'effect') === 'NoSchedule' || textAt(taint, 'effect') === 'NoExecute',
@@ -68,7 +66,7 @@ function requestedByNode(
   return requested;
 }
 
-/** Says why none of its pods may run on the node, however empty; undefined when they may. */
+/** Returns the constraint that excludes the workload from the node regardless of capacity, if any. */
 export function exclusion(
   { pod, pods }: Pick<Demand, 'pod' | 'pods'>,
   node: Pick<NodeRoom, 'name' | 'labels' | 'taints'>,
@@ -77,16 +75,18 @@ export function exclusion(
   if (!affinityAllows(pod, node)) return 'its node affinity';
   const nodeName = textAt(pod, 'nodeName');
   if (nodeName !== undefined && nodeName !== node.name) return `its nodeName, ${nodeName}`;
-  // The controller of DaemonSets adds tolerations of what the node controller taints by itself.
+  // The DaemonSet controller adds tolerations for the taints that the node controller sets.
   const tolerations = arrayAt(pod, 'tolerations');
-  const taint = node.taints.find((candidate) => !tolerations.some((one) => tolerates(one, candidate)));
+  const taint = node.taints.find(
+    (candidate) => !tolerations.some((toleration) => tolerates(toleration, candidate)),
+  );
   if (taint === undefined) return undefined;
   const key = textAt(taint, 'key') ?? '';
   if (pods === 'each-node' && key.startsWith('node.kubernetes.io/')) return undefined;
   return `the taint ${key}:${textAt(taint, 'effect')}`;
 }
 
-/** Returns what {@link exclusion} reads of a pod, as text: workloads with equal requirements are kept from the same nodes. */
+/** Serialises the fields that {@link nodeExclusion} reads. Workloads with equal results are excluded from the same nodes. */
 export function nodeRequirements({ pod, pods }: Demand): string {
   return JSON.stringify([
     pods === 'each-node',
@@ -127,7 +127,7 @@ function satisfies(expression: unknown, labels: Labels): boolean {
   return operator === 'Gt' ? actual > bound : actual < bound;
 }
 
-/** This is Toleration.ToleratesTaint of k8s.io/api core/v1. */
+/** Mirrors Toleration.ToleratesTaint in k8s.io/api core/v1. */
 function tolerates(toleration: unknown, taint: unknown): boolean {
   const effect = textAt(toleration, 'effect') ?? '';
   if (effect !== '' && effect !== textAt(taint, 'effect')) return false;

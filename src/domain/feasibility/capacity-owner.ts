@@ -1,6 +1,6 @@
 /**
- * To which workload of a recovery point a pod of the recovery cluster belongs:
- * what runs there already, from an earlier recovery, is not asked for twice.
+ * Matches pods in the recovery cluster to the workloads of a recovery point, so that pods from an earlier recovery are
+ * not counted twice.
  */
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
@@ -8,11 +8,11 @@ import { grouped } from '../graph/grouped.ts';
 import { matches } from '../graph/labels.ts';
 import type { Demand } from './capacity-demand.ts';
 
-/** @returns finds the workload of a pod; of several whose labels it has, the one with the most of them */
+/** @returns a function that finds a pod's workload; if several match, the one with the most labels wins */
 export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Demand | undefined {
   const byKey = new Map(demands.map((demand) => [demand.key, demand]));
   const byNamespace = grouped(
-    demands.filter(hasPodsOfItsLabels).toSorted((a, b) => labelsOf(b) - labelsOf(a)),
+    demands.filter(matchesByLabels).toSorted((a, b) => labelCount(b) - labelCount(a)),
     ({ namespace }) => namespace,
   );
   return (pod) =>
@@ -22,13 +22,13 @@ export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Dem
       ?.find(({ labels }) => matches({ matchLabels: labels }, pod.metadata.labels ?? {}));
 }
 
-/** A bare Pod is known by its name alone. */
-const hasPodsOfItsLabels = (demand: Demand): boolean =>
-  labelsOf(demand) > 0 && parseRefKey(demand.key)?.kind !== 'Pod';
+/** A bare Pod is matched by name only. */
+const matchesByLabels = (demand: Demand): boolean =>
+  labelCount(demand) > 0 && parseRefKey(demand.key)?.kind !== 'Pod';
 
-const labelsOf = ({ labels }: Demand): number => Object.keys(labels).length;
+const labelCount = ({ labels }: Demand): number => Object.keys(labels).length;
 
-/** It takes no room on its node, and quotas do not count what it requests. */
+/** A terminated pod uses no node capacity, and quotas do not count its requests. */
 export function hasEnded(pod: KubeObject): boolean {
   const phase = textAt(pod, 'status', 'phase');
   return phase === 'Succeeded' || phase === 'Failed';

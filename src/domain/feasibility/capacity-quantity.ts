@@ -1,11 +1,10 @@
 /**
- * Amounts of resources as Kubernetes writes them, and sums of them. CPU is
- * counted in thousandths, everything else in its own unit, both rounded up as
- * the scheduler does.
+ * Parses, adds and formats Kubernetes resource quantities. CPU is counted in millicores and every other resource in its
+ * base unit, both rounded up as the scheduler does.
  */
 import { type Fields, fieldsAt } from '../../api/fields.ts';
 
-/** By resource name: `cpu` in thousandths, `memory` in bytes, `pods`, `nvidia.com/gpu`… */
+/** By resource name: `cpu` in millicores, `memory` in bytes, `pods`, `nvidia.com/gpu`… */
 export type Amounts = ReadonlyMap<string, number>;
 
 const SUFFIXES: ReadonlyMap<string, number> = new Map([
@@ -28,7 +27,7 @@ const SUFFIXES: ReadonlyMap<string, number> = new Map([
 ]);
 const QUANTITY = /^([+-]?(?:\d+\.?\d*|\.\d+)(?:[eE][+-]?\d+)?)([A-Za-z]*)$/;
 
-/** @returns undefined for what is no quantity (k8s.io/apimachinery, api/resource). */
+/** @returns undefined if the value is not a valid quantity (k8s.io/apimachinery, api/resource) */
 export function parseQuantity(value: unknown): number | undefined {
   if (typeof value === 'number') return Number.isFinite(value) ? value : undefined;
   const match = typeof value === 'string' ? QUANTITY.exec(value) : null;
@@ -37,10 +36,10 @@ export function parseQuantity(value: unknown): number | undefined {
   return Number.isFinite(quantity) ? quantity : undefined;
 }
 
-/** In the unit that {@link Amounts} counts this resource in. @param resource also as quotas name it, `requests.cpu` */
+/** Converts a quantity to the unit of {@link Amounts}. @param resource may be a quota name such as `requests.cpu` */
 export function amount(resource: string, value: unknown): number {
   const quantity = parseQuantity(value) ?? 0;
-  // A trifle less, so that 0.1 + 0.2 in binary is not rounded up to one more.
+  // Subtract an epsilon so that floating-point error, as in 0.1 + 0.2, does not round up.
   return Math.ceil((isCpu(resource) ? quantity * 1000 : quantity) - 1e-6);
 }
 
@@ -48,20 +47,20 @@ const isCpu = (resource: string): boolean => resource === 'cpu' || resource.ends
 
 /** The amounts of a map of quantities, such as `resources.requests` or `status.allocatable`. */
 export function amountsAt(value: unknown, ...path: readonly string[]): Amounts {
-  const found: Fields = fieldsAt(value, ...path) ?? {};
-  return new Map(Object.entries(found).map(([resource, text]) => [resource, amount(resource, text)]));
+  const quantities: Fields = fieldsAt(value, ...path) ?? {};
+  return new Map(Object.entries(quantities).map(([resource, text]) => [resource, amount(resource, text)]));
 }
 
 export function plus(...all: readonly Amounts[]): Amounts {
   return merge(all, (a, b) => a + b);
 }
 
-/** Of each resource the most that any of them has. */
+/** Returns the maximum of each resource. */
 export function most(...all: readonly Amounts[]): Amounts {
   return merge(all, Math.max);
 }
 
-/** Of each resource what `amounts` has more of than `others`; never less than nothing. */
+/** Subtracts `others` from `amounts` for each resource, with a minimum of zero. */
 export function beyond(amounts: Amounts, others: Amounts): Amounts {
   return new Map(
     [...amounts].map(([resource, value]) => [resource, Math.max(0, value - (others.get(resource) ?? 0))]),
@@ -86,7 +85,7 @@ const BINARY: readonly (readonly [string, number])[] = [
   ['Ki', 2 ** 10],
 ];
 
-/** `1500m` of cpu, `1.5Gi` of memory, `3` of anything else: for people, rounded to two digits. */
+/** Formats an amount to two decimals: `1500m` for CPU, `1.5Gi` for memory, `3` for anything else. */
 export function formatAmount(resource: string, value: number): string {
   if (isCpu(resource)) return value % 1000 === 0 ? `${value / 1000}` : `${value}m`;
   const isBytes =

@@ -25,26 +25,26 @@ const findings = (
 ) => quotaFindings(quotas, added, demandsOf(workloads), pods);
 const deployments = [{ object: web, resource: 'deployments' }];
 
-test('objects that fit one by one and not together are found', () => {
+test('reports objects that fit individually but not together', () => {
   const found = findings([quota({ configmaps: '3' }, { configmaps: '2' })], [config('a'), config('b')]);
 
   expect(found).toEqual([
     {
       object: 'ResourceQuota/shop/small',
       reason: 'RecoveryTooSmall',
-      message: 'leaves 1 of configmaps (3 at most), and the recovery brings 2 more',
+      message: 'has only 1 of configmaps left (limit 3), but the recovery needs 2',
       remedy: expect.stringContaining('raise or remove'),
     },
   ]);
   expect(findings([quota({ configmaps: '3' }, { configmaps: '2' })], [config('a')])).toEqual([]);
 });
 
-test('the pods of workloads count, those that are not there yet', () => {
+test('counts the pods that are not running yet', () => {
   const tight = quota({ 'requests.cpu': '1', 'limits.memory': '4Gi', pods: '10' });
 
   const found = findings([tight], deployments, [web]);
   expect(found.map(({ message }) => message)).toEqual([
-    'leaves 1 of requests.cpu (1 at most), and the recovery brings 1500m more',
+    'has only 1 of requests.cpu left (limit 1), but the recovery needs 1500m',
   ]);
   expect(findings([tight], [config('a')], [web], running('web', 3))).toEqual([]);
 });
@@ -52,37 +52,37 @@ test('the pods of workloads count, those that are not there yet', () => {
 test('a workload that is there without pods, as in a standby, counts like a new one', () => {
   const tight = quota({ pods: '2' });
 
-  expect(findings([tight], [], [web])[0]?.message).toContain('brings 3 more');
+  expect(findings([tight], [], [web])[0]?.message).toContain('needs 3');
 });
 
-test('of a workload that runs already only the pods that are still missing count', () => {
+test('counts only the missing pods of a running workload', () => {
   const tight = quota({ pods: '3' }, { pods: '1' });
 
   expect(findings([tight], [], [web], running('web', 1))).toEqual([]);
   expect(findings([quota({ pods: '2' }, { pods: '1' })], [], [web], running('web', 1))[0]?.message).toContain(
-    'leaves 1 of pods (2 at most), and the recovery brings 2 more',
+    'has only 1 of pods left (limit 2), but the recovery needs 2',
   );
 });
 
-test('what one workload runs beyond its request makes no room for another', () => {
+test('surplus pods of one workload do not make room for another', () => {
   const other = aWorkload('Deployment', 'shop/other', pod, { replicas: 1 });
   const full = quota({ pods: '5' }, { pods: '5' });
 
   const found = findings([full], [], [web, other], running('web', 5));
-  expect(found[0]?.message).toContain('leaves 0 of pods (5 at most), and the recovery brings 1 more');
+  expect(found[0]?.message).toContain('has only 0 of pods left (limit 5), but the recovery needs 1');
 });
 
-test('pods that have ended, pods of others and pods of occasional workloads do not count as running', () => {
+test('terminated pods, unrelated pods and CronJob pods do not count as running', () => {
   const ended = running('web', 3).map((one) => ({ ...one, status: { phase: 'Succeeded' } }));
   const nightly = anObject('CronJob', 'shop/nightly', {
     spec: { jobTemplate: { spec: { template: { metadata: { labels: { app: 'nightly' } }, spec: pod } } } },
   });
   const pods = [...ended, ...running('stranger', 3), ...running('nightly', 3)];
 
-  expect(findings([quota({ pods: '2' })], [], [web, nightly], pods)[0]?.message).toContain('brings 3 more');
+  expect(findings([quota({ pods: '2' })], [], [web, nightly], pods)[0]?.message).toContain('needs 3');
 });
 
-test('a pod belongs to the workload with most of its labels, and a bare Pod is nobody else', () => {
+test('a pod belongs to the workload with the most matching labels, and a bare Pod matches only itself', () => {
   const part = anObject('Deployment', 'shop/part', {
     spec: { template: { metadata: { labels: { app: 'web', part: 'b' } }, spec: pod } },
   });
@@ -92,10 +92,10 @@ test('a pod belongs to the workload with most of its labels, and a bare Pod is n
   const pods = [...running('web', 3), ofPart as KubeObject];
 
   const found = findings([quota({ pods: '4' }, { pods: '4' })], [], [debug, web, part], pods);
-  expect(found[0]?.message).toContain('brings 1 more');
+  expect(found[0]?.message).toContain('needs 1');
 });
 
-test('claims count by size and class, services by type', () => {
+test('counts PVCs by size and class, and Services by type', () => {
   const claim = anObject('PersistentVolumeClaim', 'shop/data', {
     spec: { storageClassName: 'fast', resources: { requests: { storage: '10Gi' } } },
   });
@@ -111,7 +111,7 @@ test('claims count by size and class, services by type', () => {
     { object: service, resource: 'services' },
   ];
 
-  const named = findings([quota(hard)], added).map(({ message }) => message.split(' ')[3]);
+  const named = findings([quota(hard)], added).map(({ message }) => message.split(' ')[4]);
   expect(named).toEqual(Object.keys(hard));
 });
 
@@ -123,7 +123,7 @@ test('a bare Pod is counted once', () => {
   expect(findings([quota({ 'count/pods': '0' })], added, [single])).toHaveLength(1);
 });
 
-test('quotas of other namespaces and with scopes are left alone', () => {
+test('ignores scoped quotas and those in other namespaces', () => {
   const elsewhere = anObject('ResourceQuota', 'other/none', { status: { hard: { configmaps: '0' } } });
   const scoped = quota({ pods: '0' }, {}, { scopes: ['BestEffort'] });
 

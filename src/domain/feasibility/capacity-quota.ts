@@ -1,10 +1,7 @@
 /**
- * Whether the ResourceQuotas of the recovery cluster leave room for all that a
- * recovery brings. A dry-run asks for one object at a time and so sees only a
- * quota that is full already; here everything that is new is summed up, and the
- * pods that are still to be started, also of workloads that are there without
- * them (in a standby). Quotas with scopes count only some pods, and are left to
- * the dry-run.
+ * Checks whether the recovery cluster's ResourceQuotas can hold a whole recovery. A server-side dry run submits one
+ * object at a time, so it only detects a quota that is already full. This check sums all new objects and all pods still
+ * to be started, including those of standby workloads. Scoped quotas count only some pods and are left to the dry run.
  */
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
@@ -19,14 +16,14 @@ import type { Finding } from './feasibility-finding.ts';
 /** An object that the recovery cluster does not have yet. */
 export interface NewObject {
   readonly object: KubeObject;
-  /** Its plural name there, e.g. `deployments`. */
+  /** The plural resource name, such as `deployments`. */
   readonly resource: string;
 }
 
 /**
- * @param quotas ResourceQuotas of the recovery cluster, as they are
- * @param demands of all workloads of which the pods are known
- * @param pods of the recovery cluster: those that run for a workload are counted by the quotas already
+ * @param quotas the recovery cluster's current ResourceQuotas
+ * @param demands all workloads whose pods are known
+ * @param pods the recovery cluster's pods, which the quotas already count
  */
 export function quotaFindings(
   quotas: readonly KubeObject[],
@@ -48,7 +45,7 @@ export function quotaFindings(
       ...added.filter(({ object }) => object.metadata.namespace === namespace).map(usageOf),
       ...demands
         .filter((demand) => demand.namespace === namespace)
-        // Each counts by itself: what one has beyond its request is not sure to be given up for another.
+        // Count each workload separately: one workload's surplus pods may not be released for another.
         .map((demand) => beyond(wantedUsage(demand), runningUsage(running.get(demand) ?? []))),
     );
     return exceeded(quota, wanted);
@@ -63,14 +60,14 @@ function exceeded(quota: KubeObject, wanted: Amounts): readonly Finding[] {
     const left = Math.max(0, limit - (used.get(resource) ?? 0));
     if (more <= left) return [];
     const text = (value: number): string => formatAmount(resource, value);
-    const message = `leaves ${text(left)} of ${resource} (${text(limit)} at most), and the recovery brings ${text(more)} more`;
+    const message = `has only ${text(left)} of ${resource} left (limit ${text(limit)}), but the recovery needs ${text(more)}`;
     const object = objectKey(quota);
     return [
       {
         object,
         reason: 'RecoveryTooSmall',
         message,
-        remedy: 'raise or remove the ResourceQuota, or free what it counts',
+        remedy: 'raise or remove the ResourceQuota, or reduce its current usage',
       },
     ];
   });
@@ -87,22 +84,22 @@ const SHORT_NAMES: ReadonlySet<string> = new Set([
 ]);
 
 function usageOf({ object, resource }: NewObject): Amounts {
-  // Counted as what a workload runs.
+  // Pods are counted as workloads.
   if (kindOf(object) === 'Pod') return new Map();
   const group = groupOf(object.apiVersion);
   const usage = new Map<string, number>([
     [group === '' ? `count/${resource}` : `count/${resource}.${group}`, 1],
   ]);
   if (group === '' && SHORT_NAMES.has(resource)) usage.set(resource, 1);
-  if (kindOf(object) === 'PersistentVolumeClaim') claimUsage(object, usage);
+  if (kindOf(object) === 'PersistentVolumeClaim') pvcUsage(object, usage);
   if (kindOf(object) === 'Service') serviceUsage(object, usage);
   return usage;
 }
 
-function claimUsage(claim: KubeObject, usage: Map<string, number>): void {
-  const size = amount('storage', fieldsAt(claim, 'spec', 'resources', 'requests')?.['storage']);
+function pvcUsage(pvc: KubeObject, usage: Map<string, number>): void {
+  const size = amount('storage', fieldsAt(pvc, 'spec', 'resources', 'requests')?.['storage']);
   usage.set('requests.storage', size);
-  const storageClass = storageClassOf(claim)?.name;
+  const storageClass = storageClassOf(pvc)?.name;
   if (storageClass === undefined) return;
   usage.set(`${storageClass}.storageclass.storage.k8s.io/requests.storage`, size);
   usage.set(`${storageClass}.storageclass.storage.k8s.io/persistentvolumeclaims`, 1);
@@ -115,9 +112,9 @@ function serviceUsage(service: KubeObject, usage: Map<string, number>): void {
     usage.set('services.nodeports', arrayAt(service, 'spec', 'ports').length);
 }
 
-/** Pods are made by controllers once a workload is there; a bare Pod is among the objects, but counted here. */
+/** Returns the quota usage of a workload's pods. Bare Pods are counted here too. */
 function wantedUsage({ pods, isOccasional, requests, limits }: Demand): Amounts {
-  // How many nodes a DaemonSet finds is not known here, and CronJobs come and go.
+  // A DaemonSet's pod count is unknown here, and CronJob pods are temporary.
   const count = pods === 'each-node' || isOccasional ? 0 : pods;
   return times(podUsage(requests, limits), count);
 }
@@ -126,7 +123,7 @@ function runningUsage(pods: readonly KubeObject[]): Amounts {
   return plus(...pods.map(({ spec }) => podUsage(podAmounts(spec, 'requests'), podAmounts(spec, 'limits'))));
 }
 
-/** Of one pod. */
+/** Returns the quota usage of one pod. */
 function podUsage(requests: Amounts, limits: Amounts): Amounts {
   const usage = new Map<string, number>([
     ['pods', 1],

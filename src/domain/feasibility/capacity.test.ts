@@ -48,7 +48,7 @@ describe('capacity', () => {
     expect(findings([web(4)], [aNode('a', '2'), aNode('b', '2')])).toEqual([]);
   });
 
-  it('names the workload, how many of its pods are left over, and what is free', () => {
+  it('reports the workload, its unschedulable pods and the free capacity', () => {
     const found = findings([web(5)], [aNode('a', '2'), aNode('b', '2')]);
 
     expect(found).toEqual([
@@ -56,14 +56,14 @@ describe('capacity', () => {
         object: 'Deployment.apps/shop/web',
         reason: 'RecoveryTooSmall',
         message: expect.stringMatching(
-          /^1 of 5 pods \(each 1 cpu, 1Mi memory, 1 pods\) find no room on the 2 nodes/,
+          /^1 of 5 pods \(each 1 cpu, 1Mi memory, 1 pods\) do not fit on the 2 eligible nodes/,
         ),
         remedy: expect.stringContaining('add nodes'),
       },
     ]);
   });
 
-  it('counts what is requested on the nodes already, but for the same workload and what has ended', () => {
+  it('counts existing requests on the nodes, except those of the same workload and terminated pods', () => {
     const others = running('other', 'a', requests('1'), { app: 'other' });
     const own = running('web-1', 'a', requests('1'), { app: 'web' });
     const ended = { ...others, status: { phase: 'Succeeded' } };
@@ -72,14 +72,14 @@ describe('capacity', () => {
     expect(findings([web(2)], [aNode('a', '2')], [own, ended])).toEqual([]);
   });
 
-  it('says when a pod fits on no node however empty, though all nodes together have enough', () => {
+  it('reports a pod that is too large for any node, even if the cluster total is enough', () => {
     const [found] = findings([web(1, requests('3'))], [aNode('a', '2'), aNode('b', '2')]);
 
-    expect(found?.message).toContain('fit on no node, however empty: the largest has 2 cpu');
+    expect(found?.message).toContain('are too large for any node: the largest has 2 cpu');
     expect(found?.remedy).toContain('larger nodes');
   });
 
-  it('says which rule keeps pods from the nodes', () => {
+  it('reports the constraint that excludes the nodes', () => {
     const taint = { key: 'gpu', value: 'yes', effect: 'NoSchedule' };
     const nodes = [
       aNode('a', '2', { spec: { taints: [taint] } }),
@@ -88,7 +88,7 @@ describe('capacity', () => {
     const picky = web(1, { ...requests('1'), nodeSelector: { disk: 'ssd' } });
     const other = web(1, { ...requests('1'), nodeSelector: { zone: 'y' } });
 
-    expect(findings([picky], nodes)[0]?.message).toContain('may run on none of the 2 nodes');
+    expect(findings([picky], nodes)[0]?.message).toContain('match none of the 2 nodes');
     expect(findings([other], nodes)[0]?.message).toContain('its nodeSelector excludes 2');
     expect(findings([web(3)], [aNode('a', '2', { spec: { taints: [taint] } })])[0]?.message).toContain(
       'the taint gpu:NoSchedule excludes 1',
@@ -135,7 +135,7 @@ describe('capacity', () => {
   it('does not count cordoned nodes, nor those that are not ready', () => {
     const nodes = [aNode('a', '9', { spec: { unschedulable: true } }), aNode('b', '9', { ready: 'Unknown' })];
 
-    expect(findings([web(1)], nodes)[0]?.message).toContain('find no node: none is ready');
+    expect(findings([web(1)], nodes)[0]?.message).toContain('cannot be scheduled: no node is ready');
   });
 
   it('places the largest first, so that small pods do not take their place', () => {
@@ -160,7 +160,7 @@ describe('capacity', () => {
       [inZones('any', '10', 1), inZones('pinned', '8', 1, 'a')],
     ],
     [
-      'pods with one node are placed before a larger one that has a choice of theirs',
+      'pods with one eligible node are placed before a larger pod with several',
       2,
       [inZones('choice', '10', 1, 'a', 'b'), inZones('a', '8', 1, 'a'), inZones('b', '4', 1, 'b')],
     ],
@@ -169,12 +169,12 @@ describe('capacity', () => {
       3,
       [inZones('large', '9', 3), inZones('small', '7', 2, 'a', 'b')],
     ],
-  ])('finds the place there is: %s', (_, count, workloads) => {
+  ])('finds a placement: %s', (_, count, workloads) => {
     expect(findings(workloads, zones.slice(0, count))).toEqual([]);
     expect(findings(workloads.toReversed(), zones.slice(0, count))).toEqual([]);
   });
 
-  it('says which pinned workload finds no room, though others have room elsewhere', () => {
+  it('reports the pinned workload that does not fit, even if others fit elsewhere', () => {
     const found = findings([inZones('any', '10', 1), inZones('pinned', '9', 2, 'a')], zones.slice(0, 2));
 
     expect(found.map(({ object }) => object)).toEqual(['Deployment.apps/shop/pinned']);
@@ -186,7 +186,7 @@ describe('capacity', () => {
     );
   });
 
-  it('puts one pod of a DaemonSet on each node it may run on, and asks for none where it may run on none', () => {
+  it('places one DaemonSet pod on each eligible node, and accepts a DaemonSet without any', () => {
     const agent = aWorkload('DaemonSet', 'shop/agent', requests('1'));
     const special = aWorkload('DaemonSet', 'shop/gpu', { ...requests('1'), nodeSelector: { gpu: 'yes' } });
 
@@ -194,7 +194,7 @@ describe('capacity', () => {
     expect(findings([agent, web(3)], [aNode('a', '2'), aNode('b', '2')])).toHaveLength(1);
   });
 
-  it('lets no two pods that repel each other share a node', () => {
+  it('respects per-host anti-affinity', () => {
     const term = { topologyKey: 'kubernetes.io/hostname', labelSelector: { matchLabels: { app: 'web' } } };
     const affinity = { podAntiAffinity: { requiredDuringSchedulingIgnoredDuringExecution: [term] } };
 
@@ -204,7 +204,7 @@ describe('capacity', () => {
 });
 
 describe('the demand of a workload', () => {
-  it('is what its autoscaler will not go below, unless it is scaled to zero', () => {
+  it("is at least its autoscaler's minReplicas, unless it is scaled to zero", () => {
     const scaler = anObject('HorizontalPodAutoscaler', 'shop/web', {
       spec: { minReplicas: 4, scaleTargetRef: { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web' } },
     });
@@ -213,7 +213,7 @@ describe('the demand of a workload', () => {
     expect(demandsOf([web(0), scaler])[0]?.pods).toBe(0);
   });
 
-  it('takes the greediest init container, sidecars, overhead and limits in place of requests into account', () => {
+  it('includes the largest init container, sidecars, overhead, and limits in place of missing requests', () => {
     const pod = {
       initContainers: [
         { restartPolicy: 'Always', resources: { requests: { cpu: '100m' } } },
@@ -231,13 +231,13 @@ describe('the demand of a workload', () => {
     expect(demand?.requests.get('memory')).toBe(2 ** 30);
   });
 
-  it('of a Job is its parallelism, and no more than it has to complete', () => {
+  it('of a Job is its parallelism, capped by its completions', () => {
     const job = aWorkload('Job', 'shop/import', requests('1'), { parallelism: 5, completions: 2 });
 
     expect(demandsOf([job])[0]?.pods).toBe(2);
   });
 
-  it('of a Job that is suspended is nothing, however many it would run', () => {
+  it('of a suspended Job is zero', () => {
     const job = (suspend: boolean) =>
       aWorkload('Job', 'shop/train', requests('1'), { parallelism: 8, suspend });
 
@@ -245,7 +245,7 @@ describe('the demand of a workload', () => {
     expect(findings([job(true)], [aNode('a', '1')])).toEqual([]);
   });
 
-  it('of a CronJob that is suspended, or whose Jobs are, is nothing', () => {
+  it('of a CronJob is zero if it or its Jobs are suspended', () => {
     const template = { spec: requests('2') };
     const paused = anObject('CronJob', 'shop/a', {
       spec: { suspend: true, jobTemplate: { spec: { template } } },
@@ -257,7 +257,7 @@ describe('the demand of a workload', () => {
     expect(findings([paused, queued], [aNode('a', '1')])).toEqual([]);
   });
 
-  it('of a CronJob must fit, but keeps no room from what runs always', () => {
+  it('of a CronJob must fit, but takes no capacity from long-running workloads', () => {
     const jobTemplate = { spec: { template: { spec: requests('2') } } };
     const nightly = anObject('CronJob', 'shop/nightly', { spec: { jobTemplate } });
 
@@ -266,7 +266,7 @@ describe('the demand of a workload', () => {
   });
 });
 
-describe('laws of capacity', () => {
+describe('capacity properties', () => {
   const cpus = fc.integer({ min: 1, max: 8 });
   const workloads = fc.array(fc.tuple(cpus, fc.integer({ min: 1, max: 5 })), { minLength: 1, maxLength: 8 });
   const build = (list: readonly (readonly [number, number])[]): readonly KubeObject[] =>
@@ -276,7 +276,7 @@ describe('laws of capacity', () => {
   const nodesOf = (list: readonly number[]): readonly KubeObject[] =>
     list.map((cpu, index) => aNode(`n${index}`, `${cpu}`));
 
-  it('no finding means that everything together is not more than there is', () => {
+  it('no finding implies that the total demand fits the total capacity', () => {
     fc.assert(
       fc.property(workloads, fc.array(cpus, { minLength: 1, maxLength: 12 }), (wanted, nodes) => {
         const asked = wanted.reduce((sum, [cpu, replicas]) => sum + cpu * replicas, 0);
@@ -287,7 +287,7 @@ describe('laws of capacity', () => {
     );
   });
 
-  it('with a node to itself for each pod there is never a finding', () => {
+  it('there is no finding with one node per pod', () => {
     fc.assert(
       fc.property(workloads, (wanted) => {
         const nodes = wanted.flatMap(([, replicas]) => Array.from({ length: replicas }, () => 8));
@@ -296,7 +296,7 @@ describe('laws of capacity', () => {
     );
   });
 
-  it('with a node to itself for each pod there is never a finding, whichever of them are pinned to theirs', () => {
+  it('there is no finding with one node per pod, even if some pods are pinned', () => {
     const pinned = fc.array(fc.tuple(cpus, fc.boolean()), { minLength: 1, maxLength: 8 });
     fc.assert(
       fc.property(pinned, fc.boolean(), (wanted, isReversed) => {
@@ -326,18 +326,18 @@ describe('a quantity', () => {
     expect(parseQuantity(text)).toBe(value);
   });
 
-  it.each(['', 'much', '1 Gi', '1gi', '1.2.3', undefined, Number.NaN])('%s is none', (text) => {
+  it.each(['', 'much', '1 Gi', '1gi', '1.2.3', undefined, Number.NaN])('%s is invalid', (text) => {
     expect(parseQuantity(text)).toBeUndefined();
   });
 
-  it('of cpu is counted in thousandths, rounded up', () => {
+  it('of cpu is counted in millicores, rounded up', () => {
     expect(amount('cpu', '1')).toBe(1000);
     expect(amount('requests.cpu', '0.3')).toBe(300);
     expect(amount('cpu', '1u')).toBe(1);
     expect(amount('memory', '1.5')).toBe(2);
   });
 
-  it('is written for people', () => {
+  it('is formatted for messages', () => {
     const amounts = new Map([
       ['cpu', 1500],
       ['memory', 1.5 * 2 ** 30],

@@ -1,11 +1,9 @@
 /**
- * This file decides whether the pods of a recovery fit into the recovery cluster: each kind of
- * pod on at least one node, and all of them together, placed one after the other, each on the
- * node that the fewest others may use. The largest go first (first-fit decreasing, Johnson
- * 1973, which uses at most 11/9 of the nodes that a perfect placement would where all may use
- * all); when that leaves some over, those with the fewest nodes do, for one order that places
- * all is enough. It is a check before the fact, so when it says no it says what did not fit
- * where.
+ * Checks whether the pods of a recovery fit into the recovery cluster, by simulating their placement. Each pod goes to
+ * the node that the fewest other workloads can use. The largest pods are placed first (first-fit decreasing, Johnson
+ * 1973, which needs at most 11/9 of the optimal number of nodes when there are no constraints). If some pods do not
+ * fit, a second attempt starts with the most constrained pods, since any order that succeeds is enough. A finding
+ * reports which pods did not fit and why.
  */
 import { grouped } from '../graph/grouped.ts';
 import type { Demand } from './capacity-demand.ts';
@@ -13,37 +11,34 @@ import { exclusion, type NodeRoom, nodeRequirements } from './capacity-nodes.ts'
 import { type Amounts, formatAmount, formatAmounts, times } from './capacity-quantity.ts';
 import type { Finding } from './feasibility-finding.ts';
 
-/** Returns one finding per workload of which not all pods find a place, in the order of `demands`. */
+/** Returns one finding for each workload with unschedulable pods, in the order of `demands`. */
 export function capacityFindings(demands: readonly Demand[], nodes: readonly NodeRoom[]): readonly Finding[] {
   const wanted = demands.filter(({ pods }) => pods === 'each-node' || pods > 0);
   if (wanted.length === 0) return [];
   const choices = choicesOf(wanted, nodes);
   const largestFirst = placeAll(bySize(choices, nodes), nodes);
   if (largestFirst.size === 0) return [];
-  const fewestNodesFirst = placeAll(byChoice(bySize(choices, nodes)), nodes);
-  const found = fewestNodesFirst.size < largestFirst.size ? fewestNodesFirst : largestFirst;
-  return wanted.flatMap(({ key }) => found.get(key) ?? []);
+  const fewestNodesFirst = placeAll(byEligibleNodes(bySize(choices, nodes)), nodes);
+  const findings = fewestNodesFirst.size < largestFirst.size ? fewestNodesFirst : largestFirst;
+  return wanted.flatMap(({ key }) => findings.get(key) ?? []);
 }
 
-/**
- * A choice is a workload, and the nodes that its pods may run on; those that the fewest other
- * workloads may use come first.
- */
+/** A workload and its eligible nodes, ordered so that the nodes the fewest other workloads can use come first. */
 interface Choice {
   readonly demand: Demand;
   readonly allowed: readonly NodeRoom[];
 }
 
-/** Thousands of workloads share few requirements of nodes, and each of these is compared with every node once. */
+/** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
 function choicesOf(demands: readonly Demand[], nodes: readonly NodeRoom[]): readonly Choice[] {
   const byRequirements = grouped(demands, nodeRequirements);
   const users = new Map<NodeRoom, number>();
   const allowedBy = new Map<string, readonly NodeRoom[]>();
-  for (const [requirements, alike] of byRequirements) {
-    const [first] = alike;
+  for (const [requirements, group] of byRequirements) {
+    const [first] = group;
     const allowed = nodes.filter((node) => first !== undefined && exclusion(first, node) === undefined);
     allowedBy.set(requirements, allowed);
-    for (const node of allowed) users.set(node, (users.get(node) ?? 0) + alike.length);
+    for (const node of allowed) users.set(node, (users.get(node) ?? 0) + group.length);
   }
   const ranked = new Map(
     [...allowedBy].map(([requirements, allowed]) => [
@@ -54,16 +49,16 @@ function choicesOf(demands: readonly Demand[], nodes: readonly NodeRoom[]): read
   return demands.map((demand) => ({ demand, allowed: ranked.get(nodeRequirements(demand)) ?? [] }));
 }
 
-/** Says by workload that is left over why it is. */
+/** Returns a finding, by workload key, for each workload that could not be placed. */
 function placeAll(choices: readonly Choice[], nodes: readonly NodeRoom[]): ReadonlyMap<string, Finding> {
   const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
-  const found = new Map<string, Finding>();
+  const findings = new Map<string, Finding>();
   for (const choice of choices) {
     const finding =
       choice.demand.pods === 'each-node' ? placeOnEach(choice, nodes, free) : place(choice, nodes, free);
-    if (finding !== undefined) found.set(choice.demand.key, finding);
+    if (finding !== undefined) findings.set(choice.demand.key, finding);
   }
-  return found;
+  return findings;
 }
 
 type Free = Map<string, number>;
@@ -81,7 +76,7 @@ function totalOf(nodes: readonly NodeRoom[]): Amounts {
   return total;
 }
 
-/** Sorts them in between by the largest share of the cluster that one pod asks for. */
+/** Sorts by the largest share of any cluster resource that one pod requests, largest first. */
 function bySize(choices: readonly Choice[], nodes: readonly NodeRoom[]): readonly Choice[] {
   const total = totalOf(nodes);
   const share = ({ requests }: Demand): number =>
@@ -89,28 +84,28 @@ function bySize(choices: readonly Choice[], nodes: readonly NodeRoom[]): readonl
   return inOrder(choices, ({ demand }) => -share(demand));
 }
 
-/** Sorts them in between by the number of nodes there are to choose from. */
-const byChoice = (choices: readonly Choice[]): readonly Choice[] =>
+/** Sorts by the number of eligible nodes, fewest first. */
+const byEligibleNodes = (choices: readonly Choice[]): readonly Choice[] =>
   inOrder(choices, ({ allowed }) => allowed.length);
 
 /**
- * What runs on every node leaves the others only what remains, as the scheduler
- * does for the most part, so DaemonSets are first; what runs only now and then is last.
+ * Puts DaemonSets first, because other pods only get what they leave, as is mostly true with the scheduler. CronJobs
+ * come last. `sortKey` orders the workloads within each group.
  */
-function inOrder(choices: readonly Choice[], between: (choice: Choice) => number): readonly Choice[] {
+function inOrder(choices: readonly Choice[], sortKey: (choice: Choice) => number): readonly Choice[] {
   const rank = ({ pods, isOccasional }: Demand): number => {
     if (pods === 'each-node') return 0;
     return isOccasional ? 2 : 1;
   };
   return choices
-    .map((choice) => ({ choice, rank: rank(choice.demand), between: between(choice) }))
+    .map((choice) => ({ choice, rank: rank(choice.demand), between: sortKey(choice) }))
     .toSorted((a, b) => a.rank - b.rank || a.between - b.between)
     .map(({ choice }) => choice);
 }
 
 /**
- * Returns how many such pods the node still takes. It is a loop without lists: every workload
- * asks many full nodes.
+ * Returns how many more of the workload's pods fit on the node. It allocates nothing, because it is called for every
+ * workload on many full nodes.
  */
 function roomFor({ requests, isAlone }: Demand, free: ReadonlyMap<string, number> | undefined): number {
   let room = isAlone ? 1 : Number.POSITIVE_INFINITY;
@@ -135,7 +130,7 @@ function place(
   let left = wanted;
   for (const node of allowed) {
     const count = Math.min(left, roomFor(demand, free.get(node.name)));
-    // What runs only now and then has to find room, but does not take it from what runs always.
+    // CronJob pods must fit, but do not take capacity from long-running workloads.
     if (!demand.isOccasional) take(demand, count, free.get(node.name));
     left -= count;
     if (left === 0) return undefined;
@@ -150,7 +145,7 @@ function placeOnEach(
 ): Finding | undefined {
   const full = allowed.filter((node) => roomFor(demand, free.get(node.name)) === 0);
   for (const node of allowed) if (!full.includes(node)) take(demand, 1, free.get(node.name));
-  // On no node at all is what a DaemonSet for special nodes wants, where there are none.
+  // A DaemonSet that matches no node is not a problem: it may be meant for special nodes that this cluster lacks.
   if (full.length === 0) return undefined;
   return explain(demand, { wanted: allowed.length, left: full.length }, nodes, full, free);
 }
@@ -165,25 +160,26 @@ function explain(
   const finding = { object: demand.key, reason: 'RecoveryTooSmall' as const };
   const what = `${left} of ${wanted} pods (each ${formatAmounts(demand.requests)})`;
   if (nodes.length === 0)
-    return { ...finding, message: `${what} find no node: none is ready`, remedy: 'add nodes' };
+    return { ...finding, message: `${what} cannot be scheduled: no node is ready`, remedy: 'add nodes' };
   if (allowed.length === 0)
     return {
       ...finding,
-      message: `${what} may run on none of the ${nodes.length} nodes: ${exclusions(demand, nodes)}`,
-      remedy: 'label or add such nodes in the recovery region, or change what the pods ask of nodes',
+      message: `${what} match none of the ${nodes.length} nodes: ${exclusions(demand, nodes)}`,
+      remedy:
+        "label or add matching nodes in the recovery region, or change the pods' scheduling constraints",
     };
   const fitsSomewhere = allowed.some(({ allocatable }) => roomFor(demand, allocatable) > 0);
   if (!fitsSomewhere)
     return {
       ...finding,
-      message: `${what} fit on no node, however empty: ${lacking(demand, allowed)}`,
+      message: `${what} are too large for any node: ${describeLargest(demand, allowed)}`,
       remedy: 'add larger nodes to the recovery region, or lower the requests',
     };
   const alone = demand.isAlone ? ', and no two of them may share a node' : '';
   return {
     ...finding,
-    message: `${what} find no room on the ${allowed.length} nodes they may run on: ${freest(demand, allowed, free)}${alone}`,
-    remedy: 'add nodes to the recovery region, or free what is requested there',
+    message: `${what} do not fit on the ${allowed.length} eligible nodes: ${describeMostFree(demand, allowed, free)}${alone}`,
+    remedy: 'add nodes to the recovery region, or free up capacity there',
   };
 }
 
@@ -196,19 +192,23 @@ function exclusions(demand: Demand, nodes: readonly NodeRoom[]): string {
   return [...counts].map(([why, count]) => `${why} excludes ${count}`).join(', ');
 }
 
-/** Says for each resource that no node has enough of how much the best has. */
-function lacking({ requests }: Demand, nodes: readonly NodeRoom[]): string {
+/** Reports the largest allocatable amount of each resource that no node has enough of. */
+function describeLargest({ requests }: Demand, nodes: readonly NodeRoom[]): string {
   const short = [...requests].flatMap(([resource, value]) => {
     const best = Math.max(0, ...nodes.map(({ allocatable }) => allocatable.get(resource) ?? 0));
     return best < value ? [`the largest has ${formatAmount(resource, best)} ${resource}`] : [];
   });
-  return short.length > 0 ? short.join(', ') : 'no node has enough of everything';
+  return short.length > 0 ? short.join(', ') : 'no single node has enough of every resource';
 }
 
-function freest({ requests }: Demand, nodes: readonly NodeRoom[], free: ReadonlyMap<string, Free>): string {
+function describeMostFree(
+  { requests }: Demand,
+  nodes: readonly NodeRoom[],
+  free: ReadonlyMap<string, Free>,
+): string {
   const parts = [...requests].map(([resource]) => {
     const best = Math.max(0, ...nodes.map(({ name }) => free.get(name)?.get(resource) ?? 0));
     return `${formatAmount(resource, best)} ${resource}`;
   });
-  return `with the rest of the recovery placed, at most ${parts.join(', ')} is free on one`;
+  return `after placing the other workloads, no node has more than ${parts.join(', ')} free`;
 }

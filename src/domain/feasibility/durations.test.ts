@@ -38,7 +38,7 @@ const execution = (
 const web = 'Deployment.apps/shop/web';
 
 describe('measured durations', () => {
-  it('leave out what a planned move takes to close, copy and go back', () => {
+  it('exclude the fence, capture and rollback steps of a planned move', () => {
     const restored = restore(web, [600, 602, 610]);
     const others = (['Close', 'Capture', 'Withdraw', 'Reopen'] as const).map((kind) => ({
       ...restore(web, [0, undefined, 600]),
@@ -51,7 +51,7 @@ describe('measured durations', () => {
     );
   });
 
-  it('tell applying from becoming ready', () => {
+  it('separate applying from becoming ready', () => {
     const { units } = measuredDurations([execution(at(0), [restore(web, [10, 12, 40])])], 'eu-north');
 
     expect(units.get(web)).toEqual({ apply: [seconds(2)], ready: [seconds(28)] });
@@ -81,7 +81,7 @@ describe('measured durations', () => {
     expect(samples[0]).toBe(seconds(29));
   });
 
-  it('cover preparing and each name', () => {
+  it('include the Prepare step and each DNS record', () => {
     const steps: readonly StepStatus[] = [
       { id: 'prepare', kind: 'Prepare', phase: 'Succeeded', startedAt: at(0), finishedAt: at(3) },
       { id: 'dns/shop.example.com', kind: 'DNS', phase: 'Succeeded', startedAt: at(9), finishedAt: at(49) },
@@ -92,7 +92,7 @@ describe('measured durations', () => {
     expect(dns.get('shop.example.com')).toEqual([seconds(40)]);
   });
 
-  it('leave out failed steps, impossible times and other recovery regions', () => {
+  it('exclude failed steps, invalid times and other recovery regions', () => {
     const failed = { ...restore(web, [0, 1, 300]), phase: 'Failed' as const };
     const backwards = restore(web, [10, 5, 20]);
     const unreadable = { ...restore(web, [0, 1, 2]), startedAt: 'yesterday' };

@@ -1,11 +1,8 @@
 /**
- * What earlier executions took, step by step, read from their journals. Only
- * records: what to expect from them is decided in forecast.ts.
+ * Extracts step durations from the journals of earlier executions. forecast.ts turns them into a prediction.
  *
- * The moments of a journal were written by whichever replica led at the time,
- * so a difference of two may be off by what their clocks differ. A forecast can
- * live with that, and nothing else uses these numbers; what is impossible
- * (an end before its beginning) is left out.
+ * Journal timestamps come from whichever replica was the leader, so a duration may be off by the clock skew between
+ * replicas. That is acceptable for a forecast, the only consumer. Negative durations are discarded.
  */
 import { parseRefKey, refKey } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
@@ -14,13 +11,13 @@ import { isPutBack } from '../execution/plan-kind.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
 import { elapsed, fromRfc3339, type Millis } from '../time.ts';
 
-/** How long the same thing took each time; newest first, at most {@link REMEMBERED}. */
+/** The durations of one operation, newest first, at most {@link MAX_DURATION_SAMPLES}. */
 export type Samples = readonly Millis[];
 
 export interface UnitDurations {
   /** From the first attempt to the last object applied. */
   readonly apply: Samples;
-  /** From there until all of it was ready. */
+  /** From the last object applied until all objects were ready. */
   readonly ready: Samples;
 }
 
@@ -28,16 +25,16 @@ export interface Durations {
   readonly prepare: Samples;
   /** By unit id. */
   readonly units: ReadonlyMap<string, UnitDurations>;
-  /** By hostname: from asking for the new answer to the authoritative servers giving it. */
+  /** By hostname: from publishing the record until the authoritative servers return it. */
   readonly dns: ReadonlyMap<string, Samples>;
 }
 
-/** Older ones say little about the application as it is now. */
+/** Older samples say little about the current application. */
 export const REMEMBERED = 20;
 
 /**
- * @param executions of one scenario, in any order; steps that did not succeed say nothing of how long success takes
- * @param recoveryRegion only what was measured there counts
+ * @param executions one scenario's executions, in any order; only successful steps are measured
+ * @param recoveryRegion only executions that restored into this region count
  */
 export function measuredDurations(
   executions: readonly DRExecutionStatus[],
@@ -46,18 +43,18 @@ export function measuredDurations(
   const prepare: Millis[] = [];
   const units = new Map<string, { apply: Millis[]; ready: Millis[] }>();
   const dns = new Map<string, Millis[]>();
-  for (const { step, drill } of stepsNewestFirst(executions, recoveryRegion)) {
+  for (const { step, drill: drTest } of stepsNewestFirst(executions, recoveryRegion)) {
     const took = phasesOf(step);
     if (took === undefined) continue;
-    const subject = drill === undefined ? subjectOf(step) : unitOf(drill, subjectOf(step));
-    // That of a test looks whether it is isolated, which no failover does.
-    if (step.kind === 'Prepare' && drill !== undefined) continue;
-    if (step.kind === 'Prepare') remember(prepare, took.whole);
-    else if (step.kind === 'DNS') remember(entry(dns, subject, []), took.whole);
+    const subject = drTest === undefined ? subjectOf(step) : unitOf(drTest, subjectOf(step));
+    // A DR test's Prepare step also checks isolation, which a failover does not.
+    if (step.kind === 'Prepare' && drTest !== undefined) continue;
+    if (step.kind === 'Prepare') addSample(prepare, took.whole);
+    else if (step.kind === 'DNS') addSample(entry(dns, subject, []), took.whole);
     else if (step.kind === 'Restore') {
       const unit = entry(units, subject, { apply: [], ready: [] });
-      remember(unit.apply, took.apply);
-      remember(unit.ready, took.ready);
+      addSample(unit.apply, took.apply);
+      addSample(unit.ready, took.ready);
     }
   }
   return { prepare, units, dns };
@@ -65,7 +62,7 @@ export function measuredDurations(
 
 interface Measured {
   readonly step: StepStatus;
-  /** Of a test. */
+  /** Set if the step belongs to a DR test. */
   readonly drill: Drill | undefined;
 }
 
@@ -77,10 +74,10 @@ function stepsNewestFirst(executions: readonly DRExecutionStatus[], region: stri
     .filter(({ step }) => step.phase === 'Succeeded');
 }
 
-/** The unit as a failover has it, unless transforms rename its namespace. */
-function unitOf(drill: Drill, unit: string): string {
+/** Maps a DR test's unit ID to the ID that a failover would use, unless transforms rename its namespace. */
+function unitOf(drTest: Drill, unit: string): string {
   const ref = parseRefKey(unit);
-  const namespace = outsideOf(drill, ref?.namespace ?? '');
+  const namespace = outsideOf(drTest, ref?.namespace ?? '');
   return ref === undefined || namespace === undefined ? unit : refKey({ ...ref, namespace });
 }
 
@@ -90,7 +87,7 @@ interface Phases {
   readonly whole: Millis;
 }
 
-/** A step that was ready as soon as it was applied has no `appliedAt`: all of its time was applying. */
+/** A step that was ready as soon as it was applied has no `appliedAt`, so all of its time counts as applying. */
 function phasesOf({ startedAt, appliedAt, finishedAt }: StepStatus): Phases | undefined {
   const started = startedAt === undefined ? undefined : fromRfc3339(startedAt);
   const finished = finishedAt === undefined ? undefined : fromRfc3339(finishedAt);
@@ -110,6 +107,6 @@ function entry<Value>(map: Map<string, Value>, key: string, empty: Value): Value
   return value;
 }
 
-function remember(samples: Millis[], sample: Millis): void {
+function addSample(samples: Millis[], sample: Millis): void {
   if (samples.length < REMEMBERED) samples.push(sample);
 }

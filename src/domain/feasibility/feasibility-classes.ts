@@ -1,7 +1,6 @@
 /**
- * The cluster-wide classes an object needs by name and that every cluster has
- * its own of: the API server takes an object that names a class which does not
- * exist, and then nothing ever happens, so no dry-run tells.
+ * Finds the cluster-scoped classes (StorageClass, IngressClass and so on) that an object refers to. The API server
+ * accepts an object whose class does not exist, and the object then never works, so a dry run does not detect this.
  */
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject, ObjectRef } from '../../api/object.ts';
@@ -11,16 +10,16 @@ import { storageClassOf } from '../graph/storage-class.ts';
 
 export type NeededClass =
   | { readonly kind: 'named'; readonly ref: ObjectRef; readonly field: string }
-  /** The one that is marked as default in the cluster. */
+  /** The cluster's default StorageClass. */
   | { readonly kind: 'default-storage'; readonly field: string };
 
 export const DEFAULT_STORAGE_CLASS = 'storageclass.kubernetes.io/is-default-class';
-/** Its name of old, which clusters still go by. */
-const DEFAULT_OF_OLD = 'storageclass.beta.kubernetes.io/is-default-class';
+/** The deprecated annotation, which Kubernetes still honours. */
+const BETA_DEFAULT_STORAGE_CLASS = 'storageclass.beta.kubernetes.io/is-default-class';
 
-/** Whether claims that name no class may get this one. */
+/** True if PVCs without a class may be assigned this one. */
 export const isDefaultStorageClass = ({ metadata: { annotations } }: KubeObject): boolean =>
-  [DEFAULT_STORAGE_CLASS, DEFAULT_OF_OLD].some((name) => annotations?.[name] === 'true');
+  [DEFAULT_STORAGE_CLASS, BETA_DEFAULT_STORAGE_CLASS].some((name) => annotations?.[name] === 'true');
 
 const STORAGE = { group: 'storage.k8s.io', kind: 'StorageClass' };
 const INGRESS = { group: 'networking.k8s.io', kind: 'IngressClass' };
@@ -31,13 +30,13 @@ const GATEWAY = { group: 'gateway.networking.k8s.io', kind: 'GatewayClass' };
 export function classesOf(object: KubeObject): readonly NeededClass[] {
   switch (kindOf(object)) {
     case 'PersistentVolumeClaim':
-      return classOfClaim(object);
+      return classOfPvc(object);
     case 'Ingress.networking.k8s.io':
       return named(INGRESS, textAt(object, 'spec', 'ingressClassName'), 'spec.ingressClassName');
     case 'Gateway.gateway.networking.k8s.io':
       return named(GATEWAY, textAt(object, 'spec', 'gatewayClassName'), 'spec.gatewayClassName');
     default:
-      return [...podTemplatesOf(object).flatMap(podClasses), ...claimTemplates(object)];
+      return [...podTemplatesOf(object).flatMap(podClasses), ...pvcTemplateClasses(object)];
   }
 }
 
@@ -50,28 +49,28 @@ function named(
 }
 
 /**
- * A claim for one volume by name, or for `''`, needs no class.
- * @param path of the claim, or of the template of one, with a dot behind it
+ * A PVC that is bound to a named volume, or whose class is `''`, needs no class.
+ * @param path the field path of the PVC or PVC template, with a trailing dot
  */
-function classOfClaim(claim: unknown, path = ''): readonly NeededClass[] {
-  const asked = storageClassOf(claim);
-  if (asked !== undefined) return named(STORAGE, asked.name, `${path}${asked.field}`);
+function classOfPvc(pvc: unknown, path = ''): readonly NeededClass[] {
+  const requested = storageClassOf(pvc);
+  if (requested !== undefined) return named(STORAGE, requested.name, `${path}${requested.field}`);
   const field = `${path}spec.storageClassName`;
-  return textAt(claim, 'spec', 'volumeName') === undefined ? [{ kind: 'default-storage', field }] : [];
+  return textAt(pvc, 'spec', 'volumeName') === undefined ? [{ kind: 'default-storage', field }] : [];
 }
 
-function claimTemplates(object: KubeObject): readonly NeededClass[] {
+function pvcTemplateClasses(object: KubeObject): readonly NeededClass[] {
   return arrayAt(object, 'spec', 'volumeClaimTemplates').flatMap((template, index) =>
-    classOfClaim(template, `spec.volumeClaimTemplates[${index}].`),
+    classOfPvc(template, `spec.volumeClaimTemplates[${index}].`),
   );
 }
 
 function podClasses({ spec, path }: PodTemplate): readonly NeededClass[] {
   const volumes = arrayAt(spec, 'volumes').flatMap((volume, index) => {
-    const claim = fieldsAt(volume, 'ephemeral', 'volumeClaimTemplate');
-    return claim === undefined
+    const pvc = fieldsAt(volume, 'ephemeral', 'volumeClaimTemplate');
+    return pvc === undefined
       ? []
-      : classOfClaim(claim, `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`);
+      : classOfPvc(pvc, `${path}.volumes[${index}].ephemeral.volumeClaimTemplate.`);
   });
   return [
     ...named(PRIORITY, textAt(spec, 'priorityClassName'), `${path}.priorityClassName`),

@@ -1,4 +1,4 @@
-/** A finding is one reason why what a scenario asks for cannot be had as things are: what, why, and what a person can do. */
+/** A finding is one reason why a scenario is currently infeasible: the object, the cause and the remedy. */
 import type { FindingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
 
 export interface Finding {
@@ -7,6 +7,6 @@ export interface Finding {
   readonly reason: FindingReason;
   readonly message: string;
   readonly remedy: string;
-  /** The recovery region has one of somebody else. Default: it is refused for another reason. */
+  /** Set if the recovery region has a conflicting object that Antipode does not own. */
   readonly isForeign?: true;
 }

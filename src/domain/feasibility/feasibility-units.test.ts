@@ -32,20 +32,20 @@ function messageFor(object: KubeObject | undefined, changes: Partial<Finding> = 
   return withUnits([finding], point, 'eu-north')[0]?.message;
 }
 
-test('a finding names the unit that it stops, and what needs that', () => {
+test('a finding names the unit that it blocks and its dependents', () => {
   expect(messageFor(db)).toBe(
-    'no; not recovered then: Deployment.apps/shop/db, Deployment.apps/shop/api, Deployment.apps/shop/web',
+    'no; this blocks recovery of Deployment.apps/shop/db, Deployment.apps/shop/api, Deployment.apps/shop/web',
   );
-  expect(messageFor(mail)).toBe('no; not recovered then: Deployment.apps/post/mail');
+  expect(messageFor(mail)).toBe('no; this blocks recovery of Deployment.apps/post/mail');
 });
 
-test('a workload of somebody else stops what might use it', () => {
+test('a conflicting workload blocks the units that might use it', () => {
   expect(messageFor(web, { isForeign: true })).toMatch(
-    /then: (?=.*shop\/web)(?=.*shop\/api)(?=.*shop\/db)(?!.*mail)/,
+    /recovery of (?=.*shop\/web)(?=.*shop\/api)(?=.*shop\/db)(?!.*mail)/,
   );
 });
 
-test('an object that nothing waits for, or that is in no unit, stops nothing', () => {
+test('an object without dependents, or in no unit, blocks nothing', () => {
   expect(messageFor(settings)).toBe('no');
   expect(messageFor(undefined)).toBe('no');
 });

@@ -1,7 +1,4 @@
-/**
- * What a finding about one object means for the recovery: which units would not
- * come back because of it, decided as a failover decides it. All others would.
- */
+/** Adds to each finding the units that it would block from being recovered, using the same rules as a failover. */
 import { type ConflictingPoint, conflictsOf } from '../execution/conflicts.ts';
 import { firstFew } from '../first-few.ts';
 import { grouped } from '../graph/grouped.ts';
@@ -12,23 +9,25 @@ interface Point extends ConflictingPoint {
   readonly manifest: Pick<PointManifest, 'units' | 'edges'>;
 }
 
-/** Findings that say so; the others are counted in status, and nobody reads so many. */
-const TOLD = 64;
-/** Units that one finding names. */
-const NAMED = 5;
+/** Only this many findings get a list of units. The status only counts the rest. */
+const MAX_DETAILED_FINDINGS = 64;
+const MAX_LISTED_UNITS = 5;
 
 /** @param region name of the recovery region */
 export function withUnits(findings: readonly Finding[], point: Point, region: string): readonly Finding[] {
-  const needing = grouped(point.manifest.edges, ({ to }) => to);
+  const dependents = grouped(point.manifest.edges, ({ to }) => to);
   return findings.map((finding, index) => {
-    if (index >= TOLD) return finding;
+    if (index >= MAX_DETAILED_FINDINGS) return finding;
     const { object: key, message, isForeign } = finding;
     const kind = isForeign === true ? 'foreign' : 'refused';
     const { failed, held } = conflictsOf([{ kind, key, message }], point, region);
-    const stopped = new Set([...failed.keys(), ...held.keys()]);
-    // A set is gone through to its end, whatever is added meanwhile.
-    for (const unit of stopped) for (const { from } of needing.get(unit) ?? []) stopped.add(from);
-    if (stopped.size === 0) return finding;
-    return { ...finding, message: `${message}; not recovered then: ${firstFew([...stopped], NAMED)}` };
+    const blocked = new Set([...failed.keys(), ...held.keys()]);
+    // Iterating a Set also visits the entries added during the loop, which gives the transitive closure.
+    for (const unit of blocked) for (const { from } of dependents.get(unit) ?? []) blocked.add(from);
+    if (blocked.size === 0) return finding;
+    return {
+      ...finding,
+      message: `${message}; this blocks recovery of ${firstFew([...blocked], MAX_LISTED_UNITS)}`,
+    };
   });
 }

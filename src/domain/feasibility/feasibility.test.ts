@@ -13,7 +13,7 @@ const predicted = (p50: Millis, p95: Millis, basis: Forecast['basis'] = 'measure
   p95: { total: p95, path: [leg('StatefulSet.apps/shop/db', p95)], queueing: millis(0) },
   basis,
 });
-const asked = (findings: readonly Finding[] = []): FeasibilityFacts['recovery'] => ({
+const dryRun = (findings: readonly Finding[] = []): FeasibilityFacts['recovery'] => ({
   kind: 'rehearsed',
   accepted: 12,
   notRehearsed: [{ why: 'namespace does not exist yet', objects: 3 }],
@@ -25,7 +25,7 @@ const facts = (changes: Partial<FeasibilityFacts> = {}): FeasibilityFacts => ({
   rto: minutes(10),
   captures: [seconds(5)],
   forecast: predicted(minutes(1), minutes(2)),
-  recovery: asked(),
+  recovery: dryRun(),
   store: [],
   plan: [],
   lacks: [],
@@ -39,40 +39,40 @@ const refusal: Finding = {
 };
 
 describe('feasibility', () => {
-  it('is True with what was accepted, what was not asked about, and the prediction', () => {
+  it('is True, with the accepted and skipped objects and the prediction', () => {
     const { status, reason, message } = decideFeasibility(facts());
 
     expect({ status, reason }).toEqual({ status: 'True', reason: 'Feasible' });
-    expect(message).toContain('would take 12 objects');
-    expect(message).toContain('3 not rehearsed: namespace does not exist yet');
-    expect(message).toContain('predicted RTO 1m typically, 2m in 19 of 20 cases (measured');
+    expect(message).toContain('accepted 12 objects');
+    expect(message).toContain('3 skipped: namespace does not exist yet');
+    expect(message).toContain('predicted RTO 1m median, 2m p95 (measured');
   });
 
-  it('stays True when the application will lack something there, and says what', () => {
+  it('stays True with missing dependencies, and reports them', () => {
     const lacks = ['db.example', 'mail.example'].map((object) => ({
       object,
-      message: 'it is outside of what is protected',
-      remedy: 'see to it',
+      message: 'it is outside the protected namespaces',
+      remedy: 'create it',
     }));
     const { status, message } = decideFeasibility(facts({ lacks }));
 
     expect(status).toBe('True');
     expect(message).toContain(
-      'it will lack db.example: it is outside of what is protected (see to it); also mail.example',
+      'missing dependency db.example: it is outside the protected namespaces (create it); also missing: mail.example',
     );
   });
 
-  it('is False with object, cause and remedy of what the recovery cluster refuses', () => {
-    const { status, reason, message } = decideFeasibility(facts({ recovery: asked([refusal]) }));
+  it('is False with the object, cause and remedy when the recovery cluster rejects an object', () => {
+    const { status, reason, message } = decideFeasibility(facts({ recovery: dryRun([refusal]) }));
 
     expect({ status, reason }).toEqual({ status: 'False', reason: 'RecoveryRefuses' });
     expect(message).toBe('ConfigMap/shop/a: exceeded quota: small (raise the quota)');
   });
 
-  it('puts what makes a recovery fail before what makes it late, and counts what it does not tell', () => {
+  it('orders findings by severity and counts those omitted from the message', () => {
     const small: Finding = { ...refusal, reason: 'RecoveryTooSmall' };
     const { findings, reason, message } = decideFeasibility(
-      facts({ rpo: seconds(5), rto: seconds(5), recovery: asked([small, refusal]) }),
+      facts({ rpo: seconds(5), rto: seconds(5), recovery: dryRun([small, refusal]) }),
     );
 
     expect(findings.map((finding) => finding.reason)).toEqual([
@@ -85,7 +85,7 @@ describe('feasibility', () => {
     expect(message).toContain('and 1 more');
   });
 
-  it('is Unknown when the recovery cluster could not be asked and nothing else is wrong', () => {
+  it('is Unknown when the dry run was not possible and there are no findings', () => {
     const recovery = { kind: 'not-rehearsed' as const, message: 'eu-north cannot be reached' };
 
     expect(decideFeasibility(facts({ recovery }))).toMatchObject({
@@ -100,8 +100,8 @@ describe('feasibility', () => {
 });
 
 describe('an RPO', () => {
-  it('must be as long as two captures and the rest between them, and is told which would hold', () => {
-    // 10 s for the one in force, 10 s rest, 10 s until the next is verified.
+  it('must cover two captures and the pause between them, and a workable value is recommended', () => {
+    // 10 s for the current point, a 10 s pause, 10 s until the next is verified.
     expect(rpoFindings(seconds(30), [seconds(10)])).toEqual([]);
     const [finding] = rpoFindings(seconds(29), [seconds(10)]);
     expect(finding?.message).toContain('an RPO of 29s is shorter than the 30s');
@@ -125,17 +125,15 @@ describe('an RPO', () => {
 });
 
 describe('an RTO', () => {
-  it('shorter than the typical recovery is too short, with the numbers and where the time goes', () => {
+  it('below the median is too short, with the numbers and the slowest steps', () => {
     const [finding] = rtoFindings(seconds(30), predicted(minutes(1), minutes(2)));
 
-    expect(finding?.message).toContain(
-      'an RTO of 30s is shorter than the predicted 1m typically, 2m in 19 of 20',
-    );
+    expect(finding?.message).toContain('an RTO of 30s is shorter than the predicted 1m median, 2m p95');
     expect(finding?.message).toContain('StatefulSet.apps/shop/db 2m');
     expect(finding?.remedy).toContain('allow 2m12s or more');
   });
 
-  it('between typical and rare is too short when measured, and let pass when only estimated', () => {
+  it('between the median and the p95 is too short only if there are measurements', () => {
     expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'measured'))).toHaveLength(1);
     expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'mixed'))).toHaveLength(1);
     expect(rtoFindings(seconds(90), predicted(minutes(1), minutes(2), 'prior'))).toEqual([]);
@@ -146,7 +144,7 @@ describe('an RTO', () => {
 });
 
 describe('classes', () => {
-  it('are found in claims, claim templates, pods and ingresses, each with its field', () => {
+  it('are found in PVCs, PVC templates, pods and Ingresses, each with its field', () => {
     const claims = [{ spec: { storageClassName: 'fast' } }, { spec: {} }];
     const pod = {
       containers: [],
@@ -170,7 +168,7 @@ describe('classes', () => {
     ]);
   });
 
-  it('may be named by an annotation of old, which goes before the field', () => {
+  it('may be set by the deprecated annotation, which takes precedence', () => {
     const annotations = { 'volume.beta.kubernetes.io/storage-class': 'fast' };
     const claim = anObject('PersistentVolumeClaim', 'shop/a', {
       metadata: { annotations },
@@ -196,7 +194,7 @@ describe('classes', () => {
     expect([marked('true'), marked('false')].map(isDefaultStorageClass)).toEqual([true, false]);
   });
 
-  it('are not needed by a claim for one volume, nor with an empty name', () => {
+  it('are not needed by a PVC with a volumeName or an empty class', () => {
     const bound = anObject('PersistentVolumeClaim', 'shop/a', { spec: { volumeName: 'pv-1' } });
     const none = anObject('PersistentVolumeClaim', 'shop/b', { spec: { storageClassName: '' } });
 

@@ -1,11 +1,10 @@
 /**
- * This file decides whether what a scenario asks for can be had: its RPO against what captures
- * take, its RTO against the forecast, and what the recovery cluster said when it was asked.
- * Numbers are in the sentences, since who corrects an objective has to know which one would
- * hold.
+ * Computes the `Feasible` condition: compares the RPO with capture durations and the RTO with the forecast, and adds the
+ * result of the dry run in the recovery cluster. Messages include the numbers, so that users can pick a workable value.
  */
 import { type FindingReason, findingReason } from '../../api/v1alpha1/dr-scenario-feasibility.ts';
-import { firstFew } from '../first-few.ts';
+import { counted } from '../counted.ts';
+import { firstFew, firstLines } from '../first-few.ts';
 import { nextCapture } from '../protection/schedule.ts';
 import { formatDuration, type Millis, millis, seconds, tick, toSeconds } from '../time.ts';
 import type { SnapshotLimit } from '../volumes/snapshot-rate.ts';
@@ -16,15 +15,15 @@ import type { Basis } from './forecast-quantile.ts';
 import { nearestRank } from './forecast-quantile.ts';
 import { describeLack, type Lack } from './missing-dependencies/lack.ts';
 
-/** Asking the recovery cluster brought this. */
+/** The result of the server-side dry run in the recovery cluster. */
 export type Rehearsed =
   | {
       readonly kind: 'rehearsed';
-      /** The recovery cluster would take so many objects. */
+      /** The number of objects that the recovery cluster accepted. */
       readonly accepted: number;
-      /** It could not be asked about these objects, by why. */
+      /** The number of objects that the dry run skipped, by reason. */
       readonly notRehearsed: readonly { readonly why: string; readonly objects: number }[];
-      /** These could not be looked at besides; each says why. */
+      /** Other checks that could not be run, each with its reason. */
       readonly unchecked: readonly string[];
       readonly findings: readonly Finding[];
     }
@@ -33,20 +32,17 @@ export type Rehearsed =
 export interface FeasibilityFacts {
   readonly rpo: Millis;
   readonly rto: Millis;
-  /** Recent captures took so long, from start to verified. */
+  /** The durations of recent captures, from start to verification. */
   readonly captures: Samples;
   readonly snapshotLimit?: SnapshotLimit | undefined;
-  /** There is none while there is no recovery point. */
+  /** Undefined until there is a recovery point. */
   readonly forecast: Forecast | undefined;
   readonly recovery: Rehearsed;
-  /** These findings say what is wrong with the place of the recovery points. */
+  /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
-  /** These findings say why an execution could not be planned. */
+  /** Problems that would prevent planning an execution. */
   readonly plan: readonly Finding[];
-  /**
-   * The application will lack these there: that is to be known, and no reason to call the
-   * scenario infeasible.
-   */
+  /** Dependencies that will be missing in the recovery region. They are reported but do not make it infeasible. */
   readonly lacks: readonly Lack[];
 }
 
@@ -59,10 +55,10 @@ export interface Feasibility {
 }
 
 const severity = findingReason.options;
-/** The message tells so many findings; the rest are listed in status. */
-const TOLD = 3;
+/** The message includes this many findings. The rest are listed in the status. */
+const MAX_LISTED = 3;
 
-/** A finding is certain whatever else is not known; without one, not knowing is no `True`. */
+/** Any finding makes the condition False. Without findings, it is True only if the dry run was performed. */
 export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   const { recovery } = facts;
   const findings = [
@@ -75,45 +71,50 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   ].toSorted((a, b) => severity.indexOf(a.reason) - severity.indexOf(b.reason));
   const [first] = findings;
   if (first !== undefined)
-    return { status: 'False', reason: first.reason, message: tell(findings, recovery), findings };
+    return { status: 'False', reason: first.reason, message: describeFindings(findings, recovery), findings };
   if (recovery.kind === 'not-rehearsed')
     return { status: 'Unknown', reason: 'NotRehearsed', message: recovery.message, findings };
-  const parts = [...rehearsedParts(recovery), ...rtoParts(facts.forecast), ...lackParts(facts.lacks)];
+  const parts = [
+    ...dryRunParts(recovery),
+    ...rtoParts(facts.forecast),
+    ...missingDependencyParts(facts.lacks),
+  ];
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }
 
-function tell(findings: readonly Finding[], recovery: Rehearsed): string {
-  const told = findings
-    .slice(0, TOLD)
-    .map(({ object, message, remedy }) => `${object}: ${message} (${remedy})`);
-  const more = findings.length > TOLD ? [`and ${findings.length - TOLD} more, see status.feasibility`] : [];
-  const unasked = recovery.kind === 'not-rehearsed' ? [recovery.message] : [];
-  return [...told, ...more, ...unasked].join('; ');
+function describeFindings(findings: readonly Finding[], recovery: Rehearsed): string {
+  const descriptions = findings.map(({ object, message, remedy }) => `${object}: ${message} (${remedy})`);
+  const skipped = recovery.kind === 'not-rehearsed' ? [recovery.message] : [];
+  return [...firstLines(descriptions, MAX_LISTED, ', see status.feasibility'), ...skipped].join('; ');
 }
 
-function rehearsedParts({
+function dryRunParts({
   accepted,
   notRehearsed,
   unchecked,
 }: Extract<Rehearsed, { kind: 'rehearsed' }>): readonly string[] {
-  const unasked = notRehearsed.map(({ why, objects }) => `${objects} not rehearsed: ${why}`);
-  return [`the recovery cluster would take ${accepted} objects`, ...unasked, ...unchecked];
+  const skipped = notRehearsed.map(({ why, objects }) => `${objects} skipped: ${why}`);
+  return [
+    `the recovery cluster accepted ${counted(accepted, 'object')} in a dry run`,
+    ...skipped,
+    ...unchecked,
+  ];
 }
 
-/** Tells the first with all that is to be known of it, and the rest by name: they are listed in status. */
-function lackParts(lacks: readonly Lack[]): readonly string[] {
+/** Describes the first missing dependency in full and only names the rest, which are listed in the status. */
+function missingDependencyParts(lacks: readonly Lack[]): readonly string[] {
   const [first, ...others] = lacks;
   if (first === undefined) return [];
   const more =
     others.length === 0
       ? []
       : [
-          `also ${firstFew(
+          `also missing: ${firstFew(
             others.map(({ object }) => object),
-            TOLD,
+            MAX_LISTED,
           )}`,
         ];
-  return [`it will lack ${describeLack(first)}`, ...more];
+  return [`missing dependency ${describeLack(first)}`, ...more];
 }
 
 function rtoParts(forecast: Forecast | undefined): readonly string[] {
@@ -121,19 +122,18 @@ function rtoParts(forecast: Forecast | undefined): readonly string[] {
 }
 
 function predicted({ p50, p95, basis }: Forecast): string {
-  return `${formatDuration(p50.total)} typically, ${formatDuration(p95.total)} in 19 of 20 cases (${BASIS[basis]})`;
+  return `${formatDuration(p50.total)} median, ${formatDuration(p95.total)} p95 (${BASIS[basis]})`;
 }
 
 const BASIS: Readonly<Record<Basis, string>> = {
   measured: 'measured in earlier executions',
-  mixed: 'measured in part, the rest estimated by kind',
-  prior: 'estimated by kind, nothing was measured yet',
+  mixed: 'partly measured, partly estimated by kind',
+  prior: 'estimated by kind, not measured yet',
 };
 
 /**
- * An objective below the typical time is missed more often than not; one below
- * the p95 is said only when something was measured, as an estimate of what is
- * rare is too weak to call a scenario infeasible.
+ * An RTO below the median is missed more often than not. An RTO below the p95 is reported only if there are
+ * measurements, because an estimated p95 is too unreliable to declare a scenario infeasible.
  */
 export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readonly Finding[] {
   if (forecast === undefined) return [];
@@ -144,8 +144,8 @@ export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readon
     {
       object: 'spec.objectives.rto',
       reason: 'RTOTooShort',
-      message: `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; the time goes to ${whereTimeGoes(p95)}`,
-      remedy: `allow ${formatDuration(roundedUp(p95.total))} or more, or shorten what takes longest`,
+      message: `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; slowest steps: ${whereTimeGoes(p95)}`,
+      remedy: `allow ${formatDuration(roundedUp(p95.total))} or more, or speed up the slowest steps`,
     },
   ];
 }
@@ -158,25 +158,25 @@ export function whereTimeGoes({ path, queueing }: Estimate): string {
     .toSorted((a, b) => length(b) - length(a))
     .slice(0, 3)
     .map((leg) => `${leg.step} ${formatDuration(millis(length(leg)))}`);
-  const busy = queueing > 0 ? [`applying so many units ${formatDuration(queueing)}`] : [];
+  const busy = queueing > 0 ? [`units waiting to be applied ${formatDuration(queueing)}`] : [];
   return [...legs, ...busy].join(', ');
 }
 
 /**
- * Captures follow each other at best with the rest that the schedule keeps, so
- * just before one is verified the point in force is two captures and a rest old.
+ * Captures are separated by at least the schedule's minimum pause. Just before a capture is verified, the newest
+ * verified point is therefore two captures and one pause old.
  */
 export function rpoFindings(rpo: Millis, captures: Samples): readonly Finding[] {
   const capture = nearestRank(captures, 0.95);
   if (capture === undefined) return [];
-  const cycle = millis(2 * capture + shortestRest(capture));
+  const cycle = millis(2 * capture + minimumPause(capture));
   if (rpo >= cycle) return [];
   return [
     {
       object: 'spec.objectives.rpo',
       reason: 'RPOTooShort',
-      message: `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} that a point is old at best when the next is verified (captures take ${formatDuration(capture)}, p95 of ${captures.length})`,
-      remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or select less`,
+      message: `an RPO of ${formatDuration(rpo)} is shorter than the ${formatDuration(cycle)} needed for two captures and the pause between them (captures take ${formatDuration(capture)}, p95 of ${counted(captures.length, 'sample')})`,
+      remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or select fewer resources`,
     },
   ];
 }
@@ -189,14 +189,14 @@ function limitFindings({ rpo, captures, snapshotLimit }: FeasibilityFacts): read
     {
       object: 'spec.objectives.rpo',
       reason: 'RPOTooShort',
-      message: `an RPO of ${formatDuration(rpo)} cannot be held, because ${snapshotLimit.because}`,
+      message: `an RPO of ${formatDuration(rpo)} cannot be met, because ${snapshotLimit.because}`,
       remedy: `allow ${formatDuration(roundedUp(cycle))} or more, or lower replication.volumes.minSnapshotInterval if the storage allows it`,
     },
   ];
 }
 
-/** Returns what the schedule leaves between two captures when the RPO leaves it no choice. */
-function shortestRest(capture: Millis): Millis {
+/** Returns the minimum pause that the schedule leaves between two captures. */
+function minimumPause(capture: Millis): Millis {
   return nextCapture({
     rpo: millis(0),
     last: { startedAt: tick(0), endedAt: tick(capture), took: capture },
@@ -207,5 +207,5 @@ function shortestRest(capture: Millis): Millis {
   }).delay;
 }
 
-/** Adds a tenth and rounds up to whole seconds: what is advised must hold on a slower day too. */
+/** Adds 10% and rounds up to whole seconds, so that the recommended value also holds on a slower day. */
 const roundedUp = (duration: Millis): Millis => seconds(Math.ceil(toSeconds(duration) * 1.1));

@@ -1,7 +1,6 @@
 /**
- * How long things take before anything was measured. Guesses, each with its
- * reason, used until executions have shown better; whatever is said on their
- * account is said to be an estimate.
+ * Default duration estimates (priors), each with its rationale. They apply until executions provide measurements, and
+ * any forecast that relies on them is labelled as an estimate.
  */
 import { parseRefKey } from '../../api/object.ts';
 import { isCustom, kindOfRef } from '../graph/kinds.ts';
@@ -10,20 +9,19 @@ import type { Prior } from './forecast-quantile.ts';
 
 const prior = (p50: number, p95: number): Prior => ({ p50: seconds(p50), p95: seconds(p95) });
 
-/** Lists every kind of the point once, several at a time: seconds, also for thousands of objects. */
+/** Prepare lists each kind once, in parallel, which takes seconds even for thousands of objects. */
 export const PREPARE_PRIOR: Prior = prior(2, 10);
 
 /**
- * external-dns looks for changes once a minute by default (`--interval=1m`), so
- * a change waits half of that on average and all of it at worst; the provider's
- * own servers need a few seconds more, and some of them up to half a minute.
+ * external-dns syncs once a minute by default (`--interval=1m`), so a change waits 30 s on average and 60 s at worst.
+ * The provider's servers need a few more seconds, and some need up to 30 s.
  */
 export const DNS_PRIOR: Prior = prior(35, 90);
 
-/** Two requests an object (look, write) to an API server in another region; slow when it is busy. */
-const APPLY_AN_OBJECT: Prior = { p50: millis(50), p95: millis(250) };
+/** Two requests per object (read and write) to an API server in another region, which may be busy. */
+const APPLY_PER_OBJECT: Prior = { p50: millis(50), p95: millis(250) };
 
-/** Pods: scheduling, pulling an image of some hundred MB, starting, one or two probe periods. */
+/** Scheduling, pulling an image of a few hundred MB, starting, and one or two probe periods. */
 const PODS = prior(20, 90);
 const READY_BY_KIND: ReadonlyMap<string, Prior> = new Map([
   ['Deployment.apps', PODS],
@@ -31,33 +29,33 @@ const READY_BY_KIND: ReadonlyMap<string, Prior> = new Map([
   ['ReplicationController', PODS],
   ['DaemonSet.apps', PODS],
   ['Pod', PODS],
-  // One pod after the other, each with a volume to attach, and databases replay their log first.
+  // Pods start sequentially, each attaches a volume, and databases replay their log first.
   ['StatefulSet.apps', prior(45, 180)],
-  // To its end: it starts like any pod, and then does what it is for.
+  // A Job starts like any pod and then has to run to completion.
   ['Job.batch', prior(30, 180)],
-  // A volume is made by a provider's API, when it is not made only for its consumer.
+  // The provider's API provisions the volume, unless binding waits for the first consumer.
   ['PersistentVolumeClaim', prior(5, 30)],
   // Ready once the API server serves the kind.
   ['CustomResourceDefinition.apiextensions.k8s.io', prior(1, 5)],
   ['APIService.apiregistration.k8s.io', prior(5, 30)],
-  // Ready at once, but with a load balancer, which a provider's API makes.
+  // Ready immediately, unless the provider has to create a load balancer.
   ['Service', prior(1, 30)],
   ['Ingress.networking.k8s.io', prior(1, 30)],
 ]);
-/** Read back at the next look. */
-const AT_ONCE: Prior = { p50: millis(0), p95: millis(500) };
-/** Custom resources: something reconciles them, nobody knows what. */
+/** Ready at the next poll. */
+const IMMEDIATE: Prior = { p50: millis(0), p95: millis(500) };
+/** Custom resources are reconciled by an unknown controller. */
 const RECONCILED = prior(5, 60);
 
 export function applyPrior(objects: number): Prior {
-  return { p50: millis(APPLY_AN_OBJECT.p50 * objects), p95: millis(APPLY_AN_OBJECT.p95 * objects) };
+  return { p50: millis(APPLY_PER_OBJECT.p50 * objects), p95: millis(APPLY_PER_OBJECT.p95 * objects) };
 }
 
 /** @param unit id of a unit: the refKey of its main object */
 export function readyPrior(unit: string): Prior {
   const ref = parseRefKey(unit);
-  if (ref === undefined) return AT_ONCE;
+  if (ref === undefined) return IMMEDIATE;
   const known = READY_BY_KIND.get(kindOfRef(ref));
   if (known !== undefined) return known;
-  return isCustom(ref.group) ? RECONCILED : AT_ONCE;
+  return isCustom(ref.group) ? RECONCILED : IMMEDIATE;
 }

@@ -1,15 +1,14 @@
 /**
- * What to expect of one thing that takes time: from measurements when there are
- * enough, from a prior when there are none, from both in between. A prior is a
- * guess with a reason, and whatever rests on one says so.
+ * Estimates the duration of one operation: from measurements if there are enough, from a prior (a default estimate) if
+ * there are none, and from a blend of both in between. `Basis` records which one was used.
  */
 import { type Millis, millis } from '../time.ts';
 import type { Samples } from './durations.ts';
 
-/** A share of all cases: 0.5 is the median. */
+/** 0.5 is the median. */
 export type Quantile = 0.5 | 0.95;
 
-/** Expected until measured. */
+/** The estimate used until there are measurements. */
 export interface Prior {
   readonly p50: Millis;
   /** Not less than `p50`. */
@@ -18,14 +17,13 @@ export interface Prior {
 
 export type Basis = 'measured' | 'prior' | 'mixed';
 
-/** With this many measurements the prior has no say any more. */
+/** With this many samples, the prior is ignored. */
 export const ENOUGH = 5;
 
 /**
- * Nearest rank (the smallest sample that at least this share of the samples
- * does not exceed). Fewer than {@link ENOUGH} samples are weighed against the
- * prior, which counts as the samples that are missing. Never falls when a
- * sample grows, nor when `quantile` does.
+ * Returns the nearest-rank quantile (the smallest sample that at least this share of the samples does not exceed). With
+ * fewer than {@link MIN_MEASURED_SAMPLES} samples, the prior stands in for the missing ones. The result never decreases when a sample
+ * or `quantile` increases.
  */
 export function expected(samples: Samples, prior: Prior, quantile: Quantile): Millis {
   const guess = quantile === 0.5 ? prior.p50 : prior.p95;
@@ -46,7 +44,7 @@ export function basisOf(samples: Samples): Basis {
   return samples.length < ENOUGH ? 'mixed' : 'measured';
 }
 
-/** What a whole rests on, from what its parts rest on. Nothing at all is nothing measured. */
+/** Combines the bases of several parts. An empty list counts as `prior`. */
 export function commonBasis(parts: readonly Basis[]): Basis {
   const [first = 'prior', ...others] = parts;
   return others.every((basis) => basis === first) ? first : 'mixed';

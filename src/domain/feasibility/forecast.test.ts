@@ -27,7 +27,7 @@ const shop = (changes: Partial<ForecastInput> & { readonly times?: Readonly<Reco
 };
 
 describe('the forecast of a recovery', () => {
-  it('adds up what follows one another, and takes the longer of what does not', () => {
+  it('adds sequential units and takes the longer of parallel ones', () => {
     const { p50 } = forecast(
       shop({
         times: { db: 30, web: 10, cache: 35, job: 1 },
@@ -42,14 +42,14 @@ describe('the forecast of a recovery', () => {
     expect(p50.path.map(({ step }) => step)).toEqual(['prepare', 'db', 'web', 'job']);
   });
 
-  it('takes the slower of two needs', () => {
+  it('follows the slower of two dependencies', () => {
     const edges = ['db', 'cache'].map((to) => ({ from: 'web', to }));
 
     const { path } = forecast(shop({ times: { web: 1, db: 5, cache: 9 }, edges })).p50;
     expect(path.map(({ step }) => step)).toEqual(['prepare', 'cache', 'web']);
   });
 
-  it('switches the names at the same time, after everything', () => {
+  it('switches DNS records in parallel, after all units', () => {
     const dns = new Map([
       ['a.example.com', always(seconds(20))],
       ['b.example.com', always(seconds(50))],
@@ -62,7 +62,7 @@ describe('the forecast of a recovery', () => {
     expect(basis).toBe('measured');
   });
 
-  it('says that it rests on priors when nothing was measured', () => {
+  it('is based on priors when nothing was measured', () => {
     const id = 'Deployment.apps/shop/web';
     const nothing = { prepare: [], units: new Map(), dns: new Map() };
 
@@ -80,7 +80,7 @@ describe('the forecast of a recovery', () => {
     expect(forecast(shop({ times: { db: 10 }, durations })).basis).toBe('mixed');
   });
 
-  it('counts the time that applying very many units takes, though none waits for another', () => {
+  it('includes the time to apply many independent units', () => {
     const units = Array.from({ length: 100 * UNITS_AT_ONCE }, (_, index) => ({
       id: `u${index}`,
       objects: [`u${index}`],
@@ -95,7 +95,7 @@ describe('the forecast of a recovery', () => {
     expect(forecast(shop({ units, durations })).p50.total).toBe(seconds(100));
   });
 
-  it('of nothing is preparing alone, and a cycle does not hang it', () => {
+  it('is only the Prepare step without units, and terminates on a cycle', () => {
     expect(forecast(shop({})).p50.total).toBe(0);
     const edges = [
       { from: 'a', to: 'b' },
@@ -109,7 +109,7 @@ describe('the forecast of a recovery', () => {
 describe('a quantile', () => {
   const prior = { p50: seconds(10), p95: seconds(60) };
 
-  it('is the prior without samples, a blend of few and the measured one of enough', () => {
+  it('is the prior without samples, a blend with few, and the measurement with enough', () => {
     expect(expected([], prior, 0.5)).toBe(seconds(10));
     expect(expected([seconds(20)], prior, 0.5)).toBe(seconds(12));
     expect(expected(always(seconds(20)), prior, 0.5)).toBe(seconds(20));
@@ -131,7 +131,7 @@ describe('a quantile', () => {
   });
 });
 
-describe('laws of the forecast', () => {
+describe('forecast properties', () => {
   const size = 12;
   const kinds = ['Deployment.apps', 'ConfigMap', 'StatefulSet.apps', 'Widget.example.com'];
   const ids = Array.from({ length: size }, (_, index) => `${kinds[index % kinds.length]}/ns/u${index}`);
@@ -207,7 +207,7 @@ describe('laws of the forecast', () => {
     );
   });
 
-  it('the total is the sum of its path and of what queues, and the path follows edges', () => {
+  it('the total is the critical path plus queueing, and the path follows edges', () => {
     fc.assert(
       fc.property(inputs, (input) => {
         const { path, total, queueing } = forecast(input).p95;

@@ -1,15 +1,14 @@
 /**
- * How long a recovery will take: the longest path through the units, each unit
- * with what it is expected to take, between preparing and the switch of names.
+ * Predicts the duration of a recovery as the critical path through the units, between the Prepare step and the DNS
+ * switch.
  *
  * ```
  *   prepare ──► unit ──► unit ──────────┐
- *          └──► unit ──► unit ──► unit ─┴──► DNS names, all at once
+ *          └──► unit ──► unit ──► unit ─┴──► DNS records, in parallel
  * ```
  *
- * Units off the longest path cost nothing, until there are so many of them that
- * applying is what takes the time: an execution works on a few at once only.
- * That bound is kept too, so that a wide and shallow graph is not called fast.
+ * Units off the critical path add no time, unless there are so many that applying them dominates, because an execution
+ * applies only a few at once. That bound is included so that a wide, shallow graph is not predicted to be fast.
  */
 import { UNITS_AT_ONCE } from '../execution/concurrency.ts';
 import { components, type Needs } from '../graph/topology.ts';
@@ -29,12 +28,12 @@ export interface ForecastInput {
   readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
   /** `from` waits for `to`. */
   readonly edges: readonly { readonly from: string; readonly to: string }[];
-  /** Names that are switched in the end. */
+  /** The DNS records that are switched at the end. */
   readonly hostnames: readonly string[];
   readonly durations: Durations;
 }
 
-/** One step on the way, and where its time goes. */
+/** One step on the critical path and its durations. */
 export interface Leg {
   /** `prepare`, a unit id, or a hostname. */
   readonly step: string;
@@ -46,9 +45,9 @@ export interface Leg {
 
 export interface Estimate {
   readonly total: Millis;
-  /** The legs that follow one another, first to last. */
+  /** The critical path, in order. */
   readonly path: readonly Leg[];
-  /** What `total` is more than its path, because so much is to be applied. */
+  /** The part of `total` beyond the critical path, caused by the concurrency limit. */
   readonly queueing: Millis;
 }
 
@@ -56,11 +55,11 @@ export interface Forecast {
   readonly p50: Estimate;
   /** Never less than `p50`. */
   readonly p95: Estimate;
-  /** What the legs of both paths rest on. */
+  /** The combined basis of both paths. */
   readonly basis: Basis;
 }
 
-/** Never shorter for a longer duration or for one edge more. */
+/** The result never decreases when a duration increases or an edge is added. */
 export function forecast(input: ForecastInput): Forecast {
   const p50 = estimate(input, 0.5);
   const p95 = estimate(input, 0.95);
@@ -75,7 +74,7 @@ function estimate(input: ForecastInput, quantile: Quantile): Estimate {
   const path = [
     waiting('prepare', input.durations.prepare, PREPARE_PRIOR, quantile),
     ...restore,
-    ...slowestName(input, quantile),
+    ...slowestDnsRecord(input, quantile),
   ];
   return { total: millis(sum(path.map(lengthOf)) + queueing), path, queueing };
 }
@@ -106,13 +105,13 @@ function waiting(step: string, samples: Samples, prior: Prior, quantile: Quantil
 const lengthOf = ({ apply, wait }: Leg): number => apply + wait;
 const sum = (values: readonly number[]): number => values.reduce((total, value) => total + value, 0);
 
-/** Of many units, some are slow and some fast: all of them together take what is usual, not what is rare. */
+/** Uses the median for every unit, because slow and fast units average out over many of them. */
 function applyingAll({ units, durations }: ForecastInput): number {
   return sum(units.map((unit) => unitLeg(unit, durations, 0.5).apply)) / UNITS_AT_ONCE;
 }
 
-/** The names are switched at the same time, so the slowest counts. */
-function slowestName({ hostnames, durations }: ForecastInput, quantile: Quantile): readonly Leg[] {
+/** DNS records are switched in parallel, so only the slowest counts. */
+function slowestDnsRecord({ hostnames, durations }: ForecastInput, quantile: Quantile): readonly Leg[] {
   return hostnames
     .map((name) => waiting(name, durations.dns.get(name) ?? [], DNS_PRIOR, quantile))
     .toSorted((a, b) => b.wait - a.wait)
@@ -126,7 +125,7 @@ function longestPath({ units, edges }: ForecastInput, legs: ReadonlyMap<string, 
     needs,
   ).flat();
   const endsAt = new Map<string, number>();
-  const slowestNeed = new Map<string, string>();
+  const slowestDependency = new Map<string, string>();
   let last: string | undefined;
   for (const id of order) {
     const leg = legs.get(id);
@@ -136,13 +135,13 @@ function longestPath({ units, edges }: ForecastInput, legs: ReadonlyMap<string, 
       const end = endsAt.get(need) ?? 0;
       if (end <= start) continue;
       start = end;
-      slowestNeed.set(id, need);
+      slowestDependency.set(id, need);
     }
     endsAt.set(id, start + lengthOf(leg));
     if (last === undefined || start + lengthOf(leg) > (endsAt.get(last) ?? 0)) last = id;
   }
   const path: Leg[] = [];
-  for (let id = last; id !== undefined; id = slowestNeed.get(id)) {
+  for (let id = last; id !== undefined; id = slowestDependency.get(id)) {
     const leg = legs.get(id);
     if (leg !== undefined) path.push(leg);
   }

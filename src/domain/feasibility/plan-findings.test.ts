@@ -10,16 +10,16 @@ const graphOf = (units: number) => ({
   edges: [],
 });
 
-test('what can be planned is no finding', () => {
+test('a plannable graph has no findings', () => {
   expect(planFindings(graphOf(100), ['shop.example.com'])).toEqual([]);
 });
 
-test('more units than an execution can hold are one, with what to do', () => {
+test('too many units for one execution are reported with a remedy', () => {
   expect(planFindings(graphOf(3000), ['shop.example.com'])).toEqual([
     {
       object: 'spec.resources',
       reason: 'Unplannable',
-      message: 'an execution would have 3003 steps, more than the 2048 that one can hold',
+      message: 'an execution would have 3003 steps, more than the limit of 2048',
       remedy: 'split the scenario into several, by namespaces or labels',
     },
   ]);

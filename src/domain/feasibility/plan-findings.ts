@@ -1,8 +1,8 @@
-/** Whether an execution of what is protected could be planned at all: known now, or found out on the day. */
+/** Checks in advance whether an execution could be planned for the protected resources. */
 import { type PlanInput, planSteps } from '../execution/plan.ts';
 import type { Finding } from './feasibility-finding.ts';
 
-/** @param hostnames that a failover moves */
+/** @param hostnames the DNS records that a failover switches */
 export function planFindings(graph: PlanInput, hostnames: readonly string[]): readonly Finding[] {
   const planned = planSteps(graph, hostnames);
   if (planned.kind === 'planned') return [];

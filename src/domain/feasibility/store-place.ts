@@ -1,15 +1,14 @@
 /**
- * Whether the recovery points would be lost with the region they are kept for:
- * told before that day comes, since on that day nothing can be done about it. Pure.
+ * Checks whether recovery points are stored in the source region and would be lost with it. This must be reported in
+ * advance, because it cannot be fixed during an outage. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Finding } from './feasibility-finding.ts';
 
 /**
- * Of a server that is not AWS only the host name says where it is: its `region`
- * is often a mere default.
- * @param providerRegion of the source, e.g. `eu-west-1`; undefined while it is not known
+ * For a custom S3 endpoint only the host name indicates the location, because its `region` is often just a default.
+ * @param providerRegion the source's provider region, such as `eu-west-1`; undefined until it is known
  */
 export function storeFindings(
   { source, replication }: DRScenarioSpec,
@@ -17,21 +16,23 @@ export function storeFindings(
 ): readonly Finding[] {
   const { s3 } = replication.store;
   if (s3 === undefined || providerRegion === undefined) return [];
-  const isThere =
-    s3.endpoint === undefined ? s3.region === providerRegion : hostNames(s3.endpoint, providerRegion);
-  if (!isThere) return [];
+  const isInSourceRegion =
+    s3.endpoint === undefined
+      ? s3.region === providerRegion
+      : hostContainsRegion(s3.endpoint, providerRegion);
+  if (!isInSourceRegion) return [];
   const where = s3.endpoint === undefined ? '' : ` at ${s3.endpoint}`;
   return [
     {
       object: 'spec.replication.store.s3',
       reason: 'StoreInSourceRegion',
-      message: `bucket ${s3.bucket}${where} is in ${providerRegion}, the region of the source ${source.region}: with that region lost, no recovery point could be read`,
-      remedy: 'keep recovery points in a bucket of another region',
+      message: `bucket ${s3.bucket}${where} is in ${providerRegion}, the same region as the source ${source.region}: no recovery point would be readable during an outage of that region`,
+      remedy: 'store recovery points in a bucket in another region',
     },
   ];
 }
 
-/** Snapshots that are themselves the copy must not be stored in the source region only. */
+/** Snapshots that are the only copy of the data must not be stored only in the source region. */
 export function snapshotFindings(
   volumes: readonly VolumeStatus[],
   providerRegion: string | undefined,
@@ -44,12 +45,12 @@ export function snapshotFindings(
     object: claim,
     reason: 'StoreInSourceRegion',
     message: `its VolumeSnapshotClass stores snapshots in ${providerRegion}, the source region, so they would be lost with it`,
-    remedy: 'name a class with another location in replication.volumes.snapshotClass, or use strategy Mover',
+    remedy: 'set replication.volumes.snapshotClass to a class with another location, or use strategy Mover',
   }));
 }
 
-/** As whole words: `eu-west-1` is not in `s3.eu-west-10.example.com`. */
-function hostNames(endpoint: string, region: string): boolean {
+/** Matches whole words, so `s3.eu-west-10.example.com` does not contain `eu-west-1`. */
+function hostContainsRegion(endpoint: string, region: string): boolean {
   const words = (text: string): string => `.${text.toLowerCase().replaceAll('-', '.')}.`;
   return words(new URL(endpoint).hostname).includes(words(region));
 }

@@ -48,7 +48,7 @@ describe('accepting a scenario', () => {
     });
   });
 
-  it('tells of a spec by itself all that is wrong, one for each sort', () => {
+  it('returns one rejection per category of problem in the spec', () => {
     const edges = ['a', 'b'].map((name, index) => ({
       before: `Deployment/shop/${name}`,
       after: `Deployment/shop/${index === 0 ? 'b' : 'a'}`,
@@ -69,7 +69,7 @@ describe('accepting a scenario', () => {
     expect(result.kind === 'rejected' && result.message).toContain(`spec.objectives.${field} is "0s"`);
   });
 
-  it('refuses what the engine cannot do', () => {
+  it('rejects settings that the engine does not support', () => {
     const replication = {
       engine: 'velero',
       store: { s3: { bucket: 'points' } },
@@ -97,7 +97,7 @@ describe('accepting a scenario', () => {
     );
   });
 
-  it('refuses hooks in namespaces that are not protected, and labels that no Pod has', () => {
+  it('rejects hooks in unprotected namespaces and invalid labels', () => {
     const hook = { when: 'BeforeCapture', command: ['sync'] };
     const hooks = [
       { ...hook, name: 'freeze', namespace: 'kube-system', podSelector: { app: 'db' } },
@@ -108,16 +108,16 @@ describe('accepting a scenario', () => {
       kind: 'rejected',
       reason: 'InvalidSpec',
       message:
-        'spec.replication.hooks[freeze].namespace is kube-system, which is not protected: name one of spec.resources.namespaces, as in the source; ' +
-        'spec.replication.hooks[flush].podSelector has "a/b/c: x", which no Pod can have as a label: correct it',
+        'spec.replication.hooks[freeze].namespace is kube-system, which is not protected: use one of spec.resources.namespaces, by its name in the source region; ' +
+        'spec.replication.hooks[flush].podSelector has "a/b/c: x", which is not a valid label: correct it',
     });
   });
 
-  it('names a time zone of an exclusion window that there is not', () => {
+  it('reports an unknown time zone in an exclusion window', () => {
     const window = { from: '02:00', to: '04:00', timeZone: 'Mars/Olympus' };
     const result = accept(spec({ replication: { schedule: { exclusionWindows: [window] } } }), facts);
     expect(result.kind === 'rejected' && result.message).toContain(
-      'spec.replication.schedule.exclusionWindows[0].timeZone: there is no time zone Mars/Olympus',
+      'spec.replication.schedule.exclusionWindows[0].timeZone: unknown time zone Mars/Olympus',
     );
   });
 
@@ -142,7 +142,7 @@ describe('accepting the rules of a scenario', () => {
     needs: { object: "'StatefulSet/shop/queue'" },
   });
 
-  it('accepts rules that can be read', () => {
+  it('accepts valid rules', () => {
     const rules = [rule('queue-first', "object.kind == 'Deployment'")];
     expect(accept(spec({ dependencies: { rules } }), facts)).toEqual({ kind: 'accepted' });
   });
@@ -152,11 +152,11 @@ describe('accepting the rules of a scenario', () => {
     const result = accept(spec({ dependencies: { rules } }), facts);
     expect(result).toMatchObject({ kind: 'rejected', reason: 'InvalidRule' });
     expect(result.kind === 'rejected' && result.message).toContain(
-      'spec.dependencies.rules[1] ("queue-first"), match: "object.kind.matches(\'(a+)+$\')" calls matches(), which rules cannot use: they can use has, contains',
+      'spec.dependencies.rules[1] ("queue-first"), match: "object.kind.matches(\'(a+)+$\')" calls matches(), which rules do not support: the available functions are has, contains',
     );
   });
 
-  it('checks the rules of readiness alike', () => {
+  it('validates readiness rules the same way', () => {
     const readiness = [{ name: 'db', match: 'true', ready: 'object.status.phase' }];
     expect(accept(spec({ dependencies: { readiness } }), facts)).toEqual({ kind: 'accepted' });
     const broken = {
@@ -169,7 +169,7 @@ describe('accepting the rules of a scenario', () => {
     );
   });
 
-  it('tells several problems at once, but not more than a message can hold', () => {
+  it('reports several problems at once, within the message limit', () => {
     const long = (name: string) => rule(name, `${'x'.repeat(1023)}=`);
     const rules = ['a', 'b', 'c', 'd', 'e'].map(long);
     const result = accept(spec({ dependencies: { rules } }), facts);
@@ -190,7 +190,7 @@ describe('cycles among explicit edges', () => {
     );
   });
 
-  it('answers a closed path made of given edges, exactly when repeated removal of sources leaves something', () => {
+  it('returns a closed path of the given edges exactly when a topological sort fails', () => {
     fc.assert(
       fc.property(edges, (all) => {
         const path = explicitCycle(all);

@@ -1,10 +1,10 @@
 /**
- * This file decides whether a scenario's spec can come into force. It checks what admission
- * could not see because it needs other objects. A spec that is not accepted changes nothing;
- * the last accepted one stays in force.
+ * Validates a scenario's spec, including the checks that admission cannot make because they need other objects. A
+ * rejected spec has no effect: the last accepted spec remains in use.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { firstLines } from '../first-few.ts';
 import { ruleProblems } from '../graph/user-rules/compiled.ts';
 import { describeProblem } from '../graph/user-rules/problems.ts';
 import { parseDuration } from '../time.ts';
@@ -14,9 +14,9 @@ import { hookProblems } from './hook-problems.ts';
 import { veleroProblems } from './velero-problems.ts';
 
 export interface AcceptanceFacts {
-  /** These are the names of every RegionHealth and the provider's region it stands for. */
+  /** The provider region of every RegionHealth, by name. */
   readonly regions: ReadonlyMap<string, { readonly providerRegion: string }>;
-  /** The operator's own cluster is in this region; undefined when its nodes do not say. */
+  /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
 }
 
@@ -28,8 +28,8 @@ export interface Rejection {
 
 export type Acceptance = { readonly kind: 'accepted' } | Rejection;
 
-/** One message has so many problems of one sort: a condition has room for three with their expressions. */
-const MOST_PROBLEMS = 3;
+/** A condition message has room for three problems with their expressions. */
+const MAX_LISTED_PROBLEMS = 3;
 
 const rejected = (reason: DRScenarioReason, message: string): Rejection => ({
   kind: 'rejected',
@@ -38,19 +38,16 @@ const rejected = (reason: DRScenarioReason, message: string): Rejection => ({
 });
 
 export function accept(spec: DRScenarioSpec, facts: AcceptanceFacts): Acceptance {
-  const [ofSpec] = specRejections(spec);
+  const [specRejection] = specRejections(spec);
   return (
-    ofSpec ??
+    specRejection ??
     checkRegion('source', spec.source.region, facts) ??
     checkRegion('recovery', spec.recovery.region, facts) ??
     checkDistinct(spec, facts) ?? { kind: 'accepted' }
   );
 }
 
-/**
- * Says why a spec cannot come into force whatever else there is: there is one rejection of
- * each sort, with all that is wrong.
- */
+/** Runs the checks that need only the spec. Returns one rejection per category of problem. */
 export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
   return [
     checkDurations(spec),
@@ -59,14 +56,14 @@ export function specRejections(spec: DRScenarioSpec): readonly Rejection[] {
     checkEdges(spec),
     checkRules(spec),
     checkTransforms(spec),
-    allOf('InvalidSpec', hookProblems(spec)),
-    allOf('InvalidSpec', veleroProblems(spec)),
+    rejectAll('InvalidSpec', hookProblems(spec)),
+    rejectAll('InvalidSpec', veleroProblems(spec)),
   ].filter((rejection) => rejection !== undefined);
 }
 
 /**
- * Tells whether only the source can say if a spec can be replayed: what is selected, or in
- * which order, is not as it was. Such a spec is tried before it is in force.
+ * True if the source, the selection or the dependencies changed. Only a capture can show whether such a spec is
+ * restorable, so it takes effect after a trial capture.
  */
 export function needsTrial(before: DRScenarioSpec, after: DRScenarioSpec): boolean {
   const decisive = ({ source, resources, dependencies }: DRScenarioSpec): string =>
@@ -74,10 +71,7 @@ export function needsTrial(before: DRScenarioSpec, after: DRScenarioSpec): boole
   return decisive(before) !== decisive(after);
 }
 
-/**
- * Failed captures have these reasons when the source speaks against the spec: only another
- * spec or another source can mend them.
- */
+/** The capture failure reasons that reject a spec. They can only be fixed by changing the spec or the source. */
 export const REFUSALS: ReadonlySet<DRScenarioReason> = new Set([
   'DependencyCycle',
   'UnknownDependency',
@@ -101,7 +95,7 @@ function checkDurations(spec: DRScenarioSpec): Rejection | undefined {
     if (text !== undefined && (value === undefined || value <= 0)) {
       return rejected(
         'InvalidSpec',
-        `spec.${field} is "${text}": write a duration above zero such as 30s, 5m or 1h30m`,
+        `spec.${field} is "${text}": use a positive duration such as 30s, 5m or 1h30m`,
       );
     }
   }
@@ -124,7 +118,7 @@ function checkRegion(
   if (facts.objectiveRegion !== undefined && region.providerRegion === facts.objectiveRegion) {
     return rejected(
       'ObjectiveInProtectedRegion',
-      `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator itself runs: losing it would lose both; run the operator in a third region`,
+      `spec.${role}.region "${name}" is ${region.providerRegion}, where the operator runs, so an outage there would also stop the operator: run the operator in a third region`,
     );
   }
   return undefined;
@@ -138,7 +132,7 @@ function checkNames({ source, recovery }: DRScenarioSpec): Rejection | undefined
   );
 }
 
-/** Two names may stand for one region of the provider. */
+/** Two RegionHealths may refer to the same provider region. */
 function checkDistinct(spec: DRScenarioSpec, facts: AcceptanceFacts): Rejection | undefined {
   const source = facts.regions.get(spec.source.region)?.providerRegion;
   const recovery = facts.regions.get(spec.recovery.region)?.providerRegion;
@@ -171,21 +165,19 @@ function checkEdges(spec: DRScenarioSpec): Rejection | undefined {
 }
 
 function checkRules(spec: DRScenarioSpec): Rejection | undefined {
-  return allOf('InvalidRule', ruleProblems(spec.dependencies).map(describeProblem));
+  return rejectAll('InvalidRule', ruleProblems(spec.dependencies).map(describeProblem));
 }
 
 function checkTransforms({ replication, resources }: DRScenarioSpec): Rejection | undefined {
   const compiled = compileTransforms(replication.transforms, resources.namespaces);
   if (compiled.kind === 'compiled') return undefined;
-  return allOf('InvalidSpec', compiled.problems.map(describeTransformProblem));
+  return rejectAll('InvalidSpec', compiled.problems.map(describeTransformProblem));
 }
 
-/** Tells all problems at once, so that correcting a spec takes one attempt. */
-function allOf(reason: DRScenarioReason, problems: readonly string[]): Rejection | undefined {
+/** Reports the problems together, so that a spec can be corrected in one attempt. */
+function rejectAll(reason: DRScenarioReason, problems: readonly string[]): Rejection | undefined {
   if (problems.length === 0) return undefined;
-  const rest = problems.length - MOST_PROBLEMS;
-  const more = rest > 0 ? [`and ${rest} more`] : [];
-  return rejected(reason, [...problems.slice(0, MOST_PROBLEMS), ...more].join('; '));
+  return rejected(reason, firstLines(problems, MAX_LISTED_PROBLEMS).join('; '));
 }
 
 /**
@@ -203,8 +195,8 @@ export function explicitCycle(edges: DRScenarioSpec['dependencies']['edges']): r
     for (let item = pending.pop(); item !== undefined; item = pending.pop()) {
       for (const left of path.splice(item.depth)) finished.add(left);
       if (finished.has(item.node)) continue;
-      const seen = path.indexOf(item.node);
-      if (seen >= 0) return [...path.slice(seen), item.node];
+      const cycleStart = path.indexOf(item.node);
+      if (cycleStart >= 0) return [...path.slice(cycleStart), item.node];
       path.push(item.node);
       const depth = path.length;
       pending.push(...(next.get(item.node) ?? []).map((node) => ({ node, depth })));

@@ -39,11 +39,11 @@ describe('automatic failover', () => {
     expect(decideFailover({ ...lost, existing })).toMatchObject({ kind: 'started', phase: 'Pending' });
   });
 
-  it('waits out the quiet time after a move where one is set, and says so beforehand', () => {
+  it('honours failover.waitPeriod after a move, and reports it in advance', () => {
     const moved = { name: 'home-1', endedAt: instant(failedAt - 59 * 60_000) };
     const quiet = { ...lost, moved, spec: { ...spec, failover: { ...spec.failover, waitPeriod: '1h' } } };
     const well = { ...quiet, source: { ...lost.source, verdict: 'Healthy' as const } };
-    const message = expect.stringMatching(/until 2026-03-01T12:01:00.*home-1.*by hand/);
+    const message = expect.stringMatching(/until 2026-03-01T12:01:00.*home-1.*manually/);
 
     expect(decideFailover(well)).toEqual({ kind: 'withheld', message });
     expect(decideFailover(quiet)).toEqual({ kind: 'denied', rule: 'WaitPeriod', message });
@@ -63,7 +63,7 @@ describe('automatic failover', () => {
     },
   );
 
-  it('is withheld beforehand, with the reason, when a failure would not start one', () => {
+  it('is withheld in advance, with the reason, when an outage would not start one', () => {
     const well = { ...lost, source: { ...lost.source, verdict: 'Healthy' as const } };
     const unproven = { ...well.source, withheld: 'probe shop-a has never passed' };
     expect(decideFailover({ ...well, source: unproven, atRisk: ['shop/db'] })).toEqual({
@@ -72,14 +72,14 @@ describe('automatic failover', () => {
     });
   });
 
-  it('is denied when a claim would come back empty, until that is allowed', () => {
+  it('is denied when a PVC would be restored empty, unless that is allowed', () => {
     const empty = { ...lost, atRisk: ['shop/db'] };
     expect(decideFailover(empty)).toMatchObject({ kind: 'denied', rule: 'VolumeDataMissing' });
     const allowing = { ...spec, failover: { ...spec.failover, allowEmptyVolumes: true } };
     expect(decideFailover({ ...empty, spec: allowing })).toMatchObject({ kind: 'start' });
   });
 
-  it('is denied when another region than the recovery region has the data of every point', () => {
+  it('is denied when the volume data of every point is in another region', () => {
     expect(decideFailover({ ...lost, points: [{ ...point, dataRegion: 'eu-south' }] })).toMatchObject({
       kind: 'denied',
       rule: 'NoVerifiedRecoveryPoint',
@@ -108,11 +108,11 @@ describe('automatic failover', () => {
     expect(decideFailover({ ...lost, points: [old] })).toMatchObject({ kind: 'denied', rule: 'MaxDataLoss' });
   });
 
-  it('is denied while another execution runs, and says which', () => {
+  it('is denied while another execution runs, and names it', () => {
     const decision = decideFailover({ ...lost, running: ['by-hand'] });
     expect(decision).toMatchObject({
       rule: 'OneExecutionAtATime',
-      message: 'DRExecution by-hand is running on shop: wait for it to end',
+      message: 'DRExecution by-hand is running on shop: wait for it to finish',
     });
   });
 });

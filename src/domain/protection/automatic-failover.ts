@@ -1,10 +1,8 @@
 /**
- * Whether a failed source region starts a failover by itself, and if not, which
- * safety rule holds it. The rules are those of every execution; asking them
- * before one is created lets the failover start as soon as the obstacle is gone.
- * One failure starts at most one execution: its name is derived from the moment
- * of the verdict, so creating it again is harmless. What comes into its way
- * afterwards it waits for itself (mayPass in admit.ts).
+ * Decides whether a failed source region starts an automatic failover and, if not, which safety rule blocks it. These
+ * are the admission rules of every execution; checking them before creating one lets the failover start as soon as
+ * they pass. One outage starts at most one execution, because its name is derived from the time of the verdict. The
+ * execution itself waits for anything that blocks it later (see execution/admit.ts).
  */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -19,16 +17,16 @@ export interface FailoverFacts {
   readonly spec: DRScenarioSpec;
   /** Undefined while it is not known. */
   readonly activeRegion: string | undefined;
-  /** Why the application may serve in the recovery region already, which a failover would close. */
+  /** Why the application may already be serving in the recovery region, which a failover would disrupt. */
   readonly undecided?: string | undefined;
-  /** When a move to the source began. Default: it has always been there. */
+  /** When the last move to the source region began. Absent if the application has always run there. */
   readonly arrivedAt?: Instant | undefined;
   readonly source: RegionFacts;
   readonly recovery: RegionFacts;
   readonly points: readonly PointFacts[];
-  /** These claims would come back empty although nobody asked for that. */
+  /** PVCs that would unintentionally be restored empty. */
   readonly atRisk?: readonly string[];
-  /** What of the source has vanished, while nobody has said that it was meant. */
+  /** Describes a mass deletion in the source that has not been confirmed. */
   readonly vanished?: string | undefined;
   readonly moved?: ScenarioFacts['moved'];
   readonly rights?: ScenarioFacts['rights'];
@@ -42,7 +40,7 @@ export interface FailoverFacts {
 export type FailoverDecision =
   | { readonly kind: 'manual' }
   | { readonly kind: 'armed' }
-  /** No failover starts by itself as things are, or would when something fails. */
+  /** Automatic failover is currently blocked, or would be if the region failed. */
   | { readonly kind: 'withheld'; readonly message: string }
   | {
       readonly kind: 'started';
@@ -56,7 +54,8 @@ export type FailoverDecision =
 export function decideFailover(facts: FailoverFacts): FailoverDecision {
   const { spec, source } = facts;
   if (spec.failover.mode === 'Manual') return { kind: 'manual' };
-  if (spec.suspend) return { kind: 'withheld', message: 'spec.suspend is true, so nothing starts by itself' };
+  if (spec.suspend)
+    return { kind: 'withheld', message: 'spec.suspend is true, so no failover starts automatically' };
   if (facts.undecided !== undefined) return { kind: 'withheld', message: facts.undecided };
   if (
     facts.activeRegion !== spec.source.region ||
@@ -70,11 +69,11 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     );
     return why.length === 0 ? { kind: 'armed' } : { kind: 'withheld', message: why.join('; ') };
   }
-  // Probes of a region that was closed fail until some time after the application is back.
+  // The probes of a fenced region keep failing for some time after the application has returned.
   if (facts.arrivedAt !== undefined && source.since < facts.arrivedAt)
     return {
       kind: 'withheld',
-      message: `${spec.source.region} was judged Failed before the application was moved there`,
+      message: `${spec.source.region} was marked Failed before the application was moved there`,
     };
   const name = executionName(facts.scenarioName, source.since);
   const existing = facts.existing.get(name);
@@ -85,7 +84,7 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     kind: 'Failover',
     recoveryPoint: 'latest',
     ...(spec.failover.mode === 'AutomaticWithApproval' ? { approval: 'Required' as const } : {}),
-    reason: `region ${spec.source.region} was judged Failed: ${source.message}`.slice(0, 1024),
+    reason: `region ${spec.source.region} was marked Failed: ${source.message}`.slice(0, 1024),
   };
   const admission = admit({
     spec: execution,

@@ -23,8 +23,8 @@ const volumes = [
   },
 ];
 
-describe('claims at risk', () => {
-  it('are those with data that no point has, unless there is none to copy', () => {
+describe('PVCs at risk', () => {
+  it('are those whose data is in no point, unless they have no data', () => {
     expect(claimsOf({ volumes }, spec)).toEqual({
       atRisk: ['shop/db', 'shop/cache'],
       copied: 1,
@@ -32,13 +32,13 @@ describe('claims at risk', () => {
     });
   });
 
-  it('are none that the spec excludes, from the moment it says so', () => {
+  it('omit PVCs as soon as the spec excludes them', () => {
     const claims = [{ claim: 'shop/c*', strategy: 'Exclude' }];
     const excluding = specWith({ replication: { volumes: { claims } } });
     expect(claimsOf({ volumes }, excluding).atRisk).toEqual(['shop/db']);
   });
 
-  it('keep a failover from starting by itself, with the fields that help, unless they may be empty', () => {
+  it('block an automatic failover and name the relevant fields, unless empty volumes are allowed', () => {
     expect(emptyVolumes(['shop/db'], spec)).toMatch(
       /shop\/db.*replication\.volumes\.claims.*allowEmptyVolumes/,
     );

@@ -1,8 +1,6 @@
 /**
- * This file finds claims that would come back empty although nobody asked for
- * that: their data is neither in the newest verified point nor excluded on
- * purpose. The spec as it is now decides, so that a change made after the
- * capture counts at once.
+ * Finds PVCs that would unintentionally be restored empty: their data is not in the newest verified point and was not
+ * deliberately excluded. The current spec is used, so a change made after the capture applies immediately.
  */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
@@ -11,13 +9,13 @@ import { firstFew } from '../first-few.ts';
 import { requestedStrategy } from '../volumes/requested-strategy.ts';
 import { claimName, type Unprotected, unprotectedOf } from '../volumes/unprotected.ts';
 
-/** Status says how the data of these claims is copied; they are sorted by that. */
+/** The PVCs in `status.volumes`, classified by whether their data is replicated. */
 export interface ClaimsOfPoint {
   /** The names are written as `namespace/name`. */
   readonly atRisk: readonly string[];
-  /** So many have their data in the point. */
+  /** The number of PVCs whose data is in the point. */
   readonly copied: number;
-  /** Those of them that do not count as protected. */
+  /** The replicated PVCs that do not count as protected. */
   readonly unprotected: readonly Unprotected[];
 }
 
@@ -36,18 +34,15 @@ export function claimsOf(
   };
 }
 
-/** Tells whether the data of a claim is to be copied. @param claim its refKey */
+/** True if the spec asks for the PVC's data to be replicated. @param claim the PVC's refKey */
 export const isDataRequested = (claim: string, spec: VolumesSpec): boolean =>
   requestedStrategy(claimName(claim), spec) !== 'Exclude';
 
-/**
- * Says why no failover may start by itself, with the remedy; undefined when none would bring
- * back an empty claim that nobody asked for.
- */
+/** Returns why PVCs at risk block an automatic failover, with the remedy, or undefined if they do not. */
 export function emptyVolumes(atRisk: readonly string[] = [], spec: DRScenarioSpec): string | undefined {
   if (atRisk.length === 0 || spec.failover.allowEmptyVolumes) return undefined;
-  return `${describeAtRisk(atRisk)}; see status.volumes for why, exclude in replication.volumes.claims what may be empty, or set failover.allowEmptyVolumes`;
+  return `${describeAtRisk(atRisk)}; see status.volumes for the cause, exclude PVCs that may be restored empty in replication.volumes.claims, or set failover.allowEmptyVolumes`;
 }
 
 export const describeAtRisk = (claims: readonly string[]): string =>
-  `the data of ${counted(claims.length, 'volume claim')} is in no recovery point and would be lost: ${firstFew(claims, 5)}`;
+  `the data in ${counted(claims.length, 'PVC')} is not in any recovery point and would be lost: ${firstFew(claims, 5)}`;

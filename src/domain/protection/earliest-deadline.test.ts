@@ -32,7 +32,7 @@ describe('the choice of captures to start', () => {
     expect(choice).toEqual({ start: ['soon'], ahead: new Map([['late', 1]]) });
   });
 
-  it('counts what runs already', () => {
+  it('counts running captures', () => {
     const choice = chooseCaptures([request('a', 'west', 1)], runningIn('west', 'west', 'north'), 2);
 
     expect(choice).toEqual({ start: [], ahead: new Map([['a', 2]]) });
@@ -45,7 +45,7 @@ describe('the choice of captures to start', () => {
     expect(choice.start).toEqual(['alive']);
   });
 
-  it('keeps places of their own for captures that last, and lets those that turn out to last free theirs', () => {
+  it('has separate slots for long captures, and frees the short slot of one that turns out to be long', () => {
     const waiting = [
       request('long', 'west', 1, 'long'),
       request('new', 'west', 2, 'unknown'),
@@ -69,7 +69,7 @@ describe('the choice of captures to start', () => {
     )
     .map((all) => all.map(({ key, region, deadline }) => request(key, region, deadline)));
 
-  it('keeps every region within its limit, busy as long as something waits for it, and starts nobody before an earlier deadline', () => {
+  it('keeps each region within its limit, leaves no slot idle, and starts captures in deadline order', () => {
     fc.assert(
       fc.property(
         anyRequests,
@@ -102,7 +102,7 @@ describe('the length of a capture', () => {
     ['is not known before anything was measured', undefined, [], 'unknown'],
     ['is that of the last attempt, even of one that failed', minutes(5), [], 'long'],
     [
-      'is that of earlier copies, however quickly the last look found nothing to copy',
+      'is that of earlier captures, even if the last one quickly found no changes',
       millis(18),
       [minutes(60)],
       'long',
@@ -113,17 +113,17 @@ describe('the length of a capture', () => {
   });
 });
 
-describe('the claim of a scenario', () => {
+describe('the deadline of a capture', () => {
   const last = { startedAt: tick(0), endedAt: tick(minutes(5)), took: minutes(5) };
   const claim = (consecutiveFailures: number, expires = minutes(-30)) =>
     claimOf({ ...nothingRemembered, last, consecutiveFailures }, minutes(1), tick(expires));
 
-  it('is the end of its RPO, also for the retry that the schedule has planned for', () => {
+  it('is the end of the RPO, also for the planned retry', () => {
     expect(claim(0)).toBe(minutes(-30));
     expect(claim(1, minutes(6))).toBe(minutes(6));
   });
 
-  it('gives way with each failure, and stands still while it waits', () => {
+  it('is postponed with each failure, and is fixed while the capture waits', () => {
     expect(claim(1)).toBe(minutes(5));
     expect(claim(2)).toBe(minutes(6));
     expect(claim(3)).toBe(minutes(8));

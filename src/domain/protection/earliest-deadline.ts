@@ -1,38 +1,36 @@
 /**
- * Which captures start now, of those that are due: earliest deadline first
- * (Liu and Layland 1973), so many at once per source region. A region that is
- * slow or dead fills its own places only: scenarios of other regions never wait
- * for it, and there is no limit over all of them that it could exhaust.
+ * Chooses which due captures start now: earliest deadline first (Liu and Layland 1973), with a concurrency limit per
+ * source region. There is no global limit, so a slow or unreachable region fills only its own slots and never delays
+ * scenarios in other regions.
  *
- * Within a region, those that last have places of their own: no capture gives
- * its place back before it ends, and a few that wait for snapshots or move data
- * for hours would else keep from all others what these need for seconds.
+ * Within a region, long captures have separate slots. A capture holds its slot until it ends, so a few that wait for
+ * snapshots or move data for hours would otherwise block those that need only seconds.
  */
 import { compareText } from '../graph/sorting.ts';
 import { type Millis, minutes, type Tick, tick } from '../time.ts';
 import { type PastCaptures, usualDuration } from './past-captures.ts';
 
-/** `unknown`: never measured, so it may turn out to be either. */
+/** `unknown`: the capture was never measured and may turn out to be either. */
 export type Length = 'short' | 'long' | 'unknown';
 
-/** What lasts longer waits for storage, or moves data. */
-const LONG = minutes(1);
-/** A claim is put back by 31 RPOs at most: once mended, a scenario is to be noticed. */
-const MOST_DOUBLINGS = 5;
+/** A capture that takes longer is waiting for storage or moving data. */
+const LONG_CAPTURE_THRESHOLD = minutes(1);
+/** Postpones a deadline by at most 31 RPOs, so that a scenario is retried after it has been fixed. */
+const MAX_DOUBLINGS = 5;
 
 export interface CaptureRequest {
-  /** Of the scenario; at most one request each. */
+  /** The scenario's key. Each scenario has at most one request. */
   readonly key: string;
   /** The region that is read. */
   readonly region: string;
-  /** See {@link claimOf}. */
+  /** See {@link captureDeadline}. */
   readonly deadline: Tick;
   readonly length: Length;
 }
 
 export interface RunningCapture {
   readonly region: string;
-  /** As it was expected to be. */
+  /** The length that was expected when it started. */
   readonly length: Length;
   readonly lasted: Millis;
 }
@@ -40,31 +38,31 @@ export interface RunningCapture {
 export interface CaptureChoice {
   /** Keys to start now, most urgent first. */
   readonly start: readonly string[];
-  /** For each that has to wait: how many of its region are before it, running or with an earlier deadline. */
+  /** For each waiting capture, the number in its region that are running or have an earlier deadline. */
   readonly ahead: ReadonlyMap<string, number>;
 }
 
-/** @param lastTook what the last attempt took, whatever came of it */
+/** @param lastTook the duration of the last attempt, whether or not it succeeded */
 export function lengthOf(lastTook: Millis | undefined, durations: readonly Millis[]): Length {
   if (lastTook === undefined && durations.length === 0) return 'unknown';
-  return Math.max(lastTook ?? 0, usualDuration(durations)) > LONG ? 'long' : 'short';
+  return Math.max(lastTook ?? 0, usualDuration(durations)) > LONG_CAPTURE_THRESHOLD ? 'long' : 'short';
 }
 
 /**
- * By when a capture is to be verified. One that fails again and again gives way:
- * its claim is no older than the last attempt, and is put back by twice as much
- * with each failure after the first. While it waits it stands still, so its turn comes.
+ * Returns the deadline by which a capture should be verified. A capture that keeps failing loses priority: its deadline
+ * is no earlier than its last attempt, and the postponement doubles with each further failure. The deadline is fixed
+ * while the capture waits, so it eventually gets a slot.
  * @param expires when the newest verified point becomes older than the RPO
  */
 export function claimOf({ last, consecutiveFailures }: PastCaptures, rpo: Millis, expires: Tick): Tick {
   if (last === undefined || consecutiveFailures === 0) return expires;
-  const doublings = Math.min(consecutiveFailures - 1, MOST_DOUBLINGS);
+  const doublings = Math.min(consecutiveFailures - 1, MAX_DOUBLINGS);
   return tick(Math.max(expires, last.endedAt + rpo * (2 ** doublings - 1)));
 }
 
 /**
- * @param requests those that are due and not running
- * @param perRegion how many short captures one region takes at once, and as many long ones
+ * @param requests the captures that are due and not running
+ * @param perRegion the number of slots per region for short captures, and the same number for long ones
  */
 export function chooseCaptures(
   requests: readonly CaptureRequest[],
@@ -72,36 +70,37 @@ export function chooseCaptures(
   perRegion: number,
 ): CaptureChoice {
   const taken = new Map<string, number>();
-  const claimed = new Map<string, number>();
-  const add = (counts: Map<string, number>, region: string, place: Place): void => {
-    for (const name of [region, `${place} ${region}`]) counts.set(name, (counts.get(name) ?? 0) + 1);
+  const queued = new Map<string, number>();
+  const add = (counts: Map<string, number>, region: string, slot: Slot): void => {
+    for (const name of [region, `${slot} ${region}`]) counts.set(name, (counts.get(name) ?? 0) + 1);
   };
   for (const { region, length, lasted } of running)
-    for (const counts of [taken, claimed]) add(counts, region, lasted > LONG ? 'long' : placeFor(length));
+    for (const counts of [taken, queued])
+      add(counts, region, lasted > LONG_CAPTURE_THRESHOLD ? 'long' : slotFor(length));
   const start: string[] = [];
   const ahead = new Map<string, number>();
   for (const { key, region, length } of requests.toSorted(byDeadline)) {
-    const place = placeFor(length);
-    const isFree = (taken.get(`${place} ${region}`) ?? 0) < perRegion;
-    if (isFree && (taken.get(region) ?? 0) < perRegion * mostInAll(length)) {
+    const slot = slotFor(length);
+    const isFree = (taken.get(`${slot} ${region}`) ?? 0) < perRegion;
+    if (isFree && (taken.get(region) ?? 0) < perRegion * totalLimitFactor(length)) {
       start.push(key);
-      add(taken, region, place);
-    } else ahead.set(key, claimed.get(isFree ? region : `${place} ${region}`) ?? 0);
-    add(claimed, region, place);
+      add(taken, region, slot);
+    } else ahead.set(key, queued.get(isFree ? region : `${slot} ${region}`) ?? 0);
+    add(queued, region, slot);
   }
   return { start, ahead };
 }
 
-type Place = 'short' | 'long';
+type Slot = 'short' | 'long';
 
-/** One of unknown length is given the benefit of the doubt; if it lasts, it frees its place for a short one. */
-const placeFor = (length: Length): Place => (length === 'long' ? 'long' : 'short');
+/** A capture of unknown length starts in a short slot, and releases it if it turns out to be long. */
+const slotFor = (length: Length): Slot => (length === 'long' ? 'long' : 'short');
 
 /**
- * Of a region in all, in places of one sort: of those that free their place by
- * lasting there could be any number. Only what is known to be short may use the last.
+ * The limit on all captures in a region, as a multiple of `perRegion`. Without it, captures that release their short
+ * slot could pile up without bound. The last share is reserved for captures known to be short.
  */
-const mostInAll = (length: Length): number => (length === 'short' ? 3 : 2);
+const totalLimitFactor = (length: Length): number => (length === 'short' ? 3 : 2);
 
 const byDeadline = (a: CaptureRequest, b: CaptureRequest): number =>
   a.deadline - b.deadline || compareText(a.key, b.key);

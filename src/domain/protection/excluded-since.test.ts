@@ -6,29 +6,29 @@ const objectsOf = (...keys: string[]) =>
 const before = { name: 'shop-1', objects: objectsOf('Secret/shop/token', 'Deployment/shop/web') };
 const token = { key: 'Secret/shop/token', reason: 'ExcludedByUser' };
 
-describe('what is excluded since the point before', () => {
-  test('is told with the point that has it, which is to be kept', () => {
+describe('objects excluded since the previous point', () => {
+  test('produce a warning that names the point to retain', () => {
     expect(excludedSince(before, [token])).toEqual({
       lastWith: ['shop-1'],
       warnings: [
-        'spec.resources excludes 1 object that shop-1 has: Secret/shop/token; that point is kept, in case this was not meant',
+        'spec.resources excludes 1 object that shop-1 contains: Secret/shop/token; that recovery point is retained in case this was unintended',
       ],
     });
   });
 
-  test('is still told by the points that follow, for as long as anything is excluded', () => {
+  test('are reported by later points for as long as anything is excluded', () => {
     const { lastWith, warnings } = excludedSince(before, [token]);
     const next = { name: 'shop-2', objects: objectsOf('Deployment/shop/web'), lastWith: [...lastWith] };
-    const told = { ...next, warnings: ['something else', ...warnings] };
-    expect(excludedSince(told, [token])).toEqual({ lastWith, warnings });
-    expect(excludedSince(told, [])).toEqual({ lastWith: [], warnings: [] });
+    const withWarnings = { ...next, warnings: ['something else', ...warnings] };
+    expect(excludedSince(withWarnings, [token])).toEqual({ lastWith, warnings });
+    expect(excludedSince(withWarnings, [])).toEqual({ lastWith: [], warnings: [] });
   });
 
   test.each([
     ['the first point', undefined, [token]],
-    ['what was never copied', { name: 'shop-1', objects: [] }, [token]],
-    ['what is left out for other reasons', before, [{ key: 'Secret/shop/token', reason: 'Completed' }]],
-  ])('is nothing for %s', (_what, point, leftOut) => {
+    ['objects that were never captured', { name: 'shop-1', objects: [] }, [token]],
+    ['objects omitted for other reasons', before, [{ key: 'Secret/shop/token', reason: 'Completed' }]],
+  ])('are not reported for %s', (_what, point, leftOut) => {
     expect(excludedSince(point, leftOut)).toEqual({ lastWith: [], warnings: [] });
   });
 });

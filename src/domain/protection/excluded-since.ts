@@ -1,18 +1,17 @@
 /**
- * What a new point leaves out because the spec excludes it by now, while the point
- * before had it: an exclusion may match more than its author meant. It is told, and
- * the last points that have it outlive the usual retention. Pure.
+ * Finds objects that were in the previous point but that the spec now excludes. An exclusion may match more than
+ * intended, so it produces a warning, and the last points that contain the objects are kept beyond normal retention. Pure.
  */
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { exclusionWarningsOf } from '../stored-text.ts';
 import type { PointManifest } from './point.ts';
 
-/** Of so many edits of the exclusions the point before is kept. */
-const MOST_KEPT = 8;
+/** The previous point is kept for this many edits of the exclusions. */
+const MAX_RETAINED_POINTS = 8;
 
 export interface ExcludedSince {
-  /** Names of the points that have what is excluded by now, newest first. */
+  /** The names of the points that contain the now excluded objects, newest first. */
   readonly lastWith: readonly string[];
   readonly warnings: readonly string[];
 }
@@ -28,9 +27,11 @@ export function excludedSince(
   const earlier = before.lastWith ?? [];
   // The warning is repeated while it applies. Otherwise the next point would differ only by its warnings.
   if (newly.length === 0) return { lastWith: earlier, warnings: exclusionWarningsOf(before) };
-  const what = `${counted(newly.length, 'object')} that ${before.name} has: ${firstFew(newly, 5)}`;
+  const what = `${counted(newly.length, 'object')} that ${before.name} contains: ${firstFew(newly, 5)}`;
   return {
-    lastWith: [before.name, ...earlier].slice(0, MOST_KEPT),
-    warnings: [`spec.resources excludes ${what}; that point is kept, in case this was not meant`],
+    lastWith: [before.name, ...earlier].slice(0, MAX_RETAINED_POINTS),
+    warnings: [
+      `spec.resources excludes ${what}; that recovery point is retained in case this was unintended`,
+    ],
   };
 }

@@ -21,7 +21,7 @@ describe('exclusion windows', () => {
     ['at its start', '2026-11-23T02:00:00.000Z', '2026-11-23T03:00:00.000Z'],
     ['inside', '2026-11-23T02:30:12.345Z', '2026-11-23T03:00:00.000Z'],
     ['at its end', '2026-11-23T03:00:00.000Z', '2026-11-23T03:00:00.000Z'],
-  ])('open when it should be: %s', (_what, moment, open) => {
+  ])('allow captures at the right time: %s', (_what, moment, open) => {
     expect(openAt([window()], moment)).toBe(open);
   });
 
@@ -47,19 +47,19 @@ describe('exclusion windows', () => {
     ['one', '2026-11-23T02:30:12.345Z', '2026-11-23T02:00:00.000Z'],
     ['one that has just begun', '2026-11-23T02:00:00.000Z', '2026-11-23T02:00:00.000Z'],
     ['the second of two that follow each other', '2026-11-23T04:10:00.000Z', '2026-11-23T02:00:00.000Z'],
-  ])('tell since when they last: %s', (_what, moment, since) => {
+  ])('report when they began: %s', (_what, moment, since) => {
     const closed = closedSince([window(), window({ from: '03:00', to: '05:30' })], at(moment));
 
     expect(closed).toBe(since === undefined ? undefined : at(since));
   });
 
-  it('that follow each other are one', () => {
+  it('are merged when they are adjacent', () => {
     expect(openAt([window(), window({ from: '03:00', to: '05:30' })], '2026-11-23T02:10:00.000Z')).toBe(
       '2026-11-23T05:30:00.000Z',
     );
   });
 
-  it('that leave nothing open say so', () => {
+  it('have no end if they cover the whole day', () => {
     expect(
       openAt(
         [window({ from: '00:00', to: '12:00' }), window({ from: '12:00', to: '00:00' })],
@@ -68,7 +68,7 @@ describe('exclusion windows', () => {
     ).toBeUndefined();
   });
 
-  it('name a time zone that there is not', () => {
+  it('report an unknown time zone', () => {
     expect(timeZoneProblem('Europe/Paris')).toBeUndefined();
     expect(timeZoneProblem('Mars/Olympus')).toContain('Mars/Olympus');
   });

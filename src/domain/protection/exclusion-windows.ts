@@ -1,16 +1,15 @@
 /**
- * The hours in which the user wants no capture to start. Windows are in local
- * time of a zone, so the hour that daylight saving skips or repeats belongs to
- * a window like any other.
+ * Evaluates exclusion windows, during which no capture starts. Windows use the local time of a time zone, so an hour
+ * that daylight saving skips or repeats is treated like any other.
  */
 import { type Instant, instant, minutes } from '../time.ts';
 
 export interface Window {
   /** `02:30`, local time. */
   readonly from: string;
-  /** Earlier than `from`: on the next day. */
+  /** If earlier than `from`, the window ends on the next day. */
   readonly to: string;
-  /** `Mon` to `Sun`, on which it starts; every day when undefined. */
+  /** The days on which the window starts, `Mon` to `Sun`. Undefined means every day. */
   readonly days?: readonly string[] | undefined;
   /** IANA name. */
   readonly timeZone: string;
@@ -18,7 +17,7 @@ export interface Window {
 
 const DAYS = ['Mon', 'Tue', 'Wed', 'Thu', 'Fri', 'Sat', 'Sun'];
 const DAY_MINUTES = 24 * 60;
-/** As far as is looked ahead: windows that leave nothing open for so long are taken to be closed for ever. */
+/** The search horizon. Windows that cover this whole period are treated as permanent. */
 const HORIZON_DAYS = 8;
 const STEPS = HORIZON_DAYS * DAY_MINUTES;
 
@@ -28,19 +27,19 @@ export function timeZoneProblem(timeZone: string): string | undefined {
     clockOf(timeZone);
     return undefined;
   } catch {
-    return `there is no time zone ${timeZone}: write an IANA name such as Europe/Paris`;
+    return `unknown time zone ${timeZone}: use an IANA name such as Europe/Paris`;
   }
 }
 
 /**
- * The first minute from `moment` on that is in no window; `moment` itself when it is in none.
- * @returns undefined when the windows leave no minute of the next eight days open
+ * Returns `moment` if it is outside all windows, otherwise the first later minute that is.
+ * @returns undefined if the windows cover the whole of the next eight days
  * @throws RangeError for a time zone that {@link timeZoneProblem} refuses
  */
 export function firstOpen(windows: readonly Window[], moment: Instant): Instant | undefined {
   const isOpen = openness(windows);
   if (isOpen(moment)) return moment;
-  // Minute by minute: at most 11,520 steps, and right across every change of the clocks.
+  // Stepping by minute takes at most 11,520 steps and is correct across daylight saving changes.
   const firstMinute = Math.floor(moment / minutes(1) + 1) * minutes(1);
   for (let step = 0; step < STEPS; step += 1) {
     const next = instant(firstMinute + step * minutes(1));
@@ -50,8 +49,8 @@ export function firstOpen(windows: readonly Window[], moment: Instant): Instant 
 }
 
 /**
- * When the windows that `moment` is in have begun: every minute from then on is
- * in one; undefined when it is in none, or they began more than eight days before.
+ * Returns when the contiguous windows that contain `moment` began. Returns undefined if `moment` is outside all windows
+ * or they began more than eight days earlier.
  * @throws RangeError for a time zone that {@link timeZoneProblem} refuses
  */
 export function closedSince(windows: readonly Window[], moment: Instant): Instant | undefined {
@@ -63,7 +62,7 @@ export function closedSince(windows: readonly Window[], moment: Instant): Instan
   return undefined;
 }
 
-/** Whether a moment is in no window. */
+/** Returns a predicate that is true outside all windows. */
 function openness(windows: readonly Window[]): (at: Instant) => boolean {
   const clocks = new Map(windows.map(({ timeZone }) => [timeZone, clockOf(timeZone)]));
   return (at) => {
@@ -75,7 +74,7 @@ function openness(windows: readonly Window[]): (at: Instant) => boolean {
 interface LocalTime {
   /** 0 for Monday. */
   readonly day: number;
-  /** Of the day. */
+  /** Minutes since midnight. */
   readonly minute: number;
 }
 

@@ -1,4 +1,4 @@
-/** How much a failover may lose before a person has to accept it. */
+/** The data loss that a failover may cause without explicit approval: `failover.maxDataLoss`, or twice the RPO. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Millis, millis, parseDuration } from '../time.ts';
 

@@ -1,4 +1,4 @@
-/** What one scenario remembers and plans, run through hours of captures of given lengths. */
+/** Simulates one scenario's capture history and schedule over hours of captures with given durations. */
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../time.ts';
@@ -13,7 +13,7 @@ interface Run {
 const copied = (took: Millis): Run => ({ kind: 'succeeded', took });
 const quiet = (took: Millis): Run => ({ kind: 'unchanged', took });
 
-/** When each of the runs starts and ends, one scenario alone. */
+/** Returns the start and end time of each run. */
 function follow(rpo: Millis, runs: readonly Run[]): readonly { readonly start: Tick; readonly end: Tick }[] {
   let past: PastCaptures = nothingRemembered;
   let now = tick(0);
@@ -25,7 +25,7 @@ function follow(rpo: Millis, runs: readonly Run[]): readonly { readonly start: T
   });
 }
 
-/** How old the point in force is just before each next one replaces it. */
+/** Returns the age of the current point just before each following point replaces it. */
 const ages = (runs: ReturnType<typeof follow>): readonly Millis[] =>
   runs.slice(1).map(({ end }, index) => between(runs[index]?.start ?? tick(0), end));
 
@@ -34,26 +34,26 @@ const many = (run: Run, times = 12): readonly Run[] => Array.from({ length: time
 describe('a scenario with an RPO of 15 minutes', () => {
   const rpo = minutes(15);
 
-  it('holds it as soon as one slow capture, such as the first, is followed by a short one', () => {
+  it('meets it as soon as a slow capture, such as the first, is followed by a short one', () => {
     const runs = follow(rpo, [copied(minutes(120)), ...many(copied(minutes(1)))]);
 
     for (const age of ages(runs.slice(1))) expect(age).toBeLessThanOrEqual(rpo);
   });
 
-  it('does not hurry for what is slower than the RPO: no later start could hold it', () => {
+  it('does not plan for a capture that is slower than the RPO', () => {
     const [, second, third] = follow(rpo, [copied(minutes(120)), ...many(copied(minutes(1)))]);
 
     expect(between(second?.start ?? tick(0), third?.start ?? tick(0))).toBe(seconds(13.5 * 60 - 3 * 60));
   });
 
-  it('is left alone as before when twenty short ones have followed a slow one', () => {
+  it('returns to the normal schedule after twenty short captures', () => {
     const slow = follow(rpo, [copied(minutes(10)), ...many(copied(seconds(1)), 22)]);
     const never = follow(rpo, many(copied(seconds(1)), 22));
 
     expect(ages(slow).at(-1)).toBe(ages(never).at(-1));
   });
 
-  it('forgets a slow capture while the source is quiet, when it knows of a shorter one', () => {
+  it('forgets a slow capture while the source is unchanged, if it has a shorter sample', () => {
     const quietly = [...many(quiet(millis(18)), 3)];
     const slow = follow(rpo, [copied(minutes(10)), copied(seconds(1)), ...quietly]);
     const never = follow(rpo, [copied(seconds(1)), copied(seconds(1)), ...quietly]);
@@ -61,20 +61,20 @@ describe('a scenario with an RPO of 15 minutes', () => {
     expect(ages(slow).at(-1)).toBe(ages(never).at(-1));
   });
 
-  it('is not looked at every two seconds because a quiet source was once slow to copy', () => {
+  it('is not checked every two seconds because an unchanged source was once slow to capture', () => {
     const runs = follow(rpo, [copied(minutes(10)), ...many(quiet(millis(18)))]);
 
     for (const age of ages(runs.slice(1))) expect(age).toBeGreaterThanOrEqual(minutes(3));
   });
 
-  it('that captures of ten minutes may follow holds it after short ones', () => {
+  it('still meets it when a ten-minute capture follows short ones', () => {
     const runs = follow(rpo, [copied(minutes(10)), copied(minutes(1)), copied(minutes(10))]);
 
     expect(ages(runs).at(-1)).toBeLessThanOrEqual(rpo);
   });
 });
 
-describe('whatever captures took before', () => {
+describe('for any history of captures', () => {
   const someRuns = fc.array(
     fc.record({
       kind: fc.constantFrom('succeeded', 'unchanged', 'failed'),
@@ -95,7 +95,7 @@ describe('whatever captures took before', () => {
     );
   });
 
-  it('each rest is at least as long as the run before it took, and two seconds', () => {
+  it('each pause is at least as long as the previous run, and at least two seconds', () => {
     fc.assert(
       fc.property(someRpo, someRuns, (rpo, before) => {
         const runs = follow(rpo, before);

@@ -1,45 +1,37 @@
 /**
- * The past captures of a scenario help to plan the next one: they say how the last
- * attempt went, and how long copies took lately. Their moments are of one process's
- * monotonic clock. They are lost with that process, and then only a capture comes
- * early.
+ * Tracks a scenario's recent captures for scheduling: the last attempt and recent durations. The times use this
+ * process's monotonic clock and are lost on restart, which only makes the next capture start early.
  */
 
 import { nearestRank } from '../feasibility/forecast-quantile.ts';
 import { type Millis, millis, type Tick } from '../time.ts';
 
 export interface Attempt {
-  /** The copy is as of this moment: the start of the attempt, or somewhat before. */
+  /** The time that the captured data represents: the start of the attempt, or slightly earlier. */
   readonly startedAt: Tick;
   readonly endedAt: Tick;
-  /** It took so long from its real start. */
+  /** The duration from the actual start. */
   readonly took: Millis;
 }
 
 export interface PastCaptures {
-  /** This is the latest attempt, successful or not; undefined before the first. */
+  /** The latest attempt, successful or not. Undefined before the first. */
   readonly last: Attempt | undefined;
-  /**
-   * Captures that made a point took so long, start to verified; the newest is last, and there
-   * are at most {@link REMEMBERED}.
-   */
+  /** The durations of captures that created a point, from start to verification; newest last, at most {@link MAX_SAMPLES}. */
   readonly durations: readonly Millis[];
-  /** So many attempts have failed since the last success. */
+  /** The number of failed attempts since the last success. */
   readonly consecutiveFailures: number;
-  /** The last attempt did not find these selected namespaces in the source. Default: none. */
+  /** The selected namespaces that the last attempt did not find in the source. Default: none. */
   readonly missing?: readonly string[];
-  /**
-   * It says whether the source has been unreachable since the last attempt failed, and whether
-   * it is back. Default: it was there.
-   */
+  /** Whether the source became unreachable after the last attempt, and whether it is back. Absent if it stayed up. */
   readonly source?: 'unreachable' | 'back';
-  /** What the last attempt lacked is there now: the next need not wait for its turn. Default: false. */
+  /** True if what the last attempt was missing is now available, so the next can start early. Default: false. */
   readonly isExpected?: boolean;
 }
 
 export const nothingRemembered: PastCaptures = { last: undefined, durations: [], consecutiveFailures: 0 };
 
-/** Adds what was seen of the source since the last attempt. @param present names of namespaces that it has */
+/** Records the state of the source between attempts. @param present the namespaces that exist in the source */
 export function afterLook(
   past: PastCaptures,
   { isUnreachable, present }: { readonly isUnreachable: boolean; readonly present: readonly string[] },
@@ -51,10 +43,10 @@ export function afterLook(
   return { ...past, ...(source === undefined ? {} : { source }), isExpected };
 }
 
-/** There are so many that the p95 of all of them is not the slowest one. */
-const REMEMBERED = 20;
+/** Enough samples that the p95 is not simply the slowest one. */
+const MAX_SAMPLES = 20;
 
-/** This says how an attempt ended. */
+/** The result of an attempt. */
 export interface Ended extends Pick<Attempt, 'startedAt' | 'took'> {
   readonly kind: 'succeeded' | 'unchanged' | 'failed';
   /** See {@link PastCaptures.missing}. */
@@ -62,9 +54,8 @@ export interface Ended extends Pick<Attempt, 'startedAt' | 'took'> {
 }
 
 /**
- * An attempt that found nothing to copy says nothing of how long a copy takes,
- * but lets the oldest go: else what was slow once would count for as long as the
- * source is quiet.
+ * Records an attempt. One that found no changes is not a duration sample, but it evicts the oldest sample. Otherwise a
+ * single slow capture would affect the schedule for as long as the source stays unchanged.
  */
 export function afterAttempt(
   { durations, consecutiveFailures }: PastCaptures,
@@ -74,7 +65,7 @@ export function afterAttempt(
   const last = { startedAt, endedAt, took };
   switch (kind) {
     case 'succeeded':
-      return { last, durations: [...durations, took].slice(-REMEMBERED), consecutiveFailures: 0, missing };
+      return { last, durations: [...durations, took].slice(-MAX_SAMPLES), consecutiveFailures: 0, missing };
     case 'unchanged':
       return {
         last,
@@ -87,6 +78,6 @@ export function afterAttempt(
   }
 }
 
-/** Returns what 19 of 20 copies do not exceed; 0 when none was measured. */
+/** Returns the p95 duration, or 0 if nothing was measured. */
 export const usualDuration = (durations: readonly Millis[]): Millis =>
   nearestRank(durations, 0.95) ?? millis(0);

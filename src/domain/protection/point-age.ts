@@ -1,20 +1,19 @@
 /**
- * As of when a recovery point is what the source has. Apart from the instant it
- * was captured at: a source that has not changed since needs no new point, and
- * what would be lost is counted from the last look that found it so.
+ * Determines the time as of which a recovery point matches the source. This can be later than its capture time: an
+ * unchanged source needs no new point, so data loss is counted from the last check that found no changes.
  */
 import { fromRfc3339, type Instant, type Millis, minutes } from '../time.ts';
 
 export interface DatedPoint {
   /** RFC 3339. */
   readonly capturedAt: string;
-  /** RFC 3339, of this very point: the last instant as of which the source was found to be the same. */
+  /** RFC 3339. The last time at which the source was found to match this point. */
   readonly confirmedAt?: string | undefined;
 }
 
 /**
- * The last look at it, whatever its capture is dated: the clock of that may have
- * been ahead. Undefined when the point has no time that can be read.
+ * Prefers the confirmation time even if the capture time is later, because the capturing replica's clock may have been
+ * ahead. Returns undefined if the capture time cannot be parsed.
  */
 export function currentAsOf({ capturedAt, confirmedAt }: DatedPoint): Instant | undefined {
   const captured = fromRfc3339(capturedAt);
@@ -22,8 +21,8 @@ export function currentAsOf({ capturedAt, confirmedAt }: DatedPoint): Instant | 
   return captured === undefined ? undefined : (confirmed ?? captured);
 }
 
-/** By how much the clocks of two replicas may differ without any harm. */
+/** The tolerated clock skew between replicas. */
 const CLOCK_TOLERANCE = minutes(1);
 
-/** Whether an age shows that the clock which dated the point was ahead of ours: then nobody knows how old it is. */
+/** True if the point is dated in the future beyond the tolerance, in which case its real age is unknown. */
 export const isAhead = (age: Millis): boolean => age + CLOCK_TOLERANCE < 0;

@@ -12,26 +12,26 @@ const of = (...strategies: readonly PointVolume['strategy'][]) =>
   pointData(manifestOf({ recoveryRegion: 'eu-north', volumes: strategies.map(volume) }));
 
 test.each(['SnapshotHandle', 'VolSync'] as const)(
-  'data copied by %s is with the recovery region',
+  'data replicated by %s is in the recovery region',
   (strategy) => {
     expect(of(strategy, 'Exclude')).toEqual({ claimsWithData: 1, claims: 1, dataRegion: 'eu-north' });
   },
 );
 
-test('data that a mover keeps is in no region, as every one reads it', () => {
+test('data stored by a mover is readable from every region', () => {
   expect(of('VeleroDataMover')).toEqual({ claimsWithData: 1, claims: 1 });
 });
 
-test('a point of objects only has none', () => {
+test('a point with only objects has no volume data', () => {
   expect(of()).toEqual({ claimsWithData: 0, claims: 0 });
   expect(of('Exclude')).toEqual({ claimsWithData: 0, claims: 0 });
 });
 
-test('where the data is of a point that does not say for which region it was made is not known', () => {
+test('the data region is unknown if the point has no recovery region', () => {
   expect(pointData(manifestOf({ volumes: [volume('VolSync')] }))).toEqual({ claimsWithData: 1, claims: 1 });
 });
 
-test('claims that come back empty are counted, unless that is on purpose', () => {
+test('PVCs that are restored empty are counted, unless that is deliberate', () => {
   const volumes = [
     volume('VolSync'),
     volume('Exclude'),

@@ -1,18 +1,17 @@
 /**
- * Where the data of a point's claims is. The objects of a point are restored to
- * any region; its data only where that is, so a point made for one recovery
- * region proves nothing for another. Pure.
+ * Determines where a point's volume data is stored. Its objects can be restored to any region, but its volume data only
+ * where it is available, so a point created for one recovery region is not verified for another. Pure.
  */
 import { traitsOf } from '../volumes/methods.ts';
 import { isCopied } from '../volumes/shared.ts';
 import type { PointManifest } from './point.ts';
 
 export interface PointData {
-  /** Claims whose data is in the point. */
+  /** The number of PVCs whose data is in the point. */
   readonly claimsWithData: number;
-  /** All claims in the point, but those that come back empty on purpose. */
+  /** The number of PVCs in the point, except those that are deliberately restored empty. */
   readonly claims: number;
-  /** The one recovery region that has it, or was seen to read it; absent when it is kept where every region reads it, or not known. */
+  /** The only recovery region known to have or read the data. Absent if every region can read it, or if unknown. */
   readonly dataRegion?: string;
 }
 
@@ -22,13 +21,13 @@ export function pointData({
   recoveryRegion,
 }: Pick<PointManifest, 'volumes' | 'volumesWithoutData' | 'recoveryRegion'>): PointData {
   const claimsWithData = volumes.filter(isCopied).length;
-  const isOfRegion = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
+  const isRegional = volumes.some((volume) => isCopied(volume) && traitsOf(volume)?.location !== 'store');
   const onPurpose = new Set(volumes.flatMap(({ claim, onPurpose: is }) => (is === true ? [claim] : [])));
   const empty = volumesWithoutData.filter((claim) => !onPurpose.has(claim));
   return {
     claimsWithData,
     claims: claimsWithData + empty.length,
-    ...(isOfRegion && recoveryRegion !== undefined ? { dataRegion: recoveryRegion } : {}),
+    ...(isRegional && recoveryRegion !== undefined ? { dataRegion: recoveryRegion } : {}),
   };
 }
 
@@ -36,7 +35,7 @@ interface PlacedPoint {
   readonly dataRegion?: string | undefined;
 }
 
-/** Whether another region than this recovery region has the data: then the point is not verified for it. */
+/** True if the data is in a different region, so the point is not verified for this recovery region. */
 export function isDataElsewhere<Point extends PlacedPoint>(
   point: Point,
   recoveryRegion: string,
@@ -44,13 +43,13 @@ export function isDataElsewhere<Point extends PlacedPoint>(
   return point.dataRegion !== undefined && point.dataRegion !== recoveryRegion;
 }
 
-interface ProvenPoint {
+interface VerifiablePoint {
   /** When it was read back and compared with the source. */
   readonly verifiedAt?: string | undefined;
 }
 
-export const isVerified = ({ verifiedAt }: ProvenPoint): boolean => verifiedAt !== undefined;
+export const isVerified = ({ verifiedAt }: VerifiablePoint): boolean => verifiedAt !== undefined;
 
 /** Whether a point counts for a recovery region. */
-export const isVerifiedFor = (point: ProvenPoint & PlacedPoint, recoveryRegion: string): boolean =>
+export const isVerifiedFor = (point: VerifiablePoint & PlacedPoint, recoveryRegion: string): boolean =>
   isVerified(point) && !isDataElsewhere(point, recoveryRegion);

@@ -15,24 +15,24 @@ const of = (name: string, capturedAt: string, sequence?: number): Point => ({
 });
 
 describe('the newest point', () => {
-  test('is that of the highest count, whatever the clocks said', () => {
+  test('has the highest sequence, regardless of timestamps', () => {
     expect(names([of('ahead', '2026-11-23T12:30:00Z', 1), of('right', '2026-11-23T12:01:00Z', 2)])).toEqual([
       'right',
       'ahead',
     ]);
   });
 
-  test('is one that is counted rather than one that is not', () => {
+  test('has a sequence rather than none', () => {
     const old = [of('old', '2026-11-23T12:30:00Z'), of('older', '2026-11-23T12:29:00Z')];
     expect(names([...old, of('counted', '2026-11-23T12:01:00Z', 1)])).toEqual(['counted', 'old', 'older']);
   });
 
-  test('is of the later instant where two have the same count, and else of the later name', () => {
+  test('has the later timestamp if the sequences are equal, and then the later name', () => {
     const same = [of('a', '2026-11-23T12:00:00Z', 4), of('b', '2026-11-23T12:00:00Z', 4)];
     expect(names([...same, of('0', '2026-11-23T12:00:01Z', 4)])).toEqual(['0', 'b', 'a']);
   });
 
-  test('is not one whose instant cannot be read, where instants decide', () => {
+  test('is not one with an invalid timestamp, if timestamps decide', () => {
     expect(names([of('unread', 'soon'), of('read', '2026-11-23T12:00:00Z')])).toEqual(['read', 'unread']);
   });
 });
@@ -47,7 +47,7 @@ const points = fc
   .array(point, { maxLength: 12 })
   .map((all) => all.map((one, index) => ({ ...one, name: `p${index}` })));
 
-test('points are in one order, in whatever order they are given', () => {
+test('the order does not depend on the input order', () => {
   fc.assert(
     fc.property(points, fc.nat(11), (all, by) => {
       expect(names([...all.slice(by), ...all.slice(0, by)])).toEqual(names(all));
@@ -55,7 +55,7 @@ test('points are in one order, in whatever order they are given', () => {
   );
 });
 
-test('a point that is made beside any others is the newest, whatever its clock says', () => {
+test('a new point is the newest, regardless of its timestamp', () => {
   fc.assert(
     fc.property(points, point, (all, { capturedAt }) => {
       const made = of('made', capturedAt, nextSequence(all));

@@ -1,16 +1,13 @@
 /**
- * Which of two recovery points of a scenario is the newer one. Not that with
- * the later instant: each instant is the word of the clock of whichever replica
- * made the point, and a clock that was once ahead would make every later point
- * look old. So points are counted, and instants decide only between points of
- * the same count: those that Velero made by itself, which are not counted, and
- * those of two operators that made theirs at once.
+ * Orders a scenario's recovery points by sequence number, not by time. Timestamps come from whichever replica created
+ * the point, and a clock that was once ahead would make every later point look old. Timestamps only break ties: between
+ * points that Velero created on its own, which have no sequence, and between points from two concurrent operators.
  */
 import { fromRfc3339, type Instant, instant } from '../time.ts';
 
 export interface CountedPoint {
   readonly name: string;
-  /** One more than the highest in the store when it was made; absent when Velero made the point by itself. */
+  /** One more than the highest in the store at creation. Absent if Velero created the point on its own. */
   readonly sequence?: number | undefined;
 }
 
@@ -19,13 +16,13 @@ interface InstantPoint extends CountedPoint {
 }
 
 interface TextPoint extends CountedPoint {
-  /** RFC 3339; a point whose instant cannot be read is as old as can be. */
+  /** RFC 3339. A time that cannot be parsed sorts as the oldest. */
   readonly capturedAt: string;
 }
 
-/** For sorting; points that are not counted are older than all that are. */
+/** A comparator. Points without a sequence are older than all points that have one. */
 export const byNewest = (a: InstantPoint, b: InstantPoint): number =>
-  countOf(b) - countOf(a) || b.capturedAt - a.capturedAt || (a.name < b.name ? 1 : -1);
+  sequenceOf(b) - sequenceOf(a) || b.capturedAt - a.capturedAt || (a.name < b.name ? 1 : -1);
 
 export const newestFirst = <Point extends TextPoint>(points: readonly Point[]): Point[] =>
   points.toSorted((a, b) => byNewest(dated(a), dated(b)));
@@ -36,8 +33,8 @@ const dated = ({ name, sequence, capturedAt }: TextPoint): InstantPoint => ({
   capturedAt: fromRfc3339(capturedAt) ?? instant(0),
 });
 
-/** That of a point which is made beside these. */
+/** Returns the sequence number for a new point. */
 export const nextSequence = (points: readonly CountedPoint[]): number =>
-  points.reduce((highest, point) => Math.max(highest, countOf(point)), 0) + 1;
+  points.reduce((highest, point) => Math.max(highest, sequenceOf(point)), 0) + 1;
 
-const countOf = ({ sequence = 0 }: CountedPoint): number => sequence;
+const sequenceOf = ({ sequence = 0 }: CountedPoint): number => sequence;

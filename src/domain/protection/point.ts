@@ -1,41 +1,40 @@
 /**
- * The manifest of a recovery point: what was captured, from when, in which
- * order it goes back, and the digests that prove the copy. Stored as
- * `antipode/points/<name>.json` beside (never inside) Velero's own prefix.
+ * The schema of a recovery point's manifest: the captured objects, the capture time, the restore order and the digests
+ * used for verification. It is stored as `antipode/points/<name>.json`, next to (never inside) Velero's own prefix.
  */
 import { z } from 'zod';
 import { consistency, METHOD_NAMES } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { rootDirectory } from '../mover/task.ts';
 
 /**
- * The format in which points are written; every one since 1, that of the first release,
- * is read. A digest says what counted of an object in the format of its point, so what is
- * kept of objects differs between formats and never within one (replication/objects/normalize.ts).
+ * The format in which points are written. Every format since 1, that of the first release, can be read. Digests depend
+ * on how objects are normalised, so normalisation may differ between formats but never within one
+ * (replication/objects/normalize.ts).
  */
 export const POINT_FORMAT = 2;
 export type PointFormat = 1 | typeof POINT_FORMAT;
 
-/** Digest of one object, after everything the server manages was removed. */
+/** One captured object. Its digest excludes all server-managed fields. */
 const pointObject = z.object({
   key: z.string(),
   apiVersion: z.string(),
   /** sha256 hex of the canonical JSON of the normalised object. */
   digest: z.string(),
-  /** Of the source at capture; opaque. */
+  /** The opaque resourceVersion in the source at capture time. */
   resourceVersion: z.string(),
   bytes: z.int(),
-  /** The object that refers to it or is served by it; absent when the selection itself names it. */
+  /** The object whose reference caused this one to be included. Absent if it was selected directly. */
   why: z.object({ by: z.string(), rule: z.string(), field: z.string() }).optional(),
-  /** Signs of readiness it showed in the source; absent when it showed none. */
+  /** The readiness signals that it showed in the source. Absent if there were none. */
   shown: z.array(z.string()).optional(),
   /**
-   * How it stood at its best of the last day in which the region was Healthy (domain/standing), when that was not
-   * ready; absent when it was or when that is not known, and in points of format 1.
+   * Its readiness baseline (domain/readiness-baseline): its best state during the last day on which the region was
+   * Healthy, if that was not ready. Absent if it was ready, if the baseline is unknown, and in format 1.
    */
   stood: z.object({ message: z.string(), available: z.int().optional() }).optional(),
-  /** Since when it has been worse than that (RFC 3339); absent when it is not. */
+  /** Since when it has been below its baseline (RFC 3339). Absent if it is not. */
   worseSince: z.string().optional(),
-  /** The Pod template and replicas it ran by, and what is to be told of that, where a copy would start others. */
+  /** The Pod template and replicas that were actually running, with a note, if its spec would start different ones. */
   ran: z
     .object({
       template: z.record(z.string(), z.unknown()),
@@ -43,7 +42,7 @@ const pointObject = z.object({
       note: z.string(),
     })
     .optional(),
-  /** Field managers that wrote it, but for its status; absent in points of format 1. */
+  /** The field managers that wrote it, excluding status writers. Absent in format 1. */
   makers: z.array(z.string()).optional(),
 });
 export type PointObject = z.infer<typeof pointObject>;
@@ -58,12 +57,12 @@ const edge = z.object({
   matched: z.string().optional(),
 });
 
-/** The PersistentVolume that a claim had in the source. */
+/** The PersistentVolume that a PVC was bound to in the source. */
 const sourceVolume = z.object({
   name: z.string(),
-  /** Made for the claim by its class; absent when somebody made it by hand. */
+  /** Set if it was dynamically provisioned. Absent if it was created manually. */
   provisioned: z.literal(true).optional(),
-  /** Without what binds it to the claim and to the region. */
+  /** The spec without the fields that bind it to the PVC and the region. */
   spec: z.record(z.string(), z.unknown()),
 });
 export type SourceVolume = z.infer<typeof sourceVolume>;
@@ -73,7 +72,7 @@ const resticCopy = z.object({
   /** Path below `antipode/volumes/`. */
   repository: z.string().regex(/^[a-z0-9][-a-z0-9.]*\/[a-z0-9][-a-z0-9.]*$/),
   snapshot: z.string().regex(/^[0-9a-f]{64}$/),
-  /** Public half of the recovery key, to tell which key opens it. */
+  /** The public half of the recovery key, which identifies the key that decrypts it. */
   key: z.string(),
   root: rootDirectory,
   bytes: z.int(),
@@ -85,30 +84,30 @@ const resticCopy = z.object({
 });
 export type ResticCopy = z.infer<typeof resticCopy>;
 
-/** How the data of one claim is in the point, or why it is not. */
+/** How one PVC's data is stored in the point, or why it is not. */
 const pointVolume = z.object({
-  /** refKey of the claim. */
+  /** The PVC's refKey. */
   claim: z.string(),
-  /** Shared: it is where both regions reach it, and not in the point. */
+  /** Shared: the data is on storage that both regions can reach, and is not in the point. */
   strategy: z.enum([...METHOD_NAMES, 'Shared', 'Exclude']),
   /** Why this strategy, in a sentence. */
   reason: z.string(),
-  /** For Exclude: the user wants it without its data. */
+  /** For Exclude: the user deliberately excluded the data. */
   onPurpose: z.literal(true).optional(),
-  /** The instant the data is of (RFC 3339, the storage's word where it gives one); absent for Exclude. */
+  /** The time of the data (RFC 3339), as reported by the storage if available. Absent for Exclude. */
   instant: z.string().optional(),
-  /** For SnapshotHandle in the storage of the source; for VolSync that of `image`. */
+  /** For SnapshotHandle, the snapshot in the source's storage. For VolSync, the snapshot behind `image`. */
   snapshot: z
     .object({
       driver: z.string(),
       handle: z.string(),
-      /** VolumeSnapshot where it was taken, `namespace/name`. */
+      /** The VolumeSnapshot in the region where it was taken, as `namespace/name`. */
       name: z.string(),
       restoreSize: z.string().optional(),
       sourceVolumeMode: z.enum(['Filesystem', 'Block']).optional(),
-      /** VolumeGroupSnapshot that cut it together with others, `namespace/name`. */
+      /** The VolumeGroupSnapshot that it belongs to, as `namespace/name`. */
       group: z.string().optional(),
-      /** The group in the storage's terms: a region imports a member only when it knows the group. */
+      /** The storage system's ID for the group, which a region needs to import a member. */
       groupHandle: z.string().optional(),
       /** The recovery region had provisioned a volume from a snapshot of this driver. */
       sampled: z.literal(true).optional(),
@@ -116,12 +115,12 @@ const pointVolume = z.object({
       location: z.string().optional(),
     })
     .optional(),
-  /** For VolSync: the VolumeSnapshot it made in the recovery region, `namespace/name`. */
+  /** For VolSync: the VolumeSnapshot that it created in the recovery region, as `namespace/name`. */
   image: z.string().optional(),
   restic: resticCopy.optional(),
-  /** Absent: Crash, if the data is copied. */
+  /** Defaults to Crash if the data is replicated. */
   consistency: consistency.optional(),
-  /** Absent when the claim had none, and in points of format 1. */
+  /** Absent if the PVC was unbound, and in format 1. */
   volume: sourceVolume.optional(),
 });
 export type PointVolume = z.infer<typeof pointVolume>;
@@ -130,47 +129,47 @@ export const pointManifest = z.object({
   formatVersion: z.union([z.literal(1), z.literal(POINT_FORMAT)]),
   name: z.string(),
   scenario: z.object({ namespace: z.string(), name: z.string(), uid: z.string() }),
-  /** Uid of the objective cluster whose operator made it; absent when that was not known. */
+  /** The UID of the objective cluster whose operator created the point. Absent if it was unknown. */
   objective: z.string().optional(),
   sourceRegion: z.string(),
-  /** Of the scenario when it was made. */
+  /** The scenario's recovery region when the point was created. */
   recoveryRegion: z.string().optional(),
-  /** One more than the highest of the scenario's points in the store when it was made; absent when Velero made it by itself. */
+  /** One more than the scenario's highest in the store at creation. Absent if Velero created the point on its own. */
   sequence: z.int().optional(),
-  /** RFC 3339: not after the first read of the source nor after the first volume's instant, so nothing older is missing. */
+  /** RFC 3339. No later than the first read of the source or the earliest volume, so nothing older is missing. */
   capturedAt: z.string(),
   finishedAt: z.string(),
   /** Per list (`Deployment.apps/shop`: kind and namespace), its resourceVersion. */
   resourceVersions: z.record(z.string(), z.string()),
   objects: z.array(pointObject),
-  /** That it is known how the objects stood: they were seen in a region that was Healthy. */
+  /** Set if the readiness baseline is known, because the objects were observed while the region was Healthy. */
   isStandingKnown: z.literal(true).optional(),
   leftOut: z.array(z.object({ key: z.string(), reason: z.string() })),
-  /** How many objects were not chosen; `leftOut` names the first thousand of them. Absent when all were. */
+  /** The number of objects that were not selected; `leftOut` lists the first thousand. Absent if all were. */
   notChosen: z.int().optional(),
   /** Selected namespaces that the source does not have; absent when it has all. */
   missingNamespaces: z.array(z.string()).optional(),
-  /** What captured objects refer to and neither call optional nor have in the source; absent when nothing. */
+  /** Required references to objects that do not exist in the source. Absent if there are none. */
   dangling: z.array(edge).optional(),
   units: z.array(z.object({ id: z.string(), objects: z.array(z.string()) })),
   edges: z.array(z.object({ from: z.string(), to: z.string(), because: z.array(edge) })),
   longestPath: z.array(z.string()),
-  /** What the application will lack in the recovery region unless that has its own; absent when nothing, and in points of format 1. */
+  /** Dependencies that the recovery region must provide itself. Absent if there are none, and in format 1. */
   lacks: z.array(z.object({ object: z.string(), message: z.string(), remedy: z.string() })).optional(),
-  /** Earlier points that have what the user has excluded since, newest first; absent when there is nothing, and in points of format 1. */
+  /** Earlier points that contain objects excluded since, newest first. Absent if there are none, and in format 1. */
   lastWith: z.array(z.string()).optional(),
   /** The entries of `warnings` that report those exclusions. They carry over to the next point. */
   exclusionWarnings: z.array(z.string()).optional(),
-  /** What gave way while the order was made, one sentence each; absent when nothing did. */
+  /** One sentence for each compromise made while computing the restore order. Absent if there were none. */
   warnings: z.array(z.string()).optional(),
-  /** One for each claim; absent when there is none. */
+  /** One entry per PVC. Absent if there are no PVCs. */
   volumes: z.array(pointVolume).optional(),
-  /** Claims whose *data* is not in this point. */
+  /** PVCs whose *data* is not in this point. */
   volumesWithoutData: z.array(z.string()),
   archive: z.object({
     sha256: z.string(),
     bytes: z.int(),
-    /** Objects in it; absent when it holds exactly those of the point. Velero's archives hold others too. */
+    /** The number of objects in the archive. Absent if it holds exactly the point's; Velero's hold others too. */
     objects: z.int().optional(),
   }),
 });

@@ -56,13 +56,13 @@ describe('points that are kept', () => {
     ).toEqual(daily.slice(0, 1));
   });
 
-  test('are counted apart when they are verified: proofs that fail push out no point that passed', () => {
+  test('are counted separately if verified, so that unverified points do not displace them', () => {
     const points = [point('2026-11-23T13:00:00Z', false), point('2026-11-23T12:30:00Z', false)];
     const verified = daily.map((time) => point(time));
     expect(keptOf([...points, ...verified], { keep: 2 })).toEqual([...names(points), ...daily.slice(0, 2)]);
   });
 
-  test('stand for the hours that have any, however long ago the last one was', () => {
+  test('represent the hours that have points, however long ago', () => {
     const points = [
       '2026-11-10T09:50:00Z',
       '2026-11-10T09:10:00Z',
@@ -77,7 +77,7 @@ describe('points that are kept', () => {
     ).toEqual([points[0], points[2], points[3]]);
   });
 
-  test('stand for days, weeks from Monday, and months, all in UTC', () => {
+  test('represent days, weeks from Monday, and months, all in UTC', () => {
     const points = [
       '2026-11-23T00:00:00Z', // a Monday
       '2026-11-22T23:59:59Z', // the Sunday of the week before
@@ -93,7 +93,7 @@ describe('points that are kept', () => {
     expect(keptOf(all, { monthly: 3 })).toEqual([points[0], points[4], points[6]]);
   });
 
-  test('stand for a period verified when one of them is', () => {
+  test('represent a period with a verified point if it has one', () => {
     const points = [
       point('2026-11-23T13:00:00Z'),
       point('2026-11-22T13:00:00Z', false),
@@ -117,7 +117,7 @@ describe('points that are kept', () => {
     expect(keptOf(points, { maxAge: minutes(10) }, inUse)).toEqual([points[0]?.name, daily[0], daily[3]]);
   });
 
-  test('are the last that have what is excluded since, though not beyond maxAge', () => {
+  test('include the last to contain since-excluded objects, but not beyond maxAge', () => {
     const lastWith = daily.slice(2, 3);
     const points = daily.map((time, index) => ({ ...point(time), ...(index === 0 ? { lastWith } : {}) }));
     expect(keptOf(points, {})).toEqual([daily[0], daily[2]]);
@@ -130,7 +130,7 @@ describe('points that are kept', () => {
   });
 });
 
-test('every reason can be read by people', () => {
+test('every reason has a description', () => {
   const [newest, older, oldest] = [
     '2026-11-23T12:00:00Z',
     '2026-11-22T12:00:00Z',
@@ -141,21 +141,21 @@ test('every reason can be read by people', () => {
   const { kept, dropped } = retained(
     [newest, older, oldest],
     policy,
-    new Map([[older.name, 'a rehearsal']]),
+    new Map([[older.name, 'a dry run']]),
     NOW,
   );
   expect(kept.map(({ because }) => because.map(describeKept))).toEqual([
     ['the newest verified point', 'the newest one', 'the newest of the day 2026-11-23'],
-    ['in use by a rehearsal'],
+    ['in use by a dry run'],
   ]);
   expect(dropped.map(({ because }) => describeDropped(because))).toEqual(['older than 24h']);
   const wanted = retained([newest, older], { ...plain, maxAge: undefined }, none, NOW);
   expect(wanted.dropped.map(({ because }) => describeDropped(because))).toEqual([
-    'not among those that spec.replication keeps',
+    'outside the retention policy in spec.replication',
   ]);
 });
 
-test('the policy is what the spec says', () => {
+test('the policy is read from the spec', () => {
   const spec = drScenarioSpec.parse({
     source: { region: 'eu-west' },
     recovery: { region: 'eu-north' },
@@ -175,14 +175,14 @@ test('the policy is what the spec says', () => {
   expect(retentionPolicy({ ...spec, replication: explicit }).hourlyWithoutData).toBeUndefined();
 });
 
-test('are those of the last hours while they hold no data of volumes, unless the spec says otherwise', () => {
+test('keeps hourly points without volume data by default', () => {
   const hours = [13, 12, 11].map((hour) => `2026-11-23T${hour}:30:00Z`);
   const points = (claimsWithData: number) => hours.map((time) => ({ ...point(time), claimsWithData }));
   expect(keptOf(points(0), { hourlyWithoutData: 2 })).toEqual(hours.slice(0, 2));
   expect(keptOf(points(1), { hourlyWithoutData: 2 })).toEqual(hours.slice(0, 1));
 });
 
-test('are the one with most objects of the last day, while the newest has fewer', () => {
+test('keeps the point with the most objects of the last day while the newest has fewer', () => {
   const of = (time: string, objects: number) => ({ ...point(time), objects });
   const points = [
     of('2026-11-23T13:00:00Z', 5),
@@ -194,7 +194,7 @@ test('are the one with most objects of the last day, while the newest has fewer'
   expect(keptOf([of('2026-11-23T13:30:00Z', 9), ...points], {})).toEqual(['2026-11-23T13:30:00Z']);
 });
 
-test('are those that somebody holds, however old', () => {
+test('keeps held points, however old', () => {
   const held = { ...point('2026-01-01T00:00:00Z'), held: 'audit' };
   const { kept } = retained(
     [point('2026-11-23T13:00:00Z'), held],
@@ -205,15 +205,15 @@ test('are those that somebody holds, however old', () => {
   expect(kept.flatMap(({ because }) => because.map(describeKept))).toContain('held: audit');
 });
 
-test('are the last that were made, though a clock that was ahead has dated earlier ones later', () => {
+test('keeps the last points created, even if a fast clock gave earlier ones later timestamps', () => {
   const ahead = [3, 2, 1].map((sequence) => ({ ...point(`2026-11-23T15:0${sequence}:00Z`), sequence }));
   const right = [5, 4].map((sequence) => ({ ...point(`2026-11-23T13:0${sequence}:00Z`), sequence }));
   expect(keptOf([...ahead, ...right], { keep: 2 })).toEqual(names(right));
-  // As a period has only one, that of the later instant is not the one.
+  // Each period has one representative, chosen by sequence and not by timestamp.
   expect(keptOf([...ahead, ...right], { keep: 1, daily: 1 })).toEqual(names(right.slice(0, 1)));
 });
 
-describe('whatever the points and the policy', () => {
+describe('for any points and policy', () => {
   const count = fc.nat(5);
   const policies: fc.Arbitrary<RetentionPolicy> = fc.record({
     keep: count,
@@ -272,7 +272,7 @@ describe('whatever the points and the policy', () => {
     );
   });
 
-  test('one that is made now is kept, whatever its clock says, unless it is too old', () => {
+  test('a new point is kept regardless of its timestamp, unless it is too old', () => {
     fc.assert(
       fc.property(cases, named, ({ points, policy, inUse }, { name, capturedAt }) => {
         fc.pre(points.every((one) => one.name !== name));
@@ -295,7 +295,7 @@ describe('whatever the points and the policy', () => {
     );
   });
 
-  test('one point more brings none back', () => {
+  test('adding a point brings none back', () => {
     fc.assert(
       fc.property(cases, named, ({ points, policy, inUse }, added) => {
         fc.pre(points.every((one) => one.name !== added.name));

@@ -1,9 +1,7 @@
 /**
- * Which recovery points are kept, and why. Counted in points and not in days
- * wherever it can be: an outage in which nothing is captured must not shrink
- * what there is to go back to, and a clock that was ahead must not make what is
- * captured later look old. The clock decides about `maxAge` only, and the
- * instants of points about which period they stand for.
+ * Decides which recovery points are retained, and why. Retention counts points rather than days wherever possible: an
+ * outage without captures must not shrink the history, and a clock that was ahead must not make later points look old.
+ * The current time matters only for `maxAge`, and capture times only for assigning points to periods.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import {
@@ -24,23 +22,23 @@ export interface RetainedPoint {
   readonly capturedAt: Instant;
   /** It was read back and compared with the source. */
   readonly verified: boolean;
-  /** Earlier points that have what the user has excluded since. */
+  /** Earlier points that contain objects the user has excluded since. */
   readonly lastWith?: readonly string[] | undefined;
-  /** How many there are in it. Default: not known. */
+  /** The number of objects in the point, if known. */
   readonly objects?: number | undefined;
-  /** Claims whose data is in it, which somebody pays for. Default: there are some. */
+  /** The number of PVCs with data in the point, which incurs storage costs. Default: assumed to be above zero. */
   readonly claimsWithData?: number | undefined;
-  /** Why somebody wants it kept beyond all of this. */
+  /** The reason why the point is exempt from retention. */
   readonly held?: string | undefined;
 }
 
 /** spec.replication.keep and spec.replication.retention. */
 export interface RetentionPolicy {
-  /** Newest points, and newest verified points; at least 1. */
+  /** The number of newest points, and of newest verified points, to keep. At least 1. */
   readonly keep: number;
-  /** The newest point of each of so many hours (days, …) that have any. */
+  /** Keeps the newest point of this many hours that have points. Likewise for days, weeks and months. */
   readonly hourly: number;
-  /** The same among points without data of volumes. Default: 0. */
+  /** The same for points without volume data. Default: 0. */
   readonly hourlyWithoutData?: number;
   readonly daily: number;
   readonly weekly: number;
@@ -52,12 +50,12 @@ export type KeptBecause =
   | { readonly kind: 'in-use'; readonly by: string }
   | { readonly kind: 'held'; readonly reason: string }
   | { readonly kind: 'newest-verified' }
-  /** Nothing is verified: it is the best there is. */
+  /** No point is verified, so the newest is the best available. */
   | { readonly kind: 'newest' }
   | { readonly kind: 'count'; readonly keep: number }
-  /** The best point lacks what it has, because that is excluded since. */
+  /** It contains objects that have since been excluded from the best point. */
   | { readonly kind: 'excluded-since' }
-  /** The best point has fewer objects: some may have gone by mistake, a few at a time. */
+  /** The best point has fewer objects, which may have been deleted by mistake a few at a time. */
   | { readonly kind: 'fullest' }
   /** `bucket` as 2026-11-23T14, 2026-11-23, 2026-11-23 (a Monday), 2026-11. */
   | { readonly kind: 'period'; readonly period: Period; readonly bucket: string };
@@ -87,12 +85,11 @@ export function retentionPolicy({ replication }: DRScenarioSpec): RetentionPolic
 }
 
 /**
- * A point is kept when it is among the newest `keep` of all or of the verified
- * ones, stands for one of its periods, or is the last with what is excluded since,
- * or is the fullest of the last day, and is not older than `maxAge`. Kept
- * in any case: what is held or in use, the newest verified one, and the newest of all
- * when none is verified. Adding a point never brings back one that was dropped.
- * @param inUse names, each with what needs it
+ * A point that is not older than `maxAge` is kept if it is among the newest `keep` points or verified points,
+ * represents a period, is the last to contain since-excluded objects, or has the most objects of the last day. These
+ * are always kept: held points, points in use, and the newest verified point (or the newest, if none is verified).
+ * Adding a point never brings back one that was dropped.
+ * @param inUse maps the name of each point in use to its user
  */
 export function retained(
   points: readonly RetainedPoint[],
@@ -119,23 +116,23 @@ export function retained(
   return { kept, dropped };
 }
 
-/** Things vanish over several captures, and each of them may lack little of what the one before had. */
+/** A mass deletion can span several captures, each of which loses only a few objects. */
 export const FULLEST_OF = millis(24 * 60 * 60_000);
 
-/** The verified point of the last day with most objects; undefined while the best has as many. */
+/** Returns the last day's verified point with the most objects, or undefined if that is the newest verified point. */
 export function fullestOf<Point extends Pick<RetainedPoint, 'capturedAt' | 'verified' | 'objects'>>(
   newestFirst: readonly Point[],
   now: Instant,
 ): Point | undefined {
   const [best, ...earlier] = newestFirst.filter(({ verified }) => verified);
-  let fullest = best;
+  let largest = best;
   for (const point of earlier)
-    if (elapsed(point.capturedAt, now) <= FULLEST_OF && (point.objects ?? 0) > (fullest?.objects ?? 0))
-      fullest = point;
-  return fullest === best ? undefined : fullest;
+    if (elapsed(point.capturedAt, now) <= FULLEST_OF && (point.objects ?? 0) > (largest?.objects ?? 0))
+      largest = point;
+  return largest === best ? undefined : largest;
 }
 
-/** What a failover would take. */
+/** Returns the point that a failover would use. */
 const bestOf = (newestFirst: readonly RetainedPoint[]): RetainedPoint | undefined =>
   newestFirst.find(({ verified }) => verified) ?? newestFirst[0];
 
@@ -150,24 +147,24 @@ function wantedBy(
   };
   const lastWith = new Set(bestOf(newestFirst)?.lastWith);
   for (const point of newestFirst) if (lastWith.has(point.name)) want(point, { kind: 'excluded-since' });
-  const fullest = fullestOf(newestFirst, now);
-  if (fullest !== undefined) want(fullest, { kind: 'fullest' });
+  const largest = fullestOf(newestFirst, now);
+  if (largest !== undefined) want(largest, { kind: 'fullest' });
   const count = Math.max(keep, 1);
   const verified = newestFirst.filter((point) => point.verified);
-  // Points that failed their proof must not push out those that passed it.
+  // Points that failed verification must not displace verified ones.
   for (const point of new Set([...newestFirst.slice(0, count), ...verified.slice(0, count)]))
     want(point, { kind: 'count', keep: count });
   const periods = { hour: hourly, day: daily, week: weekly, month: monthly } as const;
   for (const period of ['hour', 'day', 'week', 'month'] as const)
     for (const [bucket, point] of representatives(newestFirst, period).slice(0, periods[period]))
       want(point, { kind: 'period', period, bucket });
-  const free = newestFirst.filter(({ claimsWithData }) => claimsWithData === 0);
-  for (const [bucket, point] of representatives(free, 'hour').slice(0, hourlyWithoutData))
+  const withoutData = newestFirst.filter(({ claimsWithData }) => claimsWithData === 0);
+  for (const [bucket, point] of representatives(withoutData, 'hour').slice(0, hourlyWithoutData))
     want(point, { kind: 'period', period: 'hour', bucket });
   return wanted;
 }
 
-/** Per period that has points, latest period first: its newest verified point, else its newest. */
+/** For each period with points, latest first, returns its newest verified point, or else its newest point. */
 function representatives(
   newestFirst: readonly RetainedPoint[],
   period: Period,
@@ -206,9 +203,9 @@ export function describeKept(because: KeptBecause): string {
     case 'count':
       return because.keep === 1 ? 'the newest one' : `among the newest ${because.keep}`;
     case 'excluded-since':
-      return 'the last one with what is excluded since';
+      return 'the last one that contains objects excluded since';
     case 'fullest':
-      return 'the one with most objects of the last day';
+      return 'the one with the most objects in the last day';
     case 'period':
       return `the newest of the ${because.period} ${because.bucket}`;
   }
@@ -217,5 +214,5 @@ export function describeKept(because: KeptBecause): string {
 export function describeDropped(because: DroppedBecause): string {
   return because.kind === 'too-old'
     ? `older than ${formatDuration(because.maxAge)}`
-    : 'not among those that spec.replication keeps';
+    : 'outside the retention policy in spec.replication';
 }

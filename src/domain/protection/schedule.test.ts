@@ -21,7 +21,7 @@ const attempt = (startedAt: Tick, took: Millis, endedAt = after(startedAt, took)
 const nextCapture = (known: Omit<CaptureHistory, 'spread'>): Millis => plan({ ...known, spread: 0 }).delay;
 
 describe('nextCapture', () => {
-  it('keeps scenarios of one RPO apart, and none later than it must be', () => {
+  it('staggers scenarios with the same RPO, without making any late', () => {
     fc.assert(
       fc.property(fc.double({ min: 0, max: 1, noNaN: true }), fc.nat(20), (spread, consecutiveFailures) => {
         const latest = plan(history({ consecutiveFailures, spread: 0 })).delay;
@@ -33,12 +33,12 @@ describe('nextCapture', () => {
     );
   });
 
-  it('says why', () => {
+  it('gives the reason', () => {
     expect(plan(history({})).because).toBe('the RPO of 5m holds with time for one retry');
     expect(plan(history({ consecutiveFailures: 3 })).because).toBe('the last 3 runs failed');
   });
 
-  it('comes before hours in which it may not, with time for one retry, and once', () => {
+  it('runs once before an exclusion window, with time for one retry', () => {
     const before = (closing: Millis, endedAt: Tick): Millis | undefined =>
       captureBefore(
         closing,
@@ -52,7 +52,7 @@ describe('nextCapture', () => {
     expect(before(seconds(-5), tick(seconds(10)))).toBeUndefined();
   });
 
-  it('never starts in hours in which it may not, and always rests', () => {
+  it('never starts within an exclusion window, and always pauses first', () => {
     fc.assert(
       fc.property(
         fc.nat(1_000_000),
@@ -83,7 +83,7 @@ describe('nextCapture', () => {
     expect(nextCapture(history({}))).toBe(seconds(270 - 30 - 10));
   });
 
-  it('counts on the slowest of the measured durations', () => {
+  it('plans for the slowest measured duration', () => {
     expect(nextCapture(history({ durations: [seconds(5), seconds(20), seconds(10)] }))).toBe(
       seconds(270 - 60 - 10),
     );
@@ -93,7 +93,7 @@ describe('nextCapture', () => {
     expect(nextCapture(history({ now: tick(minutes(60)) }))).toBe(0);
   });
 
-  it('rests as long as it works when the RPO is too short for more', () => {
+  it('pauses as long as the last capture took when the RPO is too short for more', () => {
     const tooShort = history({ rpo: seconds(5) });
 
     expect(nextCapture(tooShort)).toBe(seconds(10));
@@ -131,7 +131,7 @@ describe('nextCapture', () => {
   });
 });
 
-describe('laws of the schedule', () => {
+describe('schedule properties', () => {
   const someRpo = fc.integer({ min: 30_000, max: 86_400_000 }).map(millis);
   const someWork = fc.double({ min: 0, max: 0.15, noNaN: true });
 
@@ -171,7 +171,7 @@ describe('laws of the schedule', () => {
     );
   });
 
-  it('a capture never follows another without rest, and the wait is finite', () => {
+  it('a capture never follows another without a pause, and the wait is finite', () => {
     fc.assert(
       fc.property(someRpo, fc.nat(10_000_000), fc.nat(2000), (rpo, work, consecutiveFailures) => {
         const end = tick(work);

@@ -1,4 +1,4 @@
-/** Hours of scenarios that share a source region, each planned and chosen as the operator does. */
+/** Simulates hours of scenarios that share a source region, scheduled as the operator would. */
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, minutes, seconds, type Tick, tick } from '../time.ts';
 import { chooseCaptures, claimOf, lengthOf } from './earliest-deadline.ts';
@@ -16,17 +16,17 @@ interface State {
   readonly scenario: Scenario;
   past: PastCaptures;
   startedAt: Tick | undefined;
-  /** Of the newest point. */
+  /** The capture time of the newest point. */
   pointOf: Tick | undefined;
   points: number;
-  /** Oldest that the newest point ever was, since there is one. */
+  /** The highest age that the newest point has reached. */
   oldest: number;
 }
 
 const PER_REGION = 4;
 const STEP = seconds(5);
 
-/** In steps as coarse as the shortest capture allows. */
+/** Advances in steps as long as the shortest capture. */
 function simulate(scenarios: readonly Scenario[], lasting: Millis): ReadonlyMap<string, State> {
   const states = scenarios.map(
     (scenario): State => ({
@@ -114,14 +114,14 @@ describe('healthy scenarios keep their RPO', () => {
   });
 });
 
-it('those that fail go on being tried, all of them', () => {
+it('failing scenarios are all still retried', () => {
   const broken = several(10, 'broken', { rpo: minutes(1), takes: minutes(5), fails: true });
   const states = simulate([...broken, ...healthy], minutes(6 * 60));
 
   for (const { key } of broken) expect(states.get(key)?.past.consecutiveFailures).toBeGreaterThanOrEqual(15);
 });
 
-it('captures that take long are made as often as their places allow', () => {
+it('long captures run as often as their slots allow', () => {
   const movers = several(8, 'mover', { rpo: minutes(240), takes: minutes(60), fails: false });
   const states = simulate([...movers, ...healthy], minutes(12 * 60));
 

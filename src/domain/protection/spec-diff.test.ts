@@ -22,7 +22,7 @@ describe('the diff of two specs', () => {
     ]);
   });
 
-  it('says what joined and left a list', () => {
+  it('reports the items added to and removed from a list', () => {
     const edge = (before: string) => ({ before, after: 'x' });
 
     expect(

@@ -1,4 +1,4 @@
-/** What differs between two specs of a scenario, field by field, defaults included. Pure. */
+/** Computes a field-by-field diff of two scenario specs, including defaults. Pure. */
 import { isFields } from '../../api/fields.ts';
 
 export type SpecChange =
@@ -9,7 +9,7 @@ export type SpecChange =
       readonly before: string | undefined;
       readonly after: string | undefined;
     }
-  /** A list, whose order means nothing in any field of a scenario. */
+  /** A list. Order is not significant in any scenario field. */
   | {
       readonly kind: 'list';
       readonly field: string;
@@ -20,10 +20,10 @@ export type SpecChange =
 /** @param before undefined when there is no scenario yet: then everything is new */
 export function specDiff(before: unknown, after: unknown, field = ''): readonly SpecChange[] {
   if (isFields(before) || isFields(after)) {
-    const [one, other] = [isFields(before) ? before : {}, isFields(after) ? after : {}];
-    const names = [...new Set([...Object.keys(one), ...Object.keys(other)])];
+    const [left, right] = [isFields(before) ? before : {}, isFields(after) ? after : {}];
+    const names = [...new Set([...Object.keys(left), ...Object.keys(right)])];
     return names.flatMap((name) =>
-      specDiff(one[name], other[name], field === '' ? name : `${field}.${name}`),
+      specDiff(left[name], right[name], field === '' ? name : `${field}.${name}`),
     );
   }
   if (Array.isArray(before) || Array.isArray(after)) return listDiff(textsOf(before), textsOf(after), field);
@@ -31,15 +31,15 @@ export function specDiff(before: unknown, after: unknown, field = ''): readonly 
 }
 
 function listDiff(before: readonly string[], after: readonly string[], field: string): readonly SpecChange[] {
-  const added = after.filter((one) => !before.includes(one));
-  const removed = before.filter((one) => !after.includes(one));
+  const added = after.filter((item) => !before.includes(item));
+  const removed = before.filter((item) => !after.includes(item));
   return added.length + removed.length === 0 ? [] : [{ kind: 'list', field, added, removed }];
 }
 
 const textsOf = (value: unknown): readonly string[] =>
-  Array.isArray(value) ? value.map((one) => textOf(one) ?? 'null') : [];
+  Array.isArray(value) ? value.map((item) => textOf(item) ?? 'null') : [];
 
-/** Keys are sorted: two equal things are equal texts. */
+/** Sorts keys, so that equal values give equal text. */
 function textOf(value: unknown): string | undefined {
   if (value === undefined || typeof value === 'string') return value;
   return JSON.stringify(value, (_, inner: unknown) =>

@@ -22,17 +22,17 @@ const volume = (claim: string, name: string) => ({
   volume: { name, spec: {} },
 });
 
-describe('what has vanished from the source', () => {
-  test('is told when it is half of the objects and more than a few', () => {
+describe('a mass deletion in the source', () => {
+  test('is reported for at least half of the objects and more than a few', () => {
     expect(vanishedSince(pointWith(shop), pointWith(shop.slice(3)), resources)).toEqual({
       point: 'p1',
       message:
-        'of what recovery point p1 has, 3 of 4 objects are gone: ConfigMap/shop/a, ConfigMap/shop/b, Secret/shop/c',
+        'since recovery point p1, 3 of 4 objects were deleted: ConfigMap/shop/a, ConfigMap/shop/b, Secret/shop/c',
     });
     expect(vanishedSince(pointWith(shop), pointWith(shop.slice(2)), resources)).toBeUndefined();
   });
 
-  test('is not what the user selects no more, or what only supported it', () => {
+  test('ignores deselected objects and their dependencies', () => {
     const all = pointWith([...shop, 'ConfigMap/bank/a', 'ConfigMap/bank/b', 'ConfigMap/bank/c']);
     expect(vanishedSince(all, pointWith(shop), resources)).toBeUndefined();
     const excluded = { ...resources, excludeKinds: ['ConfigMap', 'Secret'] };
@@ -44,25 +44,25 @@ describe('what has vanished from the source', () => {
     expect(vanishedSince(supporting, pointWith([]), resources)).toBeUndefined();
   });
 
-  test('is not what is there and left out', () => {
+  test('ignores objects that exist but are omitted', () => {
     const leftOut = shop.slice(0, 3).map((key) => ({ key, reason: 'NotChosen' }));
     expect(vanishedSince(pointWith(shop), pointWith(shop.slice(3), { leftOut }), resources)).toBeUndefined();
   });
 
-  test('is a volume claim that has another volume, as a StatefulSet makes it anew', () => {
+  test('includes a PVC that was recreated with a different volume, as a StatefulSet does', () => {
     const claim = 'PersistentVolumeClaim/shop/data-db-0';
     const keys = [...shop, claim];
     const before = pointWith(keys, { volumes: [volume(claim, 'pv-1')] });
     const after = (name: string) => pointWith(keys, { volumes: [volume(claim, name)] });
 
     expect(vanishedSince(before, after('pv-2'), resources)?.message).toBe(
-      `of what recovery point p1 has, 1 volume claim with another volume: ${claim}`,
+      `since recovery point p1, 1 PVC was bound to a different volume: ${claim}`,
     );
     expect(vanishedSince(before, after('pv-1'), resources)).toBeUndefined();
     expect(vanishedSince(before, pointWith(shop), resources)?.message).toContain(claim);
   });
 
-  test('fits into a status, however long the names are', () => {
+  test('fits into the status, however long the names are', () => {
     const long = Array.from({ length: 9 }, (_, index) => `ConfigMap/shop/${'x'.repeat(250)}${index}`);
     expect(vanishedSince(pointWith(long), pointWith([]), resources)?.message.length).toBeLessThanOrEqual(
       1024,
@@ -78,7 +78,7 @@ const known = (name: string, objects: number, hours: number, sequence: number) =
   verifiedAt: 'then',
 });
 
-test('a new point is compared with the one before and the fullest of the last day, and with what is asked about', () => {
+test('a new point is compared with the previous one, the largest of the last day, and the unconfirmed one', () => {
   const points = [known('d', 4, 1, 4), known('c', 9, 5, 3), known('b', 7, 23, 2), known('a', 20, 25, 1)];
   const compared = (accepted: number, asked?: string) => comparedWith(points, accepted, asked, instant(NOW));
 
@@ -88,7 +88,7 @@ test('a new point is compared with the one before and the fullest of the last da
   expect(compared(4)).toEqual([]);
 });
 
-test('the question is put after what somebody has written, and only that is taken back', () => {
+test("the marker is appended to the user's text, and only the marker is removed", () => {
   fc.assert(
     fc.property(fc.option(fc.string({ minLength: 1 }), { nil: undefined }), (keep) => {
       fc.pre(!isAsking(keep, MISTAKE));

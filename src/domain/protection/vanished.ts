@@ -1,8 +1,7 @@
 /**
- * What has vanished from the source at once: a deleted namespace, a failed
- * upgrade. Captures go on all the same, and the last point that has it would soon
- * be pruned; so each new point is compared with the one before it and with the
- * fullest of the last day, as things also vanish over several captures. Pure.
+ * Detects mass deletions in the source, such as a deleted namespace or a failed upgrade. Captures continue regardless,
+ * so the last point that contains the objects would soon be pruned. Each new point is compared with the previous one and,
+ * because a deletion can span several captures, with the largest point of the last day. Pure.
  */
 
 import { cut } from '../../api/fitted.ts';
@@ -19,19 +18,19 @@ import { isVerified } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 import { fullestOf } from './retention.ts';
 
-/** What of a point is compared: much less than its manifest. */
+/** The subset of a point's manifest that is compared. */
 export interface Outline {
   readonly name: string;
-  /** RefKeys of the objects that the selection itself names. */
+  /** The refKeys of the directly selected objects. */
   readonly objects: ReadonlySet<string>;
-  /** Whatever else the source had, as far as the manifest names it. */
+  /** Every other source object that the manifest mentions. */
   readonly others: ReadonlySet<string>;
-  /** By refKey of a claim: its PersistentVolume, where it is known. */
+  /** The name of each PVC's PersistentVolume, if known, by the PVC's refKey. */
   readonly volumes: ReadonlyMap<string, string | undefined>;
 }
 
 export interface Vanished {
-  /** The point that has it. */
+  /** The point that still contains the deleted objects. */
   readonly point: string;
   readonly message: string;
 }
@@ -56,14 +55,14 @@ interface Comparable {
 }
 
 /**
- * Names of the points that a new one is compared with.
- * @param accepted sequence up to which a person has said that what vanished since was meant to
- * @param asked the point of which a person has not said so yet
+ * Returns the names of the points that a new point is compared with.
+ * @param accepted the sequence number up to which deletions have been confirmed as intentional
+ * @param unconfirmed the point whose deletion is still unconfirmed
  */
 export function comparedWith(
   points: readonly Comparable[],
   accepted: number,
-  asked: string | undefined,
+  unconfirmed: string | undefined,
   now: Instant,
 ): readonly string[] {
   const candidates = newestFirst(
@@ -75,7 +74,7 @@ export function comparedWith(
     capturedAt: fromRfc3339(point.capturedAt) ?? instant(0),
   }));
   const [newest] = candidates;
-  const names = [asked, fullestOf(candidates, now)?.name, newest?.name];
+  const names = [unconfirmed, fullestOf(candidates, now)?.name, newest?.name];
   return [...new Set(names.filter((name) => name !== undefined))];
 }
 
@@ -96,18 +95,17 @@ export const isAsking = (keep: string | undefined, marker: string): boolean =>
 export const answered = (keep: string | undefined, marker: string): string | undefined =>
   keep?.slice(0, isAsking(keep, marker) ? -`; ${marker}`.length : undefined) || undefined;
 
-/** What has vanished, while no person has said that it was meant. */
+/** Returns the description of the unconfirmed mass deletion, if there is one. */
 export const openQuestion = ({ vanished }: Pick<DRScenarioStatus, 'vanished'>): string | undefined =>
   vanished?.point === undefined ? undefined : (vanished.message ?? vanished.point);
 
-/** Fewer objects than these come and go in any application. */
-const FEW = 3;
-/** Of status.vanished. */
-const LONGEST = 1024;
-/** Named in the message. */
-const NAMED = 5;
+/** Smaller deletions are normal in any application. */
+const MIN_DELETED_OBJECTS = 3;
+/** The schema's limit for `status.vanished.message`. */
+const MAX_MESSAGE_LENGTH = 1024;
+const MAX_LISTED_OBJECTS = 5;
 
-/** @returns undefined when the new point has most of what the earlier one has and the user selects still */
+/** @returns undefined if the new point still has most of the earlier point's objects that are still selected */
 export function vanishedSince(
   earlier: Outline,
   now: Outline,
@@ -124,23 +122,27 @@ export function vanishedSince(
   });
   const isThere = (key: string): boolean => now.objects.has(key) || now.others.has(key);
   const gone = expected.filter((key) => !isThere(key));
-  const claims = expected.filter((key) => earlier.volumes.has(key));
-  // A StatefulSet makes a deleted claim anew, empty.
-  const emptied = claims.filter((key) => isAnother(earlier.volumes.get(key), now.volumes.get(key)));
-  const lostClaims = claims.filter((key) => !isThere(key) || emptied.includes(key));
-  const isMuch = gone.length >= FEW && gone.length * 2 >= expected.length;
-  if (!isMuch && (lostClaims.length === 0 || lostClaims.length * 2 < claims.length)) return undefined;
+  const pvcs = expected.filter((key) => earlier.volumes.has(key));
+  // A StatefulSet recreates a deleted PVC with an empty volume.
+  const emptied = pvcs.filter((key) => isDifferentVolume(earlier.volumes.get(key), now.volumes.get(key)));
+  const lostPvcs = pvcs.filter((key) => !isThere(key) || emptied.includes(key));
+  const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length * 2 >= expected.length;
+  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length * 2 < pvcs.length)) return undefined;
   const parts = [
     ...(gone.length === 0
       ? []
-      : [`${gone.length} of ${counted(expected.length, 'object')} are gone: ${firstFew(gone, NAMED)}`]),
+      : [
+          `${gone.length} of ${counted(expected.length, 'object')} were deleted: ${firstFew(gone, MAX_LISTED_OBJECTS)}`,
+        ]),
     ...(emptied.length === 0
       ? []
-      : [`${counted(emptied.length, 'volume claim')} with another volume: ${firstFew(emptied, NAMED)}`]),
+      : [
+          `${counted(emptied.length, 'PVC')} ${emptied.length === 1 ? 'was' : 'were'} bound to a different volume: ${firstFew(emptied, MAX_LISTED_OBJECTS)}`,
+        ]),
   ];
-  const message = `of what recovery point ${earlier.name} has, ${parts.join('; ')}`;
-  return { point: earlier.name, message: cut(message, LONGEST) };
+  const message = `since recovery point ${earlier.name}, ${parts.join('; ')}`;
+  return { point: earlier.name, message: cut(message, MAX_MESSAGE_LENGTH) };
 }
 
-const isAnother = (before: string | undefined, now: string | undefined): boolean =>
+const isDifferentVolume = (before: string | undefined, now: string | undefined): boolean =>
   before !== undefined && now !== undefined && before !== now;

@@ -26,7 +26,7 @@ test.each([
     /volumes\.claims has shop\/cache with strategy Exclude.*spec\.resources\.exclude/,
   ],
   [{ schedule: { maxBandwidth: '20Mi' } }, /schedule\.maxBandwidth is 20Mi.*remove it/],
-])('what Velero cannot do is refused with the field and the remedy: %j', (replication, message) => {
+])('unsupported settings are rejected with the field and the remedy: %j', (replication, message) => {
   expect(problems(replication)).toEqual([expect.stringMatching(message)]);
 });
 
@@ -37,15 +37,15 @@ test.each([
   volumes('SnapshotHandle', { claim: 'shop/data', strategy: 'SnapshotHandle' }),
   { ...volumes('VeleroDataMover'), ...moving },
   { volumes: { snapshotClass: 'fast' } },
-])('what it can do is accepted: %j', (replication) => {
+])('supported settings are accepted: %j', (replication) => {
   expect(problems(replication)).toEqual([]);
 });
 
-test('all of it is told at once', () => {
+test('all problems are reported at once', () => {
   expect(problems({ ...volumes('VolSync'), schedule: { maxBandwidth: '20Mi' } })).toHaveLength(2);
 });
 
-test('the native engine does all of it', () => {
+test('the native engine supports all of these settings', () => {
   const native = { engine: 'native', ...volumes('VolSync'), schedule: { maxBandwidth: '20Mi' } };
 
   expect(problems(native)).toEqual([]);

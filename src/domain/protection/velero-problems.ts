@@ -1,7 +1,7 @@
-/** What a spec with `engine: velero` asks for that Velero cannot do: told, and never quietly done otherwise. Pure. */
+/** Rejects settings that `engine: velero` does not support, instead of silently ignoring them. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 
-/** Each names the field and what to write instead. */
+/** Each problem names the field and the remedy. */
 export function veleroProblems({ replication }: DRScenarioSpec): readonly string[] {
   const { engine, volumes, velero, schedule } = replication;
   if (engine !== 'velero') return [];
@@ -10,11 +10,11 @@ export function veleroProblems({ replication }: DRScenarioSpec): readonly string
   const [other] = others;
   if (other !== undefined)
     problems.push(
-      `spec.replication.volumes.claims has ${other.claim} with strategy ${other.strategy}, and Velero copies the data of all claims in one way: remove it, leave the claim itself out with spec.resources.exclude, or set engine to native`,
+      `spec.replication.volumes.claims has ${other.claim} with strategy ${other.strategy}, but Velero uses one strategy for all PVCs: remove the entry, exclude the PVC with spec.resources.exclude, or set engine to native`,
     );
   if (schedule.maxBandwidth !== undefined)
     problems.push(
-      `spec.replication.schedule.maxBandwidth is ${schedule.maxBandwidth}, and with engine: velero it is Velero that writes to the bucket, which knows no such limit: remove it, or set engine to native`,
+      `spec.replication.schedule.maxBandwidth is ${schedule.maxBandwidth}, but with engine: velero, Velero writes to the bucket and does not support a bandwidth limit: remove it, or set engine to native`,
     );
   return problems.filter((problem) => problem !== undefined);
 }
@@ -26,10 +26,10 @@ function strategyProblem(
   const field = `spec.replication.volumes.strategy is ${strategy}`;
   const moving = 'spec.replication.velero.snapshotMoveData';
   if (strategy === 'VolSync' || strategy === 'Mover')
-    return `${field}, which is the native engine's: set engine to native, or the strategy to SnapshotHandle or VeleroDataMover`;
+    return `${field}, which requires the native engine: set engine to native, or set the strategy to SnapshotHandle or VeleroDataMover`;
   if (strategy === 'VeleroDataMover' && !movesData)
-    return `${field}, and Velero moves no data unless it is told to: set ${moving} to true`;
+    return `${field}, but Velero's data mover is not enabled: set ${moving} to true`;
   if (strategy === 'SnapshotHandle' && movesData)
-    return `${field}, and ${moving} has Velero move the data instead: remove one of them`;
+    return `${field}, but ${moving} makes Velero move the data instead: remove one of them`;
   return undefined;
 }

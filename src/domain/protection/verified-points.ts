@@ -1,23 +1,23 @@
-/** Which of a scenario's recovery points counts, and what to say when none does. Pure. */
+/** Finds a scenario's newest verified recovery point, and explains why there is no usable one. Pure. */
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import { isDataElsewhere, isVerified, isVerifiedFor } from './point-data.ts';
 import { newestFirst } from './point-order.ts';
 
-/** Whatever region has its data: its objects can be asked about in any. */
+/** Ignores where the volume data is, because a point's objects can be dry-run in any region. */
 export const newestVerified = (points: readonly PointStatus[]): PointStatus | undefined =>
   newestFirst(points.filter(isVerified))[0];
 
-/** Why none of these points counts for the region, when the verified ones have their data elsewhere. */
+/** Returns a message if there are verified points but all of their volume data is in other regions. */
 export function elsewhereOnly(points: readonly PointStatus[], region: string): string | undefined {
   const newest = newestVerified(points);
   if (newest === undefined || points.some((point) => isVerifiedFor(point, region))) return undefined;
-  return `no recovery point is verified for ${region} yet: the data of the volumes in ${newest.name} is in ${newest.dataRegion ?? 'another region'}`;
+  return `no recovery point is verified for ${region} yet: the volume data of ${newest.name} is in ${newest.dataRegion ?? 'another region'}`;
 }
 
-/** What there is besides, when none of these points is verified. */
+/** Returns a message if there are points but none is verified. */
 export function unprovenOnly(points: readonly PointStatus[], region: string): string | undefined {
   const [newest, ...others] = newestFirst(points.filter((point) => !isDataElsewhere(point, region)));
   if (newest === undefined || points.some(isVerified)) return undefined;
   const more = others.length === 0 ? '' : ` and ${others.length} older ones`;
-  return `no recovery point has been compared with the source yet; the store has ${newest.name} of ${newest.capturedAt}${more}, which a DRExecution that is created by hand takes once it is read back whole, and a failover that starts by itself does not`;
+  return `no recovery point has been verified against the source yet. The store has ${newest.name} from ${newest.capturedAt}${more}: a manually created DRExecution can use it after reading it back in full, but an automatic failover cannot`;
 }

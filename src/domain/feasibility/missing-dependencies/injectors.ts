@@ -1,7 +1,6 @@
 /**
- * This file finds webhooks of the source that change the Pods of what is copied and are not
- * copied themselves: injectors of Vault, Istio, Linkerd or Dapr, whose server is in a
- * namespace of its own. Their Pods start without what they add, and nothing tells.
+ * Finds mutating webhooks that modify replicated Pods but are not replicated themselves, such as the Vault, Istio,
+ * Linkerd or Dapr injectors, which run in their own namespace. After a recovery, Pods would silently start without them.
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
@@ -11,16 +10,16 @@ import { type Labels, matches, selectorAt } from '../../graph/labels.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
 import type { Lack } from './lack.ts';
 
-/** A workload of the copy makes Pods like this. */
-interface Made {
+/** The Pods that a replicated workload creates. */
+interface PodSource {
   readonly by: string;
   readonly labels: Labels;
   readonly namespace: string;
 }
 
 /**
- * @param objects what is copied
- * @param webhooks MutatingWebhookConfigurations that are not
+ * @param objects the replicated objects
+ * @param webhooks the MutatingWebhookConfigurations that are not replicated
  * @param recovery name of the region
  */
 export function missingInjectors(
@@ -33,17 +32,23 @@ export function missingInjectors(
   const pods = objects.flatMap(podsOf);
   return webhooks.flatMap((configuration) => {
     const reviewing = arrayAt(configuration, 'webhooks').filter((webhook) =>
-      arrayAt(webhook, 'rules').some(reviewsPods),
+      arrayAt(webhook, 'rules').some(matchesPodCreation),
     );
-    const changed = pods.filter((pod) => reviewing.some((webhook) => isMeant(webhook, pod, labels)));
+    const changed = pods.filter((pod) => reviewing.some((webhook) => selectsPod(webhook, pod, labels)));
     const [first] = changed;
     if (first === undefined) return [];
-    return lackOf(configuration, first.by, new Set(changed.map(({ by }) => by)).size - 1, objects, recovery);
+    return missingInjector(
+      configuration,
+      first.by,
+      new Set(changed.map(({ by }) => by)).size - 1,
+      objects,
+      recovery,
+    );
   });
 }
 
-/** A Pod that is copied itself has been changed already. */
-function podsOf(object: KubeObject): readonly Made[] {
+/** A bare Pod is skipped, because it was captured after the webhook modified it. */
+function podsOf(object: KubeObject): readonly PodSource[] {
   const { namespace } = object.metadata;
   if (namespace === undefined || kindOf(object) === 'Pod') return [];
   return podTemplatesOf(object).map(({ labels }) => ({ by: objectKey(object), labels, namespace }));
@@ -54,10 +59,10 @@ function namespaceLabels(objects: readonly KubeObject[]): ReadonlyMap<string, La
   return new Map(namespaces.map(({ metadata }) => [metadata.name, metadata.labels ?? {}]));
 }
 
-/** Tells whether a rule is about Pods that are created, by the semantics of admissionregistration.k8s.io/v1. */
-function reviewsPods(rule: unknown): boolean {
+/** True if the rule matches Pod creation, following the semantics of admissionregistration.k8s.io/v1. */
+function matchesPodCreation(rule: unknown): boolean {
   const has = (field: string, ...values: readonly string[]): boolean =>
-    arrayAt(rule, field).some((value) => values.some((one) => one === value));
+    arrayAt(rule, field).some((value) => values.some((expected) => expected === value));
   return (
     has('operations', 'CREATE', '*') &&
     has('apiGroups', '', '*') &&
@@ -67,16 +72,16 @@ function reviewsPods(rule: unknown): boolean {
   );
 }
 
-/** Its conditions in CEL, which may ask for anything, are taken to be met. */
-function isMeant(webhook: unknown, pod: Made, labels: ReadonlyMap<string, Labels>): boolean {
-  const ofNamespace = { ...labels.get(pod.namespace), 'kubernetes.io/metadata.name': pod.namespace };
+/** CEL match conditions are not evaluated and are assumed to be met. */
+function selectsPod(webhook: unknown, pod: PodSource, labels: ReadonlyMap<string, Labels>): boolean {
+  const labelsOfNamespace = { ...labels.get(pod.namespace), 'kubernetes.io/metadata.name': pod.namespace };
   return (
-    matches(selectorAt(webhook, 'namespaceSelector') ?? {}, ofNamespace) &&
+    matches(selectorAt(webhook, 'namespaceSelector') ?? {}, labelsOfNamespace) &&
     matches(selectorAt(webhook, 'objectSelector') ?? {}, pod.labels)
   );
 }
 
-function lackOf(
+function missingInjector(
   configuration: KubeObject,
   workload: string,
   others: number,
@@ -93,14 +98,16 @@ function lackOf(
   });
   const missing = servers.filter(({ key }) => !copied.has(key));
   const keys = [...new Set(missing.map(({ key }) => key))].join(', ');
-  const places = [...new Set(missing.map(({ namespace }) => namespace))].join(', ');
+  const namespaces = [...new Set(missing.map(({ namespace }) => namespace))].join(', ');
   const who = others === 0 ? workload : `${workload} and ${counted(others, 'other workload')}`;
   const why =
-    keys === '' ? 'and is not copied' : `and is not copied, since ${keys} that answers for it is not`;
+    keys === ''
+      ? 'but is not replicated'
+      : `but is not replicated because its backend ${keys} is not protected`;
   const install = `install it in ${recovery}`;
   return {
     object: objectKey(configuration),
-    message: `it may change the Pods of ${who}, ${why}: in ${recovery} they start without what it adds`,
-    remedy: places === '' ? install : `add ${places} to spec.resources.namespaces, or ${install}`,
+    message: `it may modify the Pods of ${who}, ${why}: in ${recovery} they will start without its changes`,
+    remedy: namespaces === '' ? install : `add ${namespaces} to spec.resources.namespaces, or ${install}`,
   };
 }

@@ -1,7 +1,6 @@
 /**
- * Something that an application has in its source region and will not have after
- * a recovery, unless somebody sees to it in time. One notion for all such things,
- * so that each is told alike: in a point, in `Feasible`, and in a report.
+ * A missing dependency is something that an application has in the source region but will not have after a recovery,
+ * unless an administrator provides it. Recovery points, the `Feasible` condition and reports all use this one type.
  */
 import type { PointManifest } from '../../protection/point.ts';
 

@@ -23,15 +23,15 @@ const injector = (webhook: object): KubeObject =>
     ],
   });
 
-describe('an injector that is not copied is missed', () => {
+describe('an injector that is not replicated', () => {
   const missed = (webhook: object) => missingInjectors([till, namespace], [injector(webhook)], 'eu-north');
 
-  test('with the workload, and the namespace that would bring it', () => {
+  test('is reported with the workload and the namespace to protect', () => {
     expect(missed({})).toEqual([
       {
         object: 'MutatingWebhookConfiguration.admissionregistration.k8s.io/injector',
         message:
-          'it may change the Pods of Deployment.apps/till/till, and is not copied, since Service/keys/injector that answers for it is not: in eu-north they start without what it adds',
+          'it may modify the Pods of Deployment.apps/till/till, but is not replicated because its backend Service/keys/injector is not protected: in eu-north they will start without its changes',
         remedy: 'add keys to spec.resources.namespaces, or install it in eu-north',
       },
     ]);
@@ -40,7 +40,7 @@ describe('an injector that is not copied is missed', () => {
   test.each<[string, object, number]>([
     ['the labels of the Pods', { objectSelector: { matchLabels: { 'keys.example/inject': 'yes' } } }, 1],
     ['other labels', { objectSelector: { matchLabels: { 'keys.example/inject': 'no' } } }, 0],
-    ['those of the namespace', { namespaceSelector: { matchLabels: { mesh: 'on' } } }, 1],
+    ['the labels of the namespace', { namespaceSelector: { matchLabels: { mesh: 'on' } } }, 1],
     ['another namespace', { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'x' } } }, 0],
     [
       'all namespaces but some',
@@ -58,51 +58,51 @@ describe('an injector that is not copied is missed', () => {
       1,
     ],
     ['Pods that are deleted', { rules: [{ ...onPods[0], operations: ['DELETE'] }] }, 0],
-  ])('or not, when it is about %s', (_what, webhook, times) => {
+  ])('is reported only if it matches the Pods, when it selects %s', (_what, webhook, times) => {
     expect(missed(webhook)).toHaveLength(times);
   });
 });
 
-describe('a host that is not copied', () => {
+describe('a host that is not replicated', () => {
   const places = { source: 'west', recovery: 'north', provider: 'eu-west-1' };
   const hosts = (...objects: readonly KubeObject[]) =>
     missingHosts(objects, places).map(({ object }) => object);
-  const told = (name: string, value: string) =>
+  const hostsInEnv = (name: string, value: string) =>
     hosts(aWorkload('Deployment', 'shop/web', { containers: [{ name: 'web', env: [{ name, value }] }] }));
 
   test.each([
     [
-      'a database beside the cluster',
+      'an external database',
       'DATABASE_URL',
       'postgres://app:pw@db.corp.example:5432/shop',
       ['db.corp.example'],
     ],
     ['a database by the name of its setting', 'DB_HOST', 'db.corp.example', ['db.corp.example']],
     [
-      'a name of the region',
+      'a region-specific host name',
       'QUEUE',
       'https://sqs.eu-west-1.amazonaws.com/1/q',
       ['sqs.eu-west-1.amazonaws.com'],
     ],
-    ['an address of the network', 'DB_HOST', '10.0.3.7', ['10.0.3.7']],
+    ['a private address', 'DB_HOST', '10.0.3.7', ['10.0.3.7']],
     ['any other site', 'PAY_URL', 'https://api.pay.example/v1', []],
     ['a Service of the cluster', 'DB_HOST', 'db.shop.svc.cluster.local', []],
-    ['one beside it', 'DB_HOST', 'db', []],
-    ['one by its namespace', 'REDIS_URL', 'redis://cache.shop:6379', []],
+    ['a Service in the same namespace', 'DB_HOST', 'db', []],
+    ['a Service with its namespace', 'REDIS_URL', 'redis://cache.shop:6379', []],
     ['a Pod of a StatefulSet', 'MONGO_URL', 'mongodb://db-0.db:27017,db-1.db.shop:27017/', []],
     ['in another namespace', 'REDIS_URL', 'redis://cache.data:6379', ['cache.data']],
     ['the class of a driver', 'DB_DRIVER', 'org.postgresql.Driver', []],
     ['a site whose name has db in it', 'FEEDBACK_URL', 'https://feedback.example', []],
     ['a database in a text', 'SETTINGS', 'url: jdbc:postgresql://db.corp.example/shop', ['db.corp.example']],
     ['a range of addresses', 'NO_PROXY', '10.0.0.0/8,127.0.0.1', []],
-    ['an address to listen at', 'LISTEN_ADDR', '0.0.0.0:8080', []],
-  ])('is told when it is %s', (_what, name, value, expected) => {
-    expect(told(name, value)).toEqual(expected);
+    ['a listen address', 'LISTEN_ADDR', '0.0.0.0:8080', []],
+  ])('is classified correctly when it is %s', (_what, name, value, expected) => {
+    expect(hostsInEnv(name, value)).toEqual(expected);
   });
 
-  test('is found in ConfigMaps and behind Services, never in Secrets, and told once', () => {
+  test('is found in ConfigMaps and Services, never in Secrets, and is reported once', () => {
     const url = 'mysql://db.corp.example:3306/shop';
-    const found = missingHosts(
+    const missing = missingHosts(
       [
         anObject('ConfigMap', 'shop/settings', { data: { 'app.yaml': `database:\n  url: ${url}\n` } }),
         anObject('Service', 'shop/db', { spec: { type: 'ExternalName', externalName: 'db.corp.example' } }),
@@ -110,20 +110,20 @@ describe('a host that is not copied', () => {
       ],
       places,
     );
-    expect(found).toEqual([
+    expect(missing).toEqual([
       {
         object: 'db.corp.example',
         message:
-          'ConfigMap/shop/settings and 1 other object names it (data["app.yaml"]), and it is outside of what is protected',
-        remedy: expect.stringContaining('reached from north'),
+          'referenced by ConfigMap/shop/settings and 1 other object (data["app.yaml"]); it is outside the protected namespaces',
+        remedy: expect.stringContaining('reachable from north'),
       },
     ]);
   });
 
-  test('is told when it is a load balancer of the source', () => {
+  test('is reported when it is a load balancer in the source region', () => {
     const settings = anObject('ConfigMap', 'shop/settings', { data: { api: 'https://lb-7.example/v1' } });
     const status = { loadBalancer: { ingress: [{ hostname: 'lb-7.example' }] } };
-    const found = missingBalancers([settings, anObject('Service', 'shop/api', { status })], places);
-    expect(found[0]?.message).toContain('load balancer of west');
+    const missing = missingBalancers([settings, anObject('Service', 'shop/api', { status })], places);
+    expect(missing[0]?.message).toContain('load balancer in west');
   });
 });
