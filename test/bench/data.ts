@@ -44,7 +44,7 @@ async function install(method: MethodName, on: Site): Promise<void> {
   }
   await bash('hack/kind/velero/up.sh');
   const location = `region=eu-central-1,s3ForcePathStyle=true,s3Url=${await s3Endpoint()}`;
-  await on.follow('configure/velero', "Velero's own mover", (text) =>
+  await on.follow('configure/velero', "Velero's data mover", (text) =>
     text.includes('velero --kubecontext') ? text.replace('region=eu-central-1', location) : '',
   );
 }

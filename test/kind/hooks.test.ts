@@ -23,7 +23,7 @@ let site: Site;
 beforeAll(async () => {
   site = await makeSite('shared');
   for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
-  await site.follow('configure/hooks', 'Rights');
+  await site.follow('configure/hooks', 'RBAC permissions');
   await site.follow('getting-started/quick-start', '3', (text) =>
     text.startsWith('# shop.yaml') ? text + HOOKS : text,
   );

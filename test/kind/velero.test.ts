@@ -21,7 +21,7 @@ test("orders that Velero's data mover has copied are there after the loss of the
       .replace('region=eu-central-1', `region=eu-central-1,s3ForcePathStyle=true,s3Url=${endpoint}`)
       .replace('region: eu-central-1', `region: eu-central-1, endpoint: "${endpoint}", forcePathStyle: true`);
   for (const section of ['1', '2']) await site.follow('getting-started/quick-start', section);
-  await site.follow('configure/velero', "Velero's own mover", change);
+  await site.follow('configure/velero', "Velero's data mover", change);
 
   const { first, missing, reported } = await loseRegion(site);
 
