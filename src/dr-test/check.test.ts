@@ -17,7 +17,7 @@ const type = (kind: string) => ({
   verbs: [],
 });
 
-function asking(check: object, calls: Partial<Cluster>, object?: KubeObject) {
+function run(check: object, calls: Partial<Cluster>, object?: KubeObject) {
   const [parsed] = verification.parse({ checks: [{ name: 'it works', ...check }] }).checks;
   if (parsed === undefined) throw new Error('there is no check');
   const place = {
@@ -29,16 +29,16 @@ function asking(check: object, calls: Partial<Cluster>, object?: KubeObject) {
 }
 
 describe('a request to a Service', () => {
-  const answering = (status: number, text = '') => ({ askService: async () => ({ status, text }) });
+  const responding = (status: number, text = '') => ({ askService: async () => ({ status, text }) });
 
-  it('goes to the namespace of the drill, as its user wrote it', async () => {
+  it("is sent to the DR test's namespace, otherwise unchanged", async () => {
     const sent: ServiceRequest[] = [];
     const askService = async (request: ServiceRequest) => {
       sent.push(request);
       return { status: 200, text: 'ok' };
     };
     const headers = [{ name: 'X-Test', value: 'yes' }];
-    await asking(
+    await run(
       { http: { service: 'shop/web:api', method: 'POST', path: '/o?a=1', headers, body: '{}' } },
       { askService },
     );
@@ -55,21 +55,24 @@ describe('a request to a Service', () => {
   });
 
   it.each([
-    ['any good status', {}, answering(204), 'good'],
-    ['a bad one, which may be better later', {}, answering(503, 'starting'), 'not-yet'],
-    ['the one that is expected', { status: 401 }, answering(401), 'good'],
-    ['a body that matches', { bodyMatches: '"id": *[0-9]+' }, answering(200, '{"id": 7}'), 'good'],
-    ['a body that does not', { bodyMatches: 'id' }, answering(200, 'sorry'), 'not-yet'],
-  ])('is answered by %s', async (_, expected, calls, kind) => {
-    expect(await asking({ http: { service: 'shop/web', expect: expected } }, calls)).toMatchObject({ kind });
+    ['any 2xx status', {}, responding(204), 'good'],
+    ['an error status, which is retried', {}, responding(503, 'starting'), 'not-yet'],
+    ['the expected status', { status: 401 }, responding(401), 'good'],
+    ['a body that matches', { bodyMatches: '"id": *[0-9]+' }, responding(200, '{"id": 7}'), 'good'],
+    ['a body that does not', { bodyMatches: 'id' }, responding(200, 'sorry'), 'not-yet'],
+  ])('handles %s', async (_, expected, calls, kind) => {
+    expect(await run({ http: { service: 'shop/web', expect: expected } }, calls)).toMatchObject({ kind });
   });
 
-  it('is not held up by an expression that never ends', async () => {
-    const answer = await asking(
+  it('is not blocked by catastrophic backtracking', async () => {
+    const answer = await run(
       { http: { service: 'shop/web', expect: { bodyMatches: '(a+)+$' } } },
-      answering(200, `${'a'.repeat(40)}b`),
+      responding(200, `${'a'.repeat(40)}b`),
     );
-    expect(answer).toMatchObject({ kind: 'not-yet', message: expect.stringContaining('write that simpler') });
+    expect(answer).toMatchObject({
+      kind: 'not-yet',
+      message: expect.stringContaining('simplify the expression'),
+    });
   });
 });
 
@@ -89,7 +92,7 @@ describe('a command', () => {
     [{ kind: 'exited', code: 1, output: 'no rows' }, 'not-yet'],
     [{ kind: 'not-started', message: 'no such file', output: '' }, 'bad'],
   ])('that has %j is %s', async (result, kind) => {
-    expect(await asking({ exec }, running(result))).toMatchObject({ kind });
+    expect(await run({ exec }, running(result))).toMatchObject({ kind });
   });
 });
 
@@ -102,28 +105,28 @@ describe('a Job', () => {
       status: { conditions: [{ type: condition, status: 'True', message: 'why' }] },
     });
 
-  it('is made of a CronJob of the application, and good when it completes', async () => {
-    const made: KubeObject[] = [];
+  it("is created from the application's CronJob, and passes when it completes", async () => {
+    const created: KubeObject[] = [];
     const calls = {
       discover: async () => [type('Job')],
       get: async () => undefined,
       create: async (object: KubeObject) => {
-        made.push(object);
+        created.push(object);
         return object;
       },
     };
-    expect(await asking({ job }, calls, cronJob)).toMatchObject({ kind: 'not-yet' });
-    expect(made).toMatchObject([
+    expect(await run({ job }, calls, cronJob)).toMatchObject({ kind: 'not-yet' });
+    expect(created).toMatchObject([
       { kind: 'Job', metadata: { namespace: 'drill-x1-shop' }, spec: template.spec },
     ]);
     const seen = (condition: string) =>
-      asking({ job }, { ...calls, get: async () => ended(condition) }, cronJob);
+      run({ job }, { ...calls, get: async () => ended(condition) }, cronJob);
     expect(await seen('Complete')).toMatchObject({ kind: 'good' });
     expect(await seen('Failed')).toMatchObject({ kind: 'bad', message: expect.stringContaining('why') });
   });
 
-  it('that the recovery point does not have is told at once', async () => {
-    expect(await asking({ job }, {})).toMatchObject({
+  it('fails immediately if the CronJob is not in the recovery point', async () => {
+    expect(await run({ job }, {})).toMatchObject({
       kind: 'bad',
       message: expect.stringContaining('shop/prices'),
     });

@@ -1,6 +1,6 @@
 /**
- * Asks a restored application one thing that its user wants to know of it: a request to a
- * Service, a command in a Pod, or a Job. The answer says what was seen either way.
+ * Runs one user-defined check against a restored application: an HTTP request to a Service, a command in a Pod, or
+ * a Job. The result describes what was observed, whether or not the check passed.
  */
 import { runInNewContext } from 'node:vm';
 import { arrayAt, fieldsAt, textAt } from '../api/fields.ts';
@@ -14,43 +14,43 @@ import type { KubeError } from '../kube/errors.ts';
 import { podsFor } from '../replication/hooks/pods.ts';
 import { getOne } from '../replication/volumes/kinds.ts';
 
-/** With where things are in the drill. */
+/** Locates the resources of the DR test. */
 export interface CheckPlace {
   readonly target: Cluster;
-  /** Of a namespace as in the source, its name in the drill. */
+  /** Maps a source namespace to that of the DR test. */
   readonly namespaceOf: (namespace: string) => string;
-  /** Of the restored application, by refKey in the drill. */
+  /** Returns a restored object by its refKey in the DR test. */
   readonly object: (key: string) => KubeObject | undefined;
 }
 
 export type CheckAnswer =
   | { readonly kind: 'good'; readonly message: string }
-  /** It may be good later. */
+  /** The check may pass on a later attempt. */
   | { readonly kind: 'not-yet'; readonly message: string }
   | { readonly kind: 'bad'; readonly message: string };
 
-/** Of one try; what takes longer is a Job's to do. */
-const LONGEST_TRY = seconds(60);
-/** Of what an answer said, for people. */
-const TOLD = 200;
+/** The limit for one attempt. Longer checks should use a Job. */
+const MAX_ATTEMPT_TIME = seconds(60);
+/** The number of characters of a response that a message quotes. */
+const MAX_QUOTED_LENGTH = 200;
 
-/** @param left until the check must be good. @throws KubeError */
+/** @param remaining the time until the check times out. @throws KubeError */
 export function ask(
   check: CheckSpec,
-  left: Millis,
+  remaining: Millis,
   place: CheckPlace,
   signal: AbortSignal,
 ): Promise<CheckAnswer> {
-  const timeout = millis(Math.min(Math.max(left, 1000), LONGEST_TRY));
+  const timeout = millis(Math.min(Math.max(remaining, 1000), MAX_ATTEMPT_TIME));
   const { http, exec, job } = check;
   if (http !== undefined) return request(http, timeout, place, signal);
   if (exec !== undefined) return command(exec, timeout, place, signal);
   if (job !== undefined) return runJob(job, check.name, place, signal);
-  return Promise.resolve({ kind: 'bad', message: 'it asks nothing: set http, exec or job' });
+  return Promise.resolve({ kind: 'bad', message: 'the check has no action: set http, exec or job' });
 }
 
-/** Of `namespace/name:port`. */
-function placeIn(text: string): {
+/** Parses `namespace/name:port`. */
+function parseReference(text: string): {
   readonly namespace: string;
   readonly name: string;
   readonly port: string | undefined;
@@ -66,8 +66,8 @@ async function request(
   { target, namespaceOf }: CheckPlace,
   signal: AbortSignal,
 ): Promise<CheckAnswer> {
-  const { namespace, name, port } = placeIn(service);
-  const asked = {
+  const { namespace, name, port } = parseReference(service);
+  const serviceRequest = {
     namespace: namespaceOf(namespace),
     service: name,
     port,
@@ -78,19 +78,19 @@ async function request(
     body,
     timeout,
   };
-  const { status, text } = await target.askService(asked, signal);
-  const said = text === '' ? '' : `: ${beginningOf(text)}`;
+  const { status, text } = await target.askService(serviceRequest, signal);
+  const excerpt = text === '' ? '' : `: ${beginningOf(text)}`;
   const isWanted = expect.status === undefined ? status >= 200 && status < 300 : status === expect.status;
-  const seen = `${method} ${path} answered ${status}`;
+  const summary = `${method} ${path} returned ${status}`;
   if (!isWanted)
-    return { kind: 'not-yet', message: `${seen} instead of ${expect.status ?? '200 to 299'}${said}` };
+    return { kind: 'not-yet', message: `${summary} instead of ${expect.status ?? '200 to 299'}${excerpt}` };
   const problem = expect.bodyMatches === undefined ? undefined : mismatch(expect.bodyMatches, text);
   return problem === undefined
-    ? { kind: 'good', message: `${seen}${said}` }
-    : { kind: 'not-yet', message: `${seen}, ${problem}${said}` };
+    ? { kind: 'good', message: `${summary}${excerpt}` }
+    : { kind: 'not-yet', message: `${summary}, ${problem}${excerpt}` };
 }
 
-/** Some expressions would never come to an end with some texts. */
+/** Bounds regular expressions with catastrophic backtracking. */
 const MATCH_MILLIS = 200;
 
 function mismatch(pattern: string, text: string): string | undefined {
@@ -102,7 +102,7 @@ function mismatch(pattern: string, text: string): string | undefined {
     );
     return isMatch === true ? undefined : `which does not match ${pattern}`;
   } catch {
-    return `of which it could not be found out whether it matches ${pattern}: write that simpler`;
+    return `but matching it against ${pattern} failed or timed out (simplify the expression)`;
   }
 }
 
@@ -116,22 +116,22 @@ async function command(
   const found = await podsFor(wanted, target, signal);
   if ('problem' in found) return { kind: 'not-yet', message: found.problem };
   const [pod] = found.pods;
-  if (pod === undefined) return { kind: 'not-yet', message: 'there is no Pod to run it in' };
+  if (pod === undefined) return { kind: 'not-yet', message: 'no Pod is available to run the command' };
   const result = await target.exec(pod, { container: pod.container, command: [...words], timeout }, signal);
-  const said = result.output === '' ? '' : `: ${beginningOf(result.output)}`;
+  const excerpt = result.output === '' ? '' : `: ${beginningOf(result.output)}`;
   const where = `in Pod ${pod.name}`;
   switch (result.kind) {
     case 'exited':
       return {
         kind: result.code === 0 ? 'good' : 'not-yet',
-        message: `ended with ${result.code} ${where}${said}`,
+        message: `exited with code ${result.code} ${where}${excerpt}`,
       };
     case 'not-started':
       return { kind: 'bad', message: `could not be started ${where}: ${result.message}` };
     case 'timed-out':
       break;
   }
-  return { kind: 'not-yet', message: `did not end within ${formatDuration(timeout)} ${where}${said}` };
+  return { kind: 'not-yet', message: `did not finish within ${formatDuration(timeout)} ${where}${excerpt}` };
 }
 
 const NAME_LIMIT = 63;
@@ -142,7 +142,7 @@ async function runJob(
   { target, namespaceOf, object }: CheckPlace,
   signal: AbortSignal,
 ): Promise<CheckAnswer> {
-  const { namespace: there, name: cronJob } = placeIn(fromCronJob);
+  const { namespace: there, name: cronJob } = parseReference(fromCronJob);
   const namespace = namespaceOf(there);
   const template = fieldsAt(object(`CronJob.batch/${namespace}/${cronJob}`), 'spec', 'jobTemplate');
   if (template === undefined)
@@ -154,15 +154,15 @@ async function runJob(
   const job = await getOne(target, { group: 'batch', kind: 'Job' }, { namespace, name }, signal);
   if (job === undefined) {
     const metadata = { namespace, name };
-    const made = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: template['spec'] };
-    await createUnlessThere(made, target, signal);
+    const newJob = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: template['spec'] };
+    await createUnlessThere(newJob, target, signal);
   }
   const ended = arrayAt(job, 'status', 'conditions').find(
     (condition) =>
       textAt(condition, 'status') === 'True' &&
       ['Complete', 'Failed'].includes(textAt(condition, 'type') ?? ''),
   );
-  if (ended === undefined) return { kind: 'not-yet', message: `Job ${name} has not ended` };
+  if (ended === undefined) return { kind: 'not-yet', message: `Job ${name} has not finished` };
   const isGood = textAt(ended, 'type') === 'Complete';
   const why = textAt(ended, 'message') ?? '';
   return isGood
@@ -170,12 +170,12 @@ async function runJob(
     : { kind: 'bad', message: `Job ${name} failed${why === '' ? '' : `: ${why}`}` };
 }
 
-/** In one line. */
+/** Returns the start of the text as a single line. */
 function beginningOf(text: string): string {
   const line = text.replaceAll(/\s+/g, ' ').trim();
-  return line.length > TOLD ? `${line.slice(0, TOLD)}…` : line;
+  return line.length > MAX_QUOTED_LENGTH ? `${line.slice(0, MAX_QUOTED_LENGTH)}…` : line;
 }
 
-/** Whether another try may help: a Pod that does not answer yet is an error of the API server. */
+/** Whether a retry may succeed. The API server also reports an unready Pod as an error. */
 export const mayPass = (error: KubeError): boolean =>
   error.denial !== 'rbac' && error.code !== 'Unauthorized';

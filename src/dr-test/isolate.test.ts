@@ -22,7 +22,7 @@ const types = [
   typeOf('discovery.k8s.io', 'EndpointSlice'),
 ];
 
-/** A cluster in memory, whose Pods end as the test says. */
+/** Builds an in-memory cluster in which the test decides how Pods end. */
 function region(services: readonly KubeObject[] = []) {
   const objects = new Map(services.map((object) => [objectKey(object), object]));
   const made: string[] = [];
@@ -47,7 +47,7 @@ function region(services: readonly KubeObject[] = []) {
   return { cluster, made, end, objects };
 }
 
-const room: Room = {
+const sandbox: Room = {
   id: 'x1',
   namespaces: new Map([
     ['drill-x1-shop', {}],
@@ -58,34 +58,34 @@ const room: Room = {
 };
 const POLICY = 'NetworkPolicy.networking.k8s.io/drill-x1-shop/antipode-drill';
 
-it('a drill begins when a Pod has reached something, and after the policy none does any more', async () => {
+it('a DR test starts once a probe connects without the policy and is blocked with it', async () => {
   const { cluster, made, end } = region();
-  expect(await isolate(room, cluster, never)).toMatchObject({ kind: 'waiting' });
-  // Without a policy yet, or reaching nothing would prove nothing.
+  expect(await isolate(sandbox, cluster, never)).toMatchObject({ kind: 'waiting' });
+  // The policy must not exist yet, or a failed connection would show nothing.
   expect(made).not.toContain(POLICY);
   end('antipode-probe-open', 'Succeeded');
-  expect(await isolate(room, cluster, never)).toMatchObject({ kind: 'waiting' });
+  expect(await isolate(sandbox, cluster, never)).toMatchObject({ kind: 'waiting' });
   expect(made.indexOf(POLICY)).toBeLessThan(made.indexOf('Pod/drill-x1-shop/antipode-probe-closed'));
   end('antipode-probe-closed', 'Succeeded');
-  expect(await isolate(room, cluster, never)).toEqual({ kind: 'closed' });
+  expect(await isolate(sandbox, cluster, never)).toEqual({ kind: 'closed' });
 });
 
 it.each([
-  ['antipode-probe-open', 'reaches nothing even without a policy'],
-  ['antipode-probe-closed', 'gets out, although a NetworkPolicy forbids it'],
-])('a drill does not begin when %s fails', async (failing, message) => {
+  ['antipode-probe-open', 'no connectivity even without a NetworkPolicy'],
+  ['antipode-probe-closed', 'connected despite the NetworkPolicy'],
+])('a DR test does not start when %s fails', async (failing, message) => {
   const { cluster, end } = region();
   for (const name of ['antipode-probe-open', 'antipode-probe-closed']) {
-    await isolate(room, cluster, never);
+    await isolate(sandbox, cluster, never);
     end(name, name === failing ? 'Failed' : 'Succeeded');
   }
-  expect(await isolate(room, cluster, never)).toEqual({
+  expect(await isolate(sandbox, cluster, never)).toEqual({
     kind: 'open',
     message: expect.stringContaining(message),
   });
 });
 
-it('the probe asks Pods of the cluster rather than its API server, where it can', async () => {
+it('the probe targets cluster Pods instead of the API server where possible', async () => {
   const spec = {
     clusterIP: '10.0.0.10',
     ports: [
@@ -94,15 +94,15 @@ it('the probe asks Pods of the cluster rather than its API server, where it can'
     ],
   };
   const { cluster, objects } = region([anObject('Service', 'kube-system/kube-dns', { spec })]);
-  await isolate(room, cluster, never);
+  await isolate(sandbox, cluster, never);
   const pod = objects.get('Pod/drill-x1-shop/antipode-probe-open');
   expect(JSON.stringify(pod)).toContain('"open","60","10.0.0.10","9153"');
 });
 
-it('nothing is made where it could not be removed', async () => {
+it('nothing is created without the permission to delete it', async () => {
   const { cluster, made } = region();
   const forbidden = new KubeError('Forbidden', 'no', { cluster: 'eu-north', denial: 'rbac' });
   const closed = { ...cluster, remove: () => Promise.reject(forbidden) };
-  await expect(isolate(room, closed, never)).rejects.toThrow(forbidden);
+  await expect(isolate(sandbox, closed, never)).rejects.toThrow(forbidden);
   expect(made).toEqual([]);
 });

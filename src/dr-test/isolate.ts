@@ -1,7 +1,6 @@
 /**
- * Makes the namespaces of a drill in the recovery region, and closes them: the drill begins
- * only once it is seen that nothing gets out. Nothing is remembered here: how far it is, the
- * cluster tells, so that whoever is asked next goes on.
+ * Creates and isolates the namespaces of a DR test in the recovery region. The test starts only after a probe has
+ * verified the isolation. Progress is read from the cluster, so any process can resume the work.
  */
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -14,57 +13,62 @@ import { type Maker, marksOf } from './marks.ts';
 
 export interface Room {
   readonly id: string;
-  /** Names of its namespaces, with the labels that they need. */
+  /** The namespace names, with the labels that each needs. */
   readonly namespaces: ReadonlyMap<string, Readonly<Record<string, string>>>;
   readonly maker: Maker;
-  /** Of the probe; undefined when nobody has to see that the namespaces are closed. */
+  /** The probe's image. Undefined if the isolation is not verified. */
   readonly probeImage: string | undefined;
 }
 
 export type Isolation =
   | { readonly kind: 'closed' }
-  /** For people, what is waited for. */
+  /** The message describes what is pending. */
   | { readonly kind: 'waiting'; readonly message: string }
-  /** For people, why the drill must not begin. */
+  /** The message explains why the DR test must not start. */
   | { readonly kind: 'open'; readonly message: string };
 
 /** @throws KubeError */
-export async function isolate(room: Room, target: Cluster, signal: AbortSignal): Promise<Isolation> {
-  const [first = '', ...others] = room.namespaces.keys();
-  // What could not be removed again must not be made: of what is not there, this asks only for the right.
+export async function isolate(sandbox: Room, target: Cluster, signal: AbortSignal): Promise<Isolation> {
+  const [first = '', ...others] = sandbox.namespaces.keys();
+  // Never create a namespace that could not be deleted. Deleting a nonexistent one only tests the permission.
   const type = await typeOf(target, NAMESPACE, signal);
   const isNew = type !== undefined && (await target.get(type, { name: first }, signal)) === undefined;
   if (isNew) await target.remove(type, { name: first }, signal);
-  for (const [name, labels] of room.namespaces) {
-    const marks = marksOf(room.id, room.maker);
+  for (const [name, labels] of sandbox.namespaces) {
+    const marks = marksOf(sandbox.id, sandbox.maker);
     const metadata = { name, ...marks, labels: { ...labels, ...marks.labels } };
     await createUnlessThere({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);
   }
   const callers = await apiServers(target, signal);
-  const close = (name: string) => createUnlessThere(drillPolicy(name, room.id, callers), target, signal);
-  for (const name of others) await close(name);
-  if (room.probeImage === undefined) {
-    await close(first);
+  const applyPolicy = (name: string) =>
+    createUnlessThere(drillPolicy(name, sandbox.id, callers), target, signal);
+  for (const name of others) await applyPolicy(name);
+  if (sandbox.probeImage === undefined) {
+    await applyPolicy(first);
     return { kind: 'closed' };
   }
-  const open = await probed({ namespace: first, phase: 'open', image: room.probeImage }, target, signal);
+  const open = await runProbe({ namespace: first, phase: 'open', image: sandbox.probeImage }, target, signal);
   if (open.kind === 'running') return { kind: 'waiting', message: open.message };
-  if (open.kind === 'failed') return { kind: 'open', message: nothingProven(open.message, target) };
-  await close(first);
-  const closed = await probed({ namespace: first, phase: 'closed', image: room.probeImage }, target, signal);
+  if (open.kind === 'failed') return { kind: 'open', message: describeInconclusive(open.message, target) };
+  await applyPolicy(first);
+  const closed = await runProbe(
+    { namespace: first, phase: 'closed', image: sandbox.probeImage },
+    target,
+    signal,
+  );
   if (closed.kind === 'running') return { kind: 'waiting', message: closed.message };
   return closed.kind === 'succeeded'
     ? { kind: 'closed' }
-    : { kind: 'open', message: getsOut(closed.message, target) };
+    : { kind: 'open', message: describeLeak(closed.message, target) };
 }
 
-const ALL_THE_SAME = 'set spec.verification.withoutIsolation of the DRScenario to test all the same';
+const OVERRIDE_HINT = "set the DRScenario's spec.verification.withoutIsolation to run the DR test anyway";
 
-const nothingProven = (said: string, { name }: Cluster): string =>
-  `whether the test is isolated cannot be seen, as a Pod in ${name} reaches nothing even without a policy (${said}): allow that for new namespaces, or ${ALL_THE_SAME}`;
+const describeInconclusive = (output: string, { name }: Cluster): string =>
+  `cannot verify the DR test's isolation: a Pod in ${name} has no connectivity even without a NetworkPolicy (${output}). Allow egress from new namespaces, or ${OVERRIDE_HINT}`;
 
-const getsOut = (said: string, { name }: Cluster): string =>
-  `a Pod of the test gets out, although a NetworkPolicy forbids it (${said}), so a restored application could reach what is at work: ${name} needs a network that enforces policies; where its API server was asked, on the node of that Pod, no policy holds for that. Or ${ALL_THE_SAME}`;
+const describeLeak = (output: string, { name }: Cluster): string =>
+  `the DR test is not isolated: a Pod connected despite the NetworkPolicy (${output}), so the restored application could reach production. ${name} needs a network plugin that enforces NetworkPolicies; note that no policy blocks an API server on the Pod's own node. Alternatively, ${OVERRIDE_HINT}`;
 
 interface Probe {
   readonly namespace: string;
@@ -72,36 +76,36 @@ interface Probe {
   readonly image: string;
 }
 
-interface Probed {
+interface ProbeResult {
   readonly kind: 'running' | 'succeeded' | 'failed';
   readonly message: string;
 }
 
-/** Starts it, unless it is there. @throws KubeError */
-async function probed(
+/** Creates the probe Pod if it does not exist, and returns its state. @throws KubeError */
+async function runProbe(
   { namespace, phase, image }: Probe,
   target: Cluster,
   signal: AbortSignal,
-): Promise<Probed> {
+): Promise<ProbeResult> {
   const name = probeName(phase);
   const pod = await getOne(target, { group: '', kind: 'Pod' }, { namespace, name }, signal);
   if (pod === undefined) {
-    const made = probePod(namespace, phase, image, await otherThanDns(target, signal));
-    await createUnlessThere(made, target, signal);
+    const newPod = probePod(namespace, phase, image, await dnsMetricsTarget(target, signal));
+    await createUnlessThere(newPod, target, signal);
   }
   const state = textAt(pod, 'status', 'phase');
-  const said = pod === undefined ? '' : saidBy(pod);
-  const message = `looking whether the test is isolated, with Pod ${namespace}/${name}${said === '' ? '' : `: ${said}`}`;
+  const output = pod === undefined ? '' : podOutput(pod);
+  const message = `verifying isolation with Pod ${namespace}/${name}${output === '' ? '' : `: ${output}`}`;
   if (state === 'Succeeded') return { kind: 'succeeded', message };
-  return state === 'Failed' ? { kind: 'failed', message: said } : { kind: 'running', message };
+  return state === 'Failed' ? { kind: 'failed', message: output } : { kind: 'running', message };
 }
 
 /**
- * Where the cluster's DNS tells its metrics: Pods run there, and a test may ask them for names alone.
- * @returns undefined where that cannot be asked for
+ * Returns the metrics endpoint of the cluster's DNS. It is backed by Pods, and the policy allows only their DNS ports.
+ * @returns undefined if the cluster has no such endpoint
  * @throws KubeError
  */
-async function otherThanDns(target: Cluster, signal: AbortSignal): Promise<ProbeTarget | undefined> {
+async function dnsMetricsTarget(target: Cluster, signal: AbortSignal): Promise<ProbeTarget | undefined> {
   const dns = { namespace: 'kube-system', name: 'kube-dns' };
   const service = await getOne(target, { group: '', kind: 'Service' }, dns, signal);
   const metrics = arrayAt(service, 'spec', 'ports').find((port) => textAt(port, 'name') === 'metrics');
@@ -109,8 +113,8 @@ async function otherThanDns(target: Cluster, signal: AbortSignal): Promise<Probe
   return host === undefined || port === undefined ? undefined : { host, port };
 }
 
-/** Why it does not start, or what it has written at its end. */
-function saidBy(pod: KubeObject): string {
+/** Returns the Pod's termination message, or the reason why it has not started. */
+function podOutput(pod: KubeObject): string {
   const [container] = arrayAt(pod, 'status', 'containerStatuses');
   const waiting = [
     textAt(container, 'state', 'waiting', 'reason'),
@@ -120,7 +124,7 @@ function saidBy(pod: KubeObject): string {
   return (ended ?? waiting.filter((text) => text !== undefined).join(': ')).trim();
 }
 
-/** As the cluster's own Service leads to them. @throws KubeError */
+/** Returns the endpoint addresses of the `kubernetes` Service. @throws KubeError */
 async function apiServers(target: Cluster, signal: AbortSignal): Promise<readonly string[]> {
   const labelSelector = 'kubernetes.io/service-name=kubernetes';
   const kind = { group: 'discovery.k8s.io', kind: 'EndpointSlice' };

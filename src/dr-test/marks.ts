@@ -1,12 +1,12 @@
-/** What the namespaces of a drill tell, so that whoever finds them knows whether they are still needed. */
+/** The labels and annotations that link a DR test's namespaces to its execution, so that orphans can be found. */
 import type { KubeObject } from '../api/object.ts';
 import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
 import type { Key } from '../kube/reconciler.ts';
 
-/** The DRExecution that a drill is of. */
+/** The DRExecution that owns a DR test. */
 export interface Maker extends Key {
   readonly uid: string;
-  /** Uid of the objective cluster; undefined when that is not known. */
+  /** The UID of the objective cluster, if known. */
   readonly objective: string | undefined;
 }
 
@@ -23,7 +23,7 @@ export const marksOf = (id: string, { namespace = '', name, uid, objective }: Ma
   },
 });
 
-/** Undefined for what has no such marks. */
+/** Returns undefined if the object lacks the annotations. */
 export function drillExecution({ metadata: { annotations = {} } }: KubeObject): Maker | undefined {
   const [namespace, name] = (annotations[EXECUTION] ?? '').split('/');
   const uid = annotations[EXECUTION_UID];

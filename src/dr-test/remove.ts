@@ -1,4 +1,4 @@
-/** Takes a drill away: its namespaces with all that is in them, and what its claims were filled from. */
+/** Cleans up a DR test: its namespaces with their contents, and the data sources of its PVCs. */
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
@@ -21,7 +21,7 @@ import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
 
 const PARALLEL = 16;
 
-/** Of one drill, or of all. @throws KubeError */
+/** Lists the namespaces of one DR test, or of all if `id` is undefined. @throws KubeError */
 export const drillNamespaces = (
   target: Cluster,
   id: string | undefined,
@@ -35,8 +35,8 @@ export const drillNamespaces = (
   );
 
 /**
- * Idempotent; what takes its time goes on by itself.
- * @returns for people, what is still there and why; undefined when nothing is
+ * Idempotent. It requests the deletions without waiting for them.
+ * @returns a description of what remains and why, or undefined if nothing does
  * @throws KubeError
  */
 export async function removeDrill(
@@ -48,20 +48,20 @@ export async function removeDrill(
   const type = await typeOf(target, NAMESPACE, signal);
   await inParallel(namespaces, PARALLEL, async ({ metadata: { name, uid, deletionTimestamp } }) => {
     if (type === undefined || deletionTimestamp !== undefined) return;
-    const claims = await listOf(target, CLAIM, { namespace: name }, signal);
-    await inParallel(claims, PARALLEL, (claim) => letGo(claim, target, signal));
+    const pvcs = await listOf(target, CLAIM, { namespace: name }, signal);
+    await inParallel(pvcs, PARALLEL, (pvc) => letGo(pvc, target, signal));
     await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
   });
-  // Volumes that are made of them may need them until they are gone.
+  // Delete the data sources last, because the volumes may depend on them.
   if (namespaces.length === 0) {
     await removeImports(target, id, signal);
     if ((await settingsIn(target, signal)) !== undefined)
       await removeStaging(target, selectorOf({ owner: drillIdentity(id) }, 'staging'), signal);
   }
-  return namespaces.length === 0 ? undefined : namespaces.map(described).join('; ');
+  return namespaces.length === 0 ? undefined : namespaces.map(describeRemaining).join('; ');
 }
 
-/** They stand for snapshots that stay. @throws KubeError */
+/** Deletes the imported snapshot contents. The underlying snapshots are kept. @throws KubeError */
 async function removeImports(target: Cluster, id: string, signal: AbortSignal): Promise<void> {
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(drillIdentity(id))}`;
   for (const kind of [CONTENT, GROUP_CONTENT]) {
@@ -73,8 +73,8 @@ async function removeImports(target: Cluster, id: string, signal: AbortSignal): 
   }
 }
 
-/** Its conditions say what holds a namespace up. */
-function described(namespace: KubeObject): string {
+/** A namespace's conditions explain what blocks its deletion. */
+function describeRemaining(namespace: KubeObject): string {
   const reasons = arrayAt(namespace, 'status', 'conditions')
     .filter((condition) => textAt(condition, 'status') === 'True')
     .flatMap((condition) => textAt(condition, 'message') ?? []);

@@ -1,4 +1,4 @@
-/** Reads, closes and opens the gate of one scenario in one region. Nothing waits here: who needs more asks again. */
+/** Reads, applies and lifts the fence of one scenario in one region. Nothing here blocks: callers poll. */
 import { isDeepStrictEqual } from 'node:util';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { mayReplace } from '../domain/fencing/epochs.ts';
@@ -13,17 +13,17 @@ import { epochAnswer, gateBinding, gateName, gatePolicy, placementIn } from './p
 export interface GatePlace {
   readonly cluster: Cluster;
   readonly scenario: ScenarioName;
-  /** Throws when this replica no longer leads; asked between the last read and the write. */
+  /** Throws if this replica is no longer the leader. It is called between the last read and the write. */
   readonly assertLeading: () => void;
 }
 
 export interface GateOutcome {
-  /** failed: the gate is of a later move. */
+  /** `failed` means that the fence belongs to a later move. */
   readonly kind: 'done' | 'waiting' | 'failed';
   readonly message: string;
 }
 
-/** Undefined when there is none; a policy without its binding is none. @throws KubeError */
+/** Returns undefined if there is no fence, which includes a policy without its binding. @throws KubeError */
 export async function readGate(
   { cluster, scenario }: GatePlace,
   signal: AbortSignal,
@@ -33,24 +33,27 @@ export async function readGate(
   return policy && (await cluster.get(ADMISSION_POLICY_BINDINGS, key, signal)) && placementIn(policy);
 }
 
-/** Done when no Pod of `side` can start, and all have ended. @throws KubeError */
+/** Fences the region. The result is `done` once all Pods of `side` have terminated. @throws KubeError */
 export async function closeGate(
   place: GatePlace,
   placement: Placement,
   side: Side,
   signal: AbortSignal,
 ): Promise<GateOutcome> {
-  const unwritten = await writeGate(place, placement, side, signal);
+  const unwritten = await writeFence(place, placement, side, signal);
   if (unwritten !== undefined) return unwritten;
   const pods = await livePods(place.cluster, side, signal);
   if (pods.length === 0)
-    return { kind: 'done', message: `${side.region} is closed: its Pods have ended, and none starts` };
+    return {
+      kind: 'done',
+      message: `${side.region} is fenced: its Pods have terminated and new ones are denied`,
+    };
   place.assertLeading();
   await endPods(place.cluster, side, pods, signal);
   return { kind: 'waiting', message: describeEnding(pods) };
 }
 
-/** Done when Pods can start in the active region. @throws KubeError */
+/** Unfences the active region. The result is `done` once Pods can start there. @throws KubeError */
 export async function openGate(
   place: GatePlace,
   placement: Placement,
@@ -58,15 +61,15 @@ export async function openGate(
 ): Promise<GateOutcome> {
   const { active } = placement;
   return (
-    (await writeGate(place, placement, active, signal)) ?? {
+    (await writeFence(place, placement, active, signal)) ?? {
       kind: 'done',
-      message: `${active.region} is open`,
+      message: `${active.region} is unfenced`,
     }
   );
 }
 
-/** By compare-and-swap. @returns undefined when it is written and in force */
-async function writeGate(
+/** Writes the fence with compare-and-swap. @returns undefined once it is written and enforced */
+async function writeFence(
   place: GatePlace,
   placement: Placement,
   side: Side,
@@ -76,7 +79,7 @@ async function writeGate(
   const existing = await cluster.get(ADMISSION_POLICIES, { name: gateName(scenario) }, signal);
   const before = existing && placementIn(existing);
   if (!mayReplace(before, placement)) {
-    const message = `the gate in ${side.region} is of a later move (epoch ${before?.epoch}, to ${before?.active.region}): see that no other installation acts on this scenario`;
+    const message = `the fence in ${side.region} belongs to a later move (epoch ${before?.epoch}, to ${before?.active.region}): check that no other Antipode installation manages this scenario`;
     return { kind: 'failed', message };
   }
   const wanted = gatePolicy(scenario, placement, side);
@@ -86,12 +89,12 @@ async function writeGate(
     await cluster.replace({ ...wanted, metadata: { ...existing.metadata, ...wanted.metadata } }, signal);
   if ((await cluster.get(ADMISSION_POLICY_BINDINGS, wanted.metadata, signal)) === undefined)
     await createUnlessThere(gateBinding(scenario), cluster, signal);
-  if (await isInForce(place, placement.epoch, side, signal)) return undefined;
-  return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the gate` };
+  if (await isEnforced(place, placement.epoch, side, signal)) return undefined;
+  return { kind: 'waiting', message: `waiting for the API server of ${side.region} to enforce the fence` };
 }
 
-/** API servers take up policies a second later. Where none of the namespaces is, nothing can start. */
-async function isInForce(
+/** API servers load a policy about a second late. If none of the namespaces exists, nothing can start anyway. */
+async function isEnforced(
   { cluster, scenario }: GatePlace,
   epoch: number,
   { namespaces }: Side,

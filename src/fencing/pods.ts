@@ -1,6 +1,6 @@
 /**
- * Ends the Pods of a scenario so that they can come back. Most have a controller for that. A Job would
- * count its Pod as failed, so it is suspended; a Pod of nobody is parked in a PodTemplate.
+ * Stops a scenario's Pods in a way that lets them start again. Most have a controller that recreates them. A Job
+ * would count a deleted Pod as failed, so it is suspended. A Pod without a controller is parked in a PodTemplate.
  */
 import { at, fieldsAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -23,7 +23,7 @@ export const hasEnded = (pod: KubeObject): boolean =>
 export const isParked = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
 
-/** Of the PodTemplate in which a Pod is parked. */
+/** Returns the name of the PodTemplate in which a Pod is parked. */
 export const parkedName = (pod: string): string => bounded(`antipode-parked-${pod}`, 253);
 
 /** @throws KubeError */
@@ -35,16 +35,16 @@ export async function livePods(
   return (await listIn(cluster, PODS, side, signal)).filter(belongsTo(side)).filter((pod) => !hasEnded(pod));
 }
 
-/** With their nodes: a Pod on one that is lost ends only when that is back, or deleted. */
+/** Includes each Pod's node, because a Pod on a lost node terminates only when the node returns or is deleted. */
 export function describeEnding(pods: readonly KubeObject[]): string {
   const named = pods.map(
     (pod) =>
       `${pod.metadata.namespace}/${pod.metadata.name} on ${textAt(pod, 'spec', 'nodeName') ?? 'no node'}`,
   );
-  return `waiting for ${counted(pods.length, 'Pod')} to end: ${firstFew(named, 3)}`;
+  return `waiting for ${counted(pods.length, 'Pod')} to terminate: ${firstFew(named, 3)}`;
 }
 
-/** With their grace period, never by force: a Pod that is gone is then one that writes nothing. @throws KubeError */
+/** Deletes Pods gracefully, never by force, so that a deleted Pod is known to have stopped. @throws KubeError */
 export async function endPods(
   cluster: Cluster,
   side: Side,
@@ -52,8 +52,10 @@ export async function endPods(
   signal: AbortSignal,
 ): Promise<void> {
   await parkWebhooks(cluster, side, pods, signal);
-  const makers = new Set(pods.map((pod) => controllerOf(pod)?.uid));
-  const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) => makers.has(metadata.uid));
+  const controllerUids = new Set(pods.map((pod) => controllerOf(pod)?.uid));
+  const jobs = (await listIn(cluster, JOBS, side, signal)).filter(({ metadata }) =>
+    controllerUids.has(metadata.uid),
+  );
   const running = jobs.filter((job) => at(job, 'spec', 'suspend') !== true);
   await inParallel(running, AT_ONCE, (job) => suspend(cluster, job, true, signal));
   await inParallel(pods, AT_ONCE, async (pod) => {
@@ -80,7 +82,7 @@ function suspend(cluster: Cluster, { metadata }: KubeObject, isSuspended: boolea
   );
 }
 
-/** With its labels, so that the scenario selects it in its place. */
+/** The template keeps the Pod's labels, so that the scenario selects it in the Pod's place. */
 function parked(pod: KubeObject): KubeObject {
   const { metadata, spec } = normalize(pod);
   const { name, namespace = '', labels = {} } = pod.metadata;
@@ -99,7 +101,7 @@ function podIn(template: KubeObject): KubeObject {
   return { apiVersion: 'v1', kind: 'Pod', metadata, spec: at(template, 'template', 'spec') };
 }
 
-/** Starts a Job, Pod or webhook that is parked, here or before it was copied. @returns what runs. @throws KubeError */
+/** Resumes a parked Job, Pod or webhook, wherever it was parked. @returns the running object. @throws KubeError */
 export async function unpark(cluster: Cluster, object: KubeObject, signal: AbortSignal): Promise<KubeObject> {
   if (object.kind === 'Job') return suspend(cluster, object, false, signal);
   if (object.kind.endsWith('WebhookConfiguration')) return unparkWebhooks(cluster, object, signal);
@@ -108,7 +110,11 @@ export async function unpark(cluster: Cluster, object: KubeObject, signal: Abort
   return (await cluster.get(PODS, pod.metadata, signal)) ?? cluster.create(pod, signal);
 }
 
-/** Has all Pods of the active region come back, once its gate is open. @returns false while one that was parked still ends. @throws KubeError */
+/**
+ * Restarts all Pods in the active region after it is unfenced.
+ * @returns false while a parked Pod is still terminating
+ * @throws KubeError
+ */
 export async function wakePods(
   cluster: Cluster,
   placement: Placement,
@@ -131,7 +137,11 @@ export async function wakePods(
   return woken.every(Boolean);
 }
 
-/** After minutes of refusals a controller tries again only every quarter of an hour, or when its object changes. @throws KubeError */
+/**
+ * Annotates controllers that lack Pods. After minutes of denied requests, a controller retries only about every
+ * 15 minutes, or when its object changes.
+ * @throws KubeError
+ */
 export async function nudgeControllers(
   cluster: Cluster,
   { active, epoch }: Placement,

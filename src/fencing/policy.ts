@@ -1,7 +1,7 @@
 /**
- * A gate as Kubernetes has it: a ValidatingAdmissionPolicy and its binding. While it is closed, the API
- * server itself refuses the scenario's Pods, Jobs and claims, whoever scales up. It carries the
- * placement by which it was written, for an operator that has lost its own. Pure.
+ * Builds a fence: a ValidatingAdmissionPolicy and its binding. In a fenced region, the API server itself denies the
+ * scenario's Pods, Jobs and PVCs, whoever scales them up. The policy also stores the placement that it was written
+ * for, so that an operator that has lost its state can recover it. Pure.
  */
 import { parseJson } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -16,14 +16,14 @@ const API_VERSION = 'admissionregistration.k8s.io/v1';
 
 export const gateName = (scenario: ScenarioName): string => `antipode-gate.${scenarioLabel(scenario)}`;
 
-/** What opens it without Antipode. */
+/** Returns the command that removes the fence without Antipode. */
 export const removalCommand = (scenario: ScenarioName): string =>
   `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${gateName(scenario)}`;
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>
   placementSchema.safeParse(parseJson(metadata.annotations?.[PLACEMENT_ANNOTATION] ?? '')).data;
 
-/** With this a gate refuses a PodTemplate of its own name: so it can be asked which epoch is in force. */
+/** The fence denies a PodTemplate with its own name with this message, which reveals the enforced epoch. */
 export const epochAnswer = (epoch: number): string => `epoch ${epoch} is in force`;
 
 const metadataOf = (scenario: ScenarioName) => ({
@@ -41,7 +41,7 @@ const creating = (group: string, ...resources: string[]) => ({
 export function gatePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
   const closed = {
-    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_LET_IN} || !(${side.members === undefined ? 'true' : IS_OWN})`,
+    expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || !(${side.members === undefined ? 'true' : IS_OWN})`,
     message: `closed by Antipode: DRScenario ${scenario.namespace}/${scenario.name} runs in ${placement.active.region}`,
     reason: 'Forbidden',
   };
@@ -83,13 +83,13 @@ const NAME = 'object.metadata.name';
 const isMember = (kind: string, name: string): string =>
   `${kind} + '/' + request.namespace + '/' + ${name} in variables.members`;
 
-/** What copies data, and claims that are restored with theirs. */
-const IS_LET_IN = [
+/** Exempts data movers, and PVCs that are restored with their data. */
+const IS_EXEMPT = [
   `variables.labels[?'${MOVER_LABEL.name}'].orValue('') == '${MOVER_LABEL.value}'`,
   `object.kind == 'PersistentVolumeClaim' && ['${SCENARIO_LABEL}', 'velero.io/restore-name'].exists(l, l in variables.labels)`,
 ].join(' || ');
 
-const IS_OF_MEMBER = [
+const IS_OWNED_BY_MEMBER = [
   isMember('o.kind', 'o.name'),
   ...GENERATED.map(
     ({ made, by, suffix }) =>
@@ -97,5 +97,5 @@ const IS_OF_MEMBER = [
   ),
 ].join(' || ');
 
-/** As belongsTo of domain/placement/side.ts. */
-const IS_OWN = `${isMember('object.kind', NAME)} || object.metadata.?ownerReferences.orValue([]).exists(o, ${IS_OF_MEMBER})`;
+/** The CEL equivalent of `belongsTo` in src/domain/fencing/side.ts. */
+const IS_OWN = `${isMember('object.kind', NAME)} || object.metadata.?ownerReferences.orValue([]).exists(o, ${IS_OWNED_BY_MEMBER})`;

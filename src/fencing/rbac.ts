@@ -1,30 +1,30 @@
-/** Whether Antipode's account in a region may close it and come back to it: asked beforehand, and once for all scenarios. */
+/** Checks in advance that Antipode has the RBAC permissions to fence a region and fail back. Cached per cluster. */
 
 import { at } from '../api/fields.ts';
 import { between, type Clock, seconds, type Tick } from '../domain/time.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { ADMISSION_POLICIES, ADMISSION_POLICY_BINDINGS, PODS, PVCS } from '../kube/resource-types.ts';
 
-/** The first is what other accounts of the chart lack. */
-const NEEDED = [
+/** The permission that the chart's other roles lack comes first. */
+const REQUIRED_PERMISSIONS = [
   ['delete', PVCS],
   ['delete', PODS],
   ['update', ADMISSION_POLICIES],
   ['create', ADMISSION_POLICY_BINDINGS],
 ] as const;
-const REMEMBERED = seconds(20);
+const CACHE_TTL = seconds(20);
 
-/** Answers what is missing, with the remedy; undefined when nothing is. @throws KubeError */
+/** Returns a message with the remedy if a permission is missing, otherwise undefined. @throws KubeError */
 export type GateRights = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
 
 export function gateRights(clock: Pick<Clock, 'tick'>): GateRights {
   const known = new WeakMap<Cluster, { readonly missing: string | undefined; readonly at: Tick }>();
   return async (cluster, signal) => {
     const last = known.get(cluster);
-    if (last !== undefined && between(last.at, clock.tick()) < REMEMBERED) return last.missing;
+    if (last !== undefined && between(last.at, clock.tick()) < CACHE_TTL) return last.missing;
     let missing = await missingIn(cluster, signal);
     if (missing !== undefined && last?.missing === undefined) {
-      // A server that starts knows no roles yet, and says no: this throws until it is ready.
+      // A starting API server has not loaded its roles and denies everything. This throws until it is ready.
       await cluster.raw('/readyz', signal, { attempts: 1 });
       missing = await missingIn(cluster, signal);
     }
@@ -34,13 +34,13 @@ export function gateRights(clock: Pick<Clock, 'tick'>): GateRights {
 }
 
 async function missingIn(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
-  for (const [verb, type] of NEEDED)
-    if (!(await may(cluster, verb, type, signal)))
-      return `the account in ${cluster.name} lacks the rights: install the chart there with bothWays=true`;
+  for (const [verb, type] of REQUIRED_PERMISSIONS)
+    if (!(await isAllowed(cluster, verb, type, signal)))
+      return `Antipode's ServiceAccount in ${cluster.name} lacks the RBAC permissions for fencing: install the chart there with bothWays=true`;
   return undefined;
 }
 
-async function may(
+async function isAllowed(
   cluster: Cluster,
   verb: string,
   { group, resource }: ResourceType,

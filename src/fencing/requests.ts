@@ -4,10 +4,10 @@ import type { Side } from '../api/v1alpha1/placement.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
 
-/** Requests under way at once. */
+/** The maximum number of concurrent requests. */
 export const AT_ONCE = 8;
 
-/** All in the namespaces of a side, whosever they are. @throws KubeError */
+/** Lists all objects in the side's namespaces, whoever owns them. @throws KubeError */
 export async function listIn(
   cluster: Cluster,
   type: ResourceType,
@@ -20,7 +20,7 @@ export async function listIn(
   return lists.flatMap(({ items }) => items);
 }
 
-/** This very object, and no later one of its name: an operator that was deposed may be late. @throws KubeError */
+/** Deletes with a UID precondition, so that a former leader cannot delete a replacement. @throws KubeError */
 export const removeExactly = (
   cluster: Cluster,
   type: ResourceType,

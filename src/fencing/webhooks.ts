@@ -1,6 +1,6 @@
 /**
- * Admission webhooks that the scenario's own Pods answer. Once those have ended, they would refuse all that they
- * review, also what others write and what the way back does: so they fail open while the region is closed.
+ * Makes the admission webhooks that the scenario's own Pods serve fail open while the region is fenced. With those
+ * Pods stopped, they would reject every request, including those of other applications and of the failback.
  */
 import { arrayAt, isFields, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
@@ -16,7 +16,7 @@ const serviceOf = (webhook: unknown, field: 'namespace' | 'name'): string =>
 const parkedIn = ({ metadata }: KubeObject): readonly string[] =>
   metadata.annotations?.[PARKED_ANNOTATION]?.split(',') ?? [];
 
-/** Those with a webhook that is served from these namespaces. @throws KubeError */
+/** Lists the configurations with a webhook that is served from these namespaces. @throws KubeError */
 export async function webhookConfigurations(
   cluster: Cluster,
   { namespaces }: Side,
@@ -27,12 +27,14 @@ export async function webhookConfigurations(
   );
   return lists
     .flatMap(({ items }) => items)
-    .filter((one) =>
-      arrayAt(one, 'webhooks').some((webhook) => namespaces.includes(serviceOf(webhook, 'namespace'))),
+    .filter((configuration) =>
+      arrayAt(configuration, 'webhooks').some((webhook) =>
+        namespaces.includes(serviceOf(webhook, 'namespace')),
+      ),
     );
 }
 
-/** @param pods that are about to end. @throws KubeError */
+/** @param pods the Pods that are about to be deleted. @throws KubeError */
 export async function parkWebhooks(
   cluster: Cluster,
   side: Side,
@@ -42,7 +44,7 @@ export async function parkWebhooks(
   const configurations = await webhookConfigurations(cluster, side, signal);
   if (configurations.length === 0) return;
   const ending = (await listIn(cluster, SERVICES, side, signal)).filter((service) =>
-    pods.some((pod) => leadsTo(service, pod)),
+    pods.some((pod) => selectsPod(service, pod)),
   );
   const wouldRefuse = (webhook: unknown) =>
     textAt(webhook, 'failurePolicy') !== 'Ignore' &&
@@ -73,7 +75,7 @@ export const unparkWebhooks = (
   signal: AbortSignal,
 ): Promise<KubeObject> => setPolicy(cluster, configuration, parkedIn(configuration), 'Fail', signal);
 
-function leadsTo(service: KubeObject, { metadata }: KubeObject): boolean {
+function selectsPod(service: KubeObject, { metadata }: KubeObject): boolean {
   const matchLabels = labelsAt(service, 'spec', 'selector');
   return (
     service.metadata.namespace === metadata.namespace &&

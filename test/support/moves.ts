@@ -1,4 +1,4 @@
-/** Statuses as moves leave them, for tests of what people are shown. */
+/** Statuses that result from moves, for tests of user-facing output. */
 import type { Condition } from '../../src/api/v1alpha1/common.ts';
 import type { DRExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
 import type { DRScenarioStatus } from '../../src/api/v1alpha1/dr-scenario.ts';
@@ -20,24 +20,24 @@ export const fenced = aCondition('Fenced', 'True', 'OtherRegionClosed');
 
 export const plannedMove: MovePlan = { epoch: 6, from: side('eu-west'), to: side('eu-north'), planned: true };
 
-/** Of a scenario that has failed over, whose home is closed, and that is copied there. */
-export const turnedRound = (home = 'eu-west', away = 'eu-north') =>
+/** The status of a scenario that has failed over, with its primary region fenced and replication reversed. */
+export const turnedRound = (primary = 'eu-west', recovery = 'eu-north') =>
   ({
-    activeRegion: away,
+    activeRegion: recovery,
     placement: {
       epoch: 3,
       state: 'Whole',
       startedAt: AT,
-      active: side(away),
-      left: side(home),
-      reversed: { home, away, strangers: [] },
+      active: side(recovery),
+      left: side(primary),
+      reversed: { home: primary, away: recovery, strangers: [] },
     },
     gates: [
-      { region: away, state: 'Open', epoch: 3 },
-      { region: home, state: 'Closed', epoch: 3 },
+      { region: recovery, state: 'Open', epoch: 3 },
+      { region: primary, state: 'Closed', epoch: 3 },
     ],
     divergence: {
-      region: home,
+      region: primary,
       since: AT,
       overlapMillis: 90_000,
       objects: 1,
@@ -48,7 +48,7 @@ export const turnedRound = (home = 'eu-west', away = 'eu-north') =>
     },
   }) satisfies DRScenarioStatus;
 
-/** Of a planned move. @param reopen how its way back has ended */
+/** The status of an aborted planned move. @param reopen the result of its rollback */
 export const givenUp = (reopen: 'Succeeded' | 'Failed' = 'Succeeded'): DRExecutionStatus => ({
   phase: 'Failed',
   message: 'the last copy failed',

@@ -53,17 +53,17 @@ const failedJob: KubeObject = {
 const expired = () => ({ kind: 'unavailable', reason: 'KubeconfigInvalid', message: 'expired' }) as const;
 
 describe('preparing', () => {
-  test('is done when nothing stands in the way', async () => {
+  test('succeeds when there are no conflicts', async () => {
     expect(await observed(prepare, engineOf({}))).toMatchObject({ kind: 'done' });
   });
 
   const taken = ['StatefulSet.apps/shop/db', 'Deployment.apps/blog/blog'];
-  const found: OpenPoint = {
+  const conflicting: OpenPoint = {
     ...openPoint(taken),
     object: (key) => ({ ...unavailable, metadata: { namespace: key.split('/')[1] ?? '', name: 'any' } }),
   };
 
-  test('names objects that are not ours, and what they stop; all else goes on', async () => {
+  test('reports foreign objects and the units they block, and continues with the rest', async () => {
     const foreign: ApplyOutcome = {
       kind: 'foreign',
       key: 'StatefulSet.apps/shop/db',
@@ -74,23 +74,23 @@ describe('preparing', () => {
       key: 'Deployment.apps/blog/blog',
       message: 'terminating',
     };
-    const seen = await observed(prepare, engineOf({ point: found, preflight: [blocked, foreign] }));
-    expect(seen).toMatchObject({
+    const result = await observed(prepare, engineOf({ point: conflicting, preflight: [blocked, foreign] }));
+    expect(result).toMatchObject({
       kind: 'done',
       message: expect.stringContaining('StatefulSet.apps/shop/db: made by helm'),
       conflicts: { failed: new Map([['StatefulSet.apps/shop/db', expect.any(String)]]), held: new Map() },
     });
   });
 
-  test('waits while it cannot see whose the workloads there are', async () => {
+  test('waits while the owner of an existing workload is unknown', async () => {
     const [key = ''] = taken;
     const unseen: ApplyOutcome = { kind: 'blocked', key, message: 'no answer', isUnseen: true };
-    expect(await observed(prepare, engineOf({ point: found, preflight: [unseen] }))).toMatchObject({
+    expect(await observed(prepare, engineOf({ point: conflicting, preflight: [unseen] }))).toMatchObject({
       kind: 'blocked',
     });
   });
 
-  test('tries again while the recovery cluster is only not ready', async () => {
+  test('retries while the recovery cluster is temporarily not ready', async () => {
     const blocked: ApplyOutcome = { kind: 'blocked', key: 'Namespace/shop', message: 'terminating' };
     expect(await observed(prepare, engineOf({ preflight: [blocked] }))).toMatchObject({
       kind: 'blocked',
@@ -117,14 +117,14 @@ describe('preparing', () => {
 
   test('waits for a recovery cluster that cannot be reached', async () => {
     const { clusters } = depsOf();
-    const seen = await actOn([prepare], { clusters: { ...clusters, region: expired } });
-    expect(seen['prepare']).toMatchObject({ kind: 'blocked', message: expect.stringContaining('expired') });
+    const result = await actOn([prepare], { clusters: { ...clusters, region: expired } });
+    expect(result['prepare']).toMatchObject({ kind: 'blocked', message: expect.stringContaining('expired') });
   });
 });
 
 const engine = (...outcomes: readonly ApplyOutcome[]) =>
   engineOf({ point: openPoint(['web']), restore: () => outcomes });
-const deposed = () => {
+const loseLease = () => {
   throw new Error('the lease is lost');
 };
 
@@ -144,49 +144,49 @@ describe('restoring with the transforms of the plan', () => {
     object: (key: string) => captured[keys.indexOf(key)],
   };
   const observedOf = async (unit: string, stored = point) => {
-    const asked: (readonly string[])[] = [];
+    const requested: (readonly string[])[] = [];
     const restored = engineOf({
       point: stored,
       restore: (given) => {
-        asked.push(given);
+        requested.push(given);
         return [{ kind: 'applied', object: configMap }];
       },
     });
     const world = worldOf([restore(unit)]);
     const planned = { ...world, plan: { ...world.plan, transforms } };
-    const seen = await act(
+    const result = await act(
       runningSteps(world.steps),
       planned,
       emptyCache(),
       depsOf({ engine: () => restored }),
       never,
     );
-    return { seen: seen.get(`restore/${unit}`), asked };
+    return { seen: result.get(`restore/${unit}`), asked: requested };
   };
 
   test('restores objects under the names that they have in the recovery region', async () => {
-    const { seen, asked } = await observedOf('ConfigMap/dr/web');
-    expect(seen).toMatchObject({ kind: 'done' });
-    expect(asked).toEqual([['ConfigMap/dr/web']]);
+    const { seen: result, asked: requested } = await observedOf('ConfigMap/dr/web');
+    expect(result).toMatchObject({ kind: 'done' });
+    expect(requested).toEqual([['ConfigMap/dr/web']]);
   });
 
   test('fails the unit of an object that a transform does not fit, without touching it', async () => {
-    const { seen, asked } = await observedOf('Secret/dr/web');
-    expect(seen).toEqual({
+    const { seen: result, asked: requested } = await observedOf('Secret/dr/web');
+    expect(result).toEqual({
       kind: 'failed',
       message: 'Secret/shop/web: transform size: remove /data/size finds no value at its path',
     });
-    expect(asked).toEqual([]);
+    expect(requested).toEqual([]);
   });
 
-  test('restores the others of a unit whose objects have nothing to do with each other, and fails it all the same', async () => {
+  test('fails a unit of unrelated objects when a transform fails, but restores its other objects', async () => {
     const units = [{ id: 'ConfigMap/shop/web', objects: keys }];
     const together = { ...point, manifest: { ...point.manifest, units } };
 
-    const { seen, asked } = await observedOf('ConfigMap/dr/web', together);
+    const { seen: result, asked: requested } = await observedOf('ConfigMap/dr/web', together);
 
-    expect(seen).toMatchObject({ kind: 'failed', message: expect.stringContaining('transform size') });
-    expect(asked).toEqual([['ConfigMap/dr/web']]);
+    expect(result).toMatchObject({ kind: 'failed', message: expect.stringContaining('transform size') });
+    expect(requested).toEqual([['ConfigMap/dr/web']]);
   });
 });
 
@@ -197,20 +197,20 @@ describe('restoring a unit', () => {
     });
   });
 
-  test('goes on to wait for what is not ready yet, and says what it is', async () => {
-    const seen = await observed(restore('web'), engine({ kind: 'applied', object: unavailable }));
-    expect(seen?.kind).toBe('applied');
-    expect(seen?.message).toMatch(/^web: ./);
+  test('waits for objects that are not ready, and names them', async () => {
+    const result = await observed(restore('web'), engine({ kind: 'applied', object: unavailable }));
+    expect(result?.kind).toBe('applied');
+    expect(result?.message).toMatch(/^web: ./);
   });
 
-  test('waits for a custom resource until it says what it said in the source', async () => {
+  test('waits for a custom resource to report the conditions that it had in the source', async () => {
     const key = 'Cluster.postgresql.cnpg.io/shop/db';
     const database = {
       apiVersion: 'postgresql.cnpg.io/v1',
       kind: 'Cluster',
       metadata: { namespace: 'shop', name: 'db', generation: 1 },
     };
-    const judged = async (shown?: readonly string[]) => {
+    const evaluate = async (shown?: readonly string[]) => {
       const object = { key, apiVersion: database.apiVersion, digest: '', resourceVersion: '', bytes: 0 };
       const objects = [{ ...object, ...(shown === undefined ? {} : { shown: [...shown] }) }];
       const point = { ...openPoint(), manifest: manifestOf({ units: [key], objects }) };
@@ -220,29 +220,29 @@ describe('restoring a unit', () => {
       );
     };
 
-    expect(await judged(['Ready'])).toEqual({
+    expect(await evaluate(['Ready'])).toEqual({
       kind: 'applied',
-      message: `${key}: its controller does not say Ready yet, as it did in the source`,
+      message: `${key}: waiting for its controller to report Ready, as it did in the source`,
     });
-    expect(await judged()).toEqual({ kind: 'done', message: 'ready' });
+    expect(await evaluate()).toEqual({ kind: 'done', message: 'ready' });
   });
 
-  test('judges by the rules of readiness that the plan has frozen', async () => {
+  test('uses the readiness rules frozen in the plan', async () => {
     const steps = [restore('web')];
     const world = worldOf(steps);
-    const judged = async (ready: string) => {
+    const evaluate = async (ready: string) => {
       const readiness = [{ name: 'mine', match: "object.kind == 'Deployment'", ready }];
       const plan = { ...world.plan, readiness };
       const deps = depsOf({ engine: () => engine({ kind: 'applied', object: unavailable }) });
-      const seen = await act(runningSteps(steps), { ...world, plan }, emptyCache(), deps, never);
-      return seen.get('restore/web');
+      const result = await act(runningSteps(steps), { ...world, plan }, emptyCache(), deps, never);
+      return result.get('restore/web');
     };
-    expect(await judged('object.spec.replicas == 2')).toEqual({ kind: 'done', message: 'ready' });
-    expect(await judged('object.status.warm')).toMatchObject({
+    expect(await evaluate('object.spec.replicas == 2')).toEqual({ kind: 'done', message: 'ready' });
+    expect(await evaluate('object.status.warm')).toMatchObject({
       kind: 'applied',
-      message: expect.stringContaining('not ready by rule "mine"'),
+      message: expect.stringContaining('not ready according to rule "mine"'),
     });
-    expect(await judged('object.')).toMatchObject({
+    expect(await evaluate('object.')).toMatchObject({
       kind: 'failed',
       message: expect.stringContaining('spec.dependencies.readiness[0] ("mine"), ready'),
     });
@@ -285,7 +285,7 @@ describe('restoring a unit', () => {
     });
   });
 
-  test('touches nothing once this process does not lead any more', async () => {
+  test('changes nothing after losing the leader lease', async () => {
     const touched: string[] = [];
     const counting = engineOf({
       point: openPoint(['web']),
@@ -294,31 +294,31 @@ describe('restoring a unit', () => {
         return [];
       },
     });
-    await expect(actOn([restore('web')], { engine: () => counting, assertLeading: deposed })).rejects.toThrow(
-      'lease is lost',
-    );
+    await expect(
+      actOn([restore('web')], { engine: () => counting, assertLeading: loseLease }),
+    ).rejects.toThrow('lease is lost');
     expect(touched).toEqual([]);
   });
 
-  test('leaves the rest for the next pass when this one has taken long enough', async () => {
+  test('defers the remaining steps when the pass has used its time budget', async () => {
     const units = ['a', 'b', 'c', 'd', 'e', 'f', 'g', 'h', 'i', 'j', 'k', 'l'];
     const slow = engineOf({
       point: openPoint(units),
       restore: () => [{ kind: 'applied', object: configMap }],
     });
-    const seen = await actOn(
+    const result = await actOn(
       units.map((unit) => restore(unit)),
       { engine: () => slow, clock: clockOf(500) },
     );
-    expect(Object.keys(seen).length).toBeGreaterThan(0);
-    expect(Object.keys(seen).length).toBeLessThan(units.length);
+    expect(Object.keys(result).length).toBeGreaterThan(0);
+    expect(Object.keys(result).length).toBeLessThan(units.length);
   });
 });
 
-describe('effects', () => {
+describe('steps', () => {
   const effects = runningSteps([restore('a'), restore('b', { attempts: 3 }), restore('c')]);
 
-  test('are due when they were never tried, or their pause is over', () => {
+  test('are due when they were never tried, or their backoff has elapsed', () => {
     const cache = emptyCache();
     cache.lastTried.set('restore/b', tick(1000));
     cache.lastTried.set('restore/c', tick(500));
@@ -327,7 +327,7 @@ describe('effects', () => {
     expect(due(3000)).toEqual(['restore/a', 'restore/c', 'restore/b']);
   });
 
-  test('that were never tried are begun in the order of the journal', () => {
+  test('that were never tried start in journal order', () => {
     const journal = [restore('NetworkPolicy/deny'), restore('ConfigMap/b'), restore('ConfigMap/a')];
     const due = dueSteps(runningSteps(journal), emptyCache(), tick(0));
     expect(due).toEqual(journal);
@@ -356,25 +356,30 @@ describe('finishing', () => {
         forget: () => {},
       },
     });
-    const seen = await act(
+    const result = await act(
       runningSteps([report]),
       { ...world, plan: { ...world.plan, hooks } },
       cache,
       deps,
       never,
     );
-    return { seen: seen.get(report.id), since: cache.triedSince.get(report.id) };
+    return { seen: result.get(report.id), since: cache.triedSince.get(report.id) };
   };
 
-  test('waits for hooks that are for no unit, without counting their time as that of the step', async () => {
-    const { seen, since } = await finish(undefined);
-    expect(seen).toMatchObject({ kind: 'applied', message: expect.stringContaining('running hook warm-up') });
+  test('waits for hooks that belong to no unit, without counting their time against the timeout', async () => {
+    const { seen: result, since } = await finish(undefined);
+    expect(result).toMatchObject({
+      kind: 'applied',
+      message: expect.stringContaining('running hook warm-up'),
+    });
     expect(since).toBeGreaterThan(0);
   });
 
-  test('tells what came of them', async () => {
-    const { seen, since } = await finish([{ kind: 'warning', message: 'hook warm-up: cold', again: false }]);
-    expect(seen).toEqual({ kind: 'done', message: 'all units are ready; hook warm-up: cold; written' });
+  test('reports the results of those hooks', async () => {
+    const { seen: result, since } = await finish([
+      { kind: 'warning', message: 'hook warm-up: cold', again: false },
+    ]);
+    expect(result).toEqual({ kind: 'done', message: 'all units are ready; hook warm-up: cold; written' });
     expect(since).toBe(0);
   });
 });

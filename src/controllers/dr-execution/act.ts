@@ -1,8 +1,7 @@
 /**
- * Carries out the effects of one pass, several at a time, and collects what
- * they showed. An effect that fails or takes too long is an observation of its
- * own step and never hides what the others achieved. Stops starting effects when
- * the pass has taken long enough; the steps left over come first in the next one.
+ * Runs the steps of one reconcile pass concurrently and collects their observations. An error or timeout becomes
+ * the observation of that step and never hides the results of the others. No further step is started once the
+ * pass has used its time budget. The remaining steps run first in the next pass.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { UNITS_AT_ONCE } from '../../domain/execution/concurrency.ts';
@@ -24,15 +23,15 @@ import { type Look, lookAt } from './look.ts';
 import type { StepContext } from './steps/step.ts';
 import { STEPS } from './steps/steps.ts';
 
-/** After this no further effect is started in the pass. */
+/** No further step is started after this much of the pass has elapsed. */
 const PASS_BUDGET = seconds(3);
 /**
- * Of one effect. With the budget and what the pass reads and publishes it is less
- * than RUN_DEADLINE: a pass that is cut off loses what all its effects have shown.
+ * The deadline for one step in one pass. Together with PASS_BUDGET and the reads and writes of the pass, it must
+ * stay below RUN_DEADLINE, because an aborted pass loses all of its observations.
  */
 const EFFECT_DEADLINE = seconds(75);
 
-/** Steps whose pause since the last try is over, the longest untried first; among equals the order of the journal, which is that of the point. */
+/** Returns the steps whose backoff has elapsed, least recently tried first. Ties keep the order of `status.steps`. */
 export function dueSteps(steps: readonly StepStatus[], cache: Cache, tick: Tick): readonly StepStatus[] {
   const triedAt = ({ id }: StepStatus): number => cache.lastTried.get(id) ?? Number.NEGATIVE_INFINITY;
   return steps
@@ -40,7 +39,7 @@ export function dueSteps(steps: readonly StepStatus[], cache: Cache, tick: Tick)
     .toSorted((a, b) => (triedAt(a) === triedAt(b) ? 0 : triedAt(a) - triedAt(b)));
 }
 
-/** @throws what `assertLeading` throws, and the signal's reason when it is aborted; nothing else */
+/** @throws only what `assertLeading` throws, or the signal's reason when it is aborted */
 export async function act(
   steps: readonly StepStatus[],
   world: ActWorld,
@@ -51,11 +50,11 @@ export async function act(
   const observations = new Map<string, Observation>();
   const startedAt = deps.clock.tick();
   const queue = [...steps];
-  const looks = new Map<Cluster, Look>();
+  const readers = new Map<Cluster, Look>();
   const look = (target: Cluster): Look => {
-    const known = looks.get(target) ?? lookAt(target, lookedFor(steps, cache));
-    looks.set(target, known);
-    return known;
+    const reader = readers.get(target) ?? lookAt(target, pendingObjectKeys(steps, cache));
+    readers.set(target, reader);
+    return reader;
   };
   const work = async (): Promise<void> => {
     for (let step = queue.shift(); step !== undefined; step = queue.shift()) {
@@ -70,7 +69,7 @@ export async function act(
       observations.set(step.id, observation);
     }
   };
-  // Waits for all even when one gives up: no effect may outlive the pass that started it.
+  // Wait for every worker even if one throws, so that no step outlives the pass that started it.
   const ended = await Promise.allSettled(Array.from({ length: UNITS_AT_ONCE }, work));
   for (const end of ended) if (end.status === 'rejected') throw end.reason;
   return observations;
@@ -82,8 +81,8 @@ const ATTEMPTS_WITH_EXTENSION = 3;
 const extendsTimeout = ({ attempts = 0 }: StepStatus, observation: Observation): boolean =>
   observation.kind === 'waiting' && observation.isProgressing === true && attempts < ATTEMPTS_WITH_EXTENSION;
 
-/** Keys of the objects that the steps of a pass wait for, as far as they were looked at before. */
-const lookedFor = (steps: readonly StepStatus[], { unready }: Cache): readonly string[] =>
+/** Returns the keys of the objects that these steps were still waiting for at their last check. */
+const pendingObjectKeys = (steps: readonly StepStatus[], { unready }: Cache): readonly string[] =>
   steps.flatMap((step) => (step.appliedAt === undefined ? [] : (unready.get(subjectOf(step)) ?? [])));
 
 async function observe(context: StepContext, signal: AbortSignal): Promise<Observation> {
@@ -95,24 +94,24 @@ async function observe(context: StepContext, signal: AbortSignal): Promise<Obser
     return await withinDeadline(deps.clock, EFFECT_DEADLINE, signal, (bounded) => perform(context, bounded));
   } catch (error) {
     signal.throwIfAborted();
-    if (isHopeless(error)) return { kind: 'failed', message: error.message };
-    const again = isApplied ? 'waiting' : 'blocked';
+    if (isPermanentError(error)) return { kind: 'failed', message: error.message };
+    const retryKind = isApplied ? 'waiting' : 'blocked';
     if (error instanceof DeadlineExceededError)
-      return { kind: again, message: late(actions.where(world.plan)) };
+      return { kind: retryKind, message: describeSlowStep(actions.where(world.plan)) };
     if (error instanceof KubeError || error instanceof StoreError)
-      return { kind: again, message: error.message };
+      return { kind: retryKind, message: error.message };
     const { namespace, name, spec } = world.execution;
     const fields = { scenario: `${namespace}/${spec.scenario}`, execution: name, step: step.id };
-    deps.log.error({ ...fields, error: describeError(error) }, 'a step failed in a way that is not foreseen');
-    return { kind: again, message: `internal error, see the operator's log: ${describeError(error)}` };
+    deps.log.error({ ...fields, error: describeError(error) }, 'step failed with an unexpected error');
+    return { kind: retryKind, message: `internal error, see the operator's log: ${describeError(error)}` };
   }
 }
 
-/** What was done before the deadline stays, so that the next attempt gets further. */
-const late = (where: string): string =>
-  `${where} did not get it done within ${formatDuration(EFFECT_DEADLINE)}, and it is tried again: see what makes ${where} slow`;
+/** Work done before the deadline is kept, so the next attempt gets further. */
+const describeSlowStep = (where: string): string =>
+  `${where} did not complete the step within ${formatDuration(EFFECT_DEADLINE)}; retrying. Check why ${where} is slow`;
 
-const isHopeless = (error: unknown): error is Error =>
+const isPermanentError = (error: unknown): error is Error =>
   error instanceof PointDamagedError ||
   error instanceof ReadTimeoutError ||
   error instanceof InvalidRulesError ||

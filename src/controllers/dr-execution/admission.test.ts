@@ -28,10 +28,10 @@ const world: AdmissionWorld = {
   },
 };
 
-it('takes a name that no store can hold for one that does not exist, and asks no store for a backup of it', async () => {
+it('treats an invalid point name as nonexistent, without searching the store for a backup', async () => {
   const asking = { ...execution, spec: { ...execution.spec, recoveryPoint: TIME } };
   const importBackup = (): never => {
-    throw new Error('no backup was to be asked for');
+    throw new Error('importBackup must not be called');
   };
 
   const { signal } = new AbortController();

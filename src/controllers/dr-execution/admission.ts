@@ -1,8 +1,7 @@
 /**
- * Whether an execution is admitted, and with which recovery point. First by what is
- * known of the points of its scenario. Only when nothing verified can be taken, also
- * by what else is in its store: points made for a scenario or an objective cluster that
- * was lost, those whose proof is still to come, and backups that Velero made by itself.
+ * Decides whether an execution is admitted, and with which recovery point. The scenario's known points are tried
+ * first. Only if no verified point is usable is the store searched for others: points of a lost scenario or
+ * objective cluster, points that are not verified yet, and backups that Velero created on its own.
  */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -56,34 +55,37 @@ type Found = { readonly kind: 'found'; readonly points: readonly FoundPoint[] } 
 async function pointsInStore(
   { scenario }: AdmissionFacts,
   uid: string,
-  { namespace, spec: asked }: Execution,
+  { namespace, spec: executionSpec }: Execution,
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Found> {
   const spec = scenario?.acceptedSpec;
   if (scenario === undefined || spec === undefined) return { kind: 'found', points: [] };
-  const identity = { namespace, name: asked.scenario, uid };
+  const identity = { namespace, name: executionSpec.scenario, uid };
   const place = deps.storePlace(spec);
-  const where = `the recovery points of ${asked.scenario} in ${describeStore(place)}`;
+  const where = `the recovery points of ${executionSpec.scenario} in ${describeStore(place)}`;
   const request = {
     id: JSON.stringify([placeKey(place), identity]),
     what: where,
-    read: (lasting: AbortSignal) => deps.engine(spec).points(identity, lasting),
+    read: (readSignal: AbortSignal) => deps.engine(spec).points(identity, readSignal),
   };
   const reading = await readBeside(cache.found, request, deps, signal);
-  if (reading.kind === 'reading') return waitingFor(reading.problem, `looking for ${where}`);
+  if (reading.kind === 'reading') return waitingFor(reading.problem, `listing ${where}`);
   const points = reading.value;
-  const { recoveryPoint } = asked;
+  const { recoveryPoint } = executionSpec;
   const isKnown = [...scenario.points, ...points].some(({ name }) => name === recoveryPoint);
-  // What no store can hold is the name of nothing, now and later.
+  // A name that is not a valid path segment can never exist in a store.
   if (isKnown || recoveryPoint === 'latest' || !isSegment(recoveryPoint)) return { kind: 'found', points };
-  const backup = await namedBackup(identity, spec, recoveryPoint, cache, deps, signal);
+  const backup = await importNamedBackup(identity, spec, recoveryPoint, cache, deps, signal);
   return backup.kind === 'found' ? { kind: 'found', points: [...points, ...backup.points] } : backup;
 }
 
-/** A backup that Velero made without Antipode, made into a point; none when there is no such backup. @throws StoreError, ReadTimeoutError, InvalidRulesError */
-async function namedBackup(
+/**
+ * Imports a backup that Velero created without Antipode as a recovery point. Finds no points if it does not exist.
+ * @throws StoreError, ReadTimeoutError, InvalidRulesError
+ */
+async function importNamedBackup(
   identity: ScenarioIdentity,
   spec: DRScenarioSpec,
   name: string,
@@ -92,11 +94,11 @@ async function namedBackup(
   signal: AbortSignal,
 ): Promise<Found> {
   const request = {
-    // Of what it is made: another store or selection makes another point.
+    // The ID includes the spec because a different store or selection produces a different point.
     id: JSON.stringify([name, identity, spec]),
     what: `Velero backup ${name}`,
-    read: async (lasting: AbortSignal) =>
-      (await deps.engine(spec).importBackup?.(name, identity, spec, lasting)) ?? NO_BACKUP,
+    read: async (readSignal: AbortSignal) =>
+      (await deps.engine(spec).importBackup?.(name, identity, spec, readSignal)) ?? NO_BACKUP,
   };
   const reading = await readBeside(cache.backup, request, deps, signal);
   if (reading.kind === 'reading') return waitingToRead(reading.problem, name);
@@ -107,13 +109,13 @@ async function namedBackup(
     case 'not-found':
       return { kind: 'found', points: [] };
     case 'imported':
-      return { kind: 'found', points: [foundOf(name, imported.point)] };
+      return { kind: 'found', points: [toFoundPoint(name, imported.point)] };
   }
 }
 
 const NO_BACKUP: Imported = { kind: 'not-found' };
 
-function foundOf(name: string, { manifest, digest }: PublishedPoint): FoundPoint {
+function toFoundPoint(name: string, { manifest, digest }: PublishedPoint): FoundPoint {
   const { sequence, capturedAt, sourceRegion } = manifest;
   const { dataRegion } = pointData(manifest);
   return { name, sequence, capturedAt, sourceRegion, digest, dataRegion };

@@ -1,11 +1,10 @@
 /**
- * Admits a new execution and freezes its plan; nothing is touched yet:
+ * Admits a new execution and freezes its plan, without changing anything in a region:
  *
  *   gather ─► admit ─► read the recovery point ─► plan ─► publish
  *
- * What takes longer than a pass goes on in the background. Until it is there the
- * execution is Pending, and each pass begins at the start. So does an automatic one
- * while something is in its way that may pass.
+ * Reads that outlast a pass continue in the background. Until they finish, the execution stays Pending and every
+ * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
 import { mayPass, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
@@ -25,47 +24,50 @@ import { type Planned, planExecution } from './plan-execution.ts';
 import { publish } from './status.ts';
 import { requestOf } from './unfinished.ts';
 
-const AT_ONCE = after(millis(0));
-const LATER = seconds(5);
-/** To see whether the damage has passed, the whole point is read once more. */
-const AFTER_DAMAGE = seconds(30);
+const REQUEUE_NOW = after(millis(0));
+const RETRY_INTERVAL = seconds(5);
+/** This interval is long because each retry reads the whole recovery point again. */
+const DAMAGED_RETRY_INTERVAL = seconds(30);
 
-type Answer = Planned | Waiting | Refusal;
+type Decision = Planned | Waiting | Refusal;
 
 export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal: AbortSignal): Promise<Next> {
   const found = await gather(key, deps.objective, signal);
-  if (found.kind !== 'new') return AT_ONCE;
+  if (found.kind !== 'new') return REQUEUE_NOW;
   const { execution } = found;
   const world = await gatherAdmission(execution, deps, signal);
-  const answer = patient(world, await planned(world, execution, cache, deps, signal).catch(explained));
+  const decision = waitIfTransient(
+    world,
+    await admitAndPlan(world, execution, cache, deps, signal).catch(classifyError),
+  );
   const now = deps.clock.now();
-  switch (answer.kind) {
+  switch (decision.kind) {
     case 'refused':
-      return end(execution, answer, deps, signal);
+      return end(execution, decision, deps, signal);
     case 'waiting':
-      await publish(execution, waitingStatus(execution, answer, now), deps, signal);
-      return after(answer.again);
+      await publish(execution, waitingStatus(execution, decision, now), deps, signal);
+      return after(decision.again);
     case 'planned':
       break;
   }
-  const { plan, stuck } = answer;
+  const { plan, stuck } = decision;
   const { approval, control } = execution.spec;
-  // All is ready by then, so that nothing is waited for afterwards.
+  // Approval is requested last, so that the execution can start as soon as it is approved.
   if (approval === 'Required' && control?.approved !== true) {
-    await publish(execution, waitingStatus(execution, approvalOf(execution, plan), now), deps, signal);
-    return after(LATER);
+    await publish(execution, waitingStatus(execution, waitForApproval(execution, plan), now), deps, signal);
+    return after(RETRY_INTERVAL);
   }
-  const held = deps.turns?.toBegin(key, world.facts);
-  if (held !== undefined) {
-    await publish(execution, waitingStatus(execution, held, now), deps, signal);
-    return after(held.again);
+  const queued = deps.turns?.toBegin(key, world.facts);
+  if (queued !== undefined) {
+    await publish(execution, waitingStatus(execution, queued, now), deps, signal);
+    return after(queued.again);
   }
   deps.assertLeading();
   if (plan.move?.planned === true && !hasFinalizer(execution.object)) {
     await hold(execution, deps.objective, signal);
-    return AT_ONCE;
+    return REQUEUE_NOW;
   }
-  // The plan and the intent of the first step in one write.
+  // Publish the plan and mark the first step Running in a single write.
   const unobserved = {
     observations: new Map(),
     ages: new Map(),
@@ -73,12 +75,12 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
     request: requestOf(plan, control),
     now,
   };
-  const steps = reduce(answer.steps, unobserved);
+  const steps = reduce(decision.steps, unobserved);
   await publish(execution, startedStatus(execution, plan, steps, now, stuck), deps, signal);
-  return AT_ONCE;
+  return REQUEUE_NOW;
 }
 
-/** Nothing has been touched, and nothing will be. */
+/** Ends the execution as Refused. It has changed nothing. */
 export async function end(
   execution: Execution,
   refusal: Refusal,
@@ -89,20 +91,20 @@ export async function end(
   return done;
 }
 
-/** @throws what `explained` knows, and KubeError */
-async function planned(
+/** @throws KubeError, and the errors that `classifyError` handles */
+async function admitAndPlan(
   world: AdmissionWorld,
   execution: Execution,
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<Answer> {
+): Promise<Decision> {
   if (execution.spec.control?.cancelled === true)
-    return refuse('Cancelled', 'it was cancelled before it began, and nothing was touched');
+    return refuse('Cancelled', 'the execution was cancelled before it started; nothing was changed');
   const admitted = await admission(world, execution, cache, deps, signal);
   if (admitted.kind !== 'admitted') return admitted;
-  const held = deps.turns?.toPrepare(execution, world.facts);
-  if (held !== undefined) return held;
+  const queued = deps.turns?.toPrepare(execution, world.facts);
+  if (queued !== undefined) return queued;
   const { spec, point } = admitted;
   const store = deps.storePlace(inStoreOf(spec, point.store));
   const source = { engine: deps.engine(inStoreOf(spec, store)), store };
@@ -112,30 +114,30 @@ async function planned(
     : planExecution(world, admitted, reading.value, store);
 }
 
-const approvalOf = (
+const waitForApproval = (
   { namespace, name }: Execution,
   { recoveryPoint, recoveryRegion, move }: ExecutionPlan,
 ): Waiting => ({
   kind: 'waiting',
   reason: 'WaitsForApproval',
-  message: `waits for approval to ${move?.planned ? 'move to' : `restore ${recoveryPoint} in`} ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
-  again: LATER,
+  message: `waiting for approval to ${move?.planned ? 'move to' : `restore ${recoveryPoint} in`} ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
+  again: RETRY_INTERVAL,
 });
 
-/** What a store, or what is in it, has to do with it. @throws anything else */
-function explained(error: unknown): Waiting | Refusal {
+/** Converts a store or recovery point error into a wait or a refusal. @throws any other error */
+function classifyError(error: unknown): Waiting | Refusal {
   const reason = error instanceof Error ? reasonOf(error) : undefined;
   if (!(error instanceof Error) || reason === undefined) throw error;
   const { message } = error;
   return reason === 'StoreUnavailable'
-    ? { kind: 'waiting', reason, message, again: LATER }
+    ? { kind: 'waiting', reason, message, again: RETRY_INTERVAL }
     : refuse(reason, message);
 }
 
-/** For an execution that nobody asked for, what may pass is waited for. */
-function patient({ facts }: AdmissionWorld, answer: Answer): Answer {
-  if (answer.kind !== 'refused' || !mayPass(facts, answer)) return answer;
-  const { rule: reason, message } = answer;
-  const again = reason === 'RecoveryPointDamaged' ? AFTER_DAMAGE : LATER;
+/** An automatic execution waits for a transient condition to clear instead of being refused. */
+function waitIfTransient({ facts }: AdmissionWorld, decision: Decision): Decision {
+  if (decision.kind !== 'refused' || !mayPass(facts, decision)) return decision;
+  const { rule: reason, message } = decision;
+  const again = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
   return { kind: 'waiting', reason, message, again };
 }

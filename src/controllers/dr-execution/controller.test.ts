@@ -1,4 +1,4 @@
-/** Whole executions, driven by the loop as in the operator, through what takes its time. */
+/** Runs whole executions through the operator's reconcile loop, with a manual clock. */
 import { afterEach, describe, expect, test } from 'vitest';
 import { type Driven, driven } from '../../../test/support/dr-execution/driven.ts';
 import { engineOf, openPoint, scenarioSpec, worldOf } from '../../../test/support/dr-execution/world.ts';
@@ -17,30 +17,30 @@ import { StoreError } from '../../store/store.ts';
 let operator: Driven | undefined;
 afterEach(() => operator?.stop());
 
-const failedOverBySelf = drScenarioSpec.parse({
+const automaticSpec = drScenarioSpec.parse({
   ...scenarioSpec,
   dns: { records: [] },
   failover: { mode: 'Automatic' },
 });
-const withoutNames = drScenarioSpec.parse({ ...scenarioSpec, dns: { records: [] } });
+const withoutDns = drScenarioSpec.parse({ ...scenarioSpec, dns: { records: [] } });
 const counted = (steps: readonly StepStatus[] = []) => {
   const counts: Record<string, number> = {};
   for (const { kind, phase } of steps) counts[`${kind} ${phase}`] = (counts[`${kind} ${phase}`] ?? 0) + 1;
   return counts;
 };
 
-/** An engine whose store takes its time to give a point, and how often it was asked for one. */
+/** Returns an engine whose store is slow to open a point, and a count of the calls. */
 function slowStore(clock: Clock, takes: Millis) {
-  const asked = { opens: 0 };
+  const calls = { opens: 0 };
   const engine: Engine = {
     ...engineOf({}),
     open: async (_name, signal) => {
-      asked.opens += 1;
+      calls.opens += 1;
       await clock.sleep(takes, signal);
       return openPoint();
     },
   };
-  return { engine, asked };
+  return { engine, asked: calls };
 }
 
 describe('a recovery point that takes longer to read than a pass may last', () => {
@@ -49,21 +49,21 @@ describe('a recovery point that takes longer to read than a pass may last', () =
     { id: 'report', kind: 'Report', phase: 'Pending' },
   ]).execution.status;
   const reading = (takes: Millis, status?: DRExecutionStatus) => {
-    let asked = { opens: 0 };
+    let calls = { opens: 0 };
     operator = driven({
-      acceptedSpec: withoutNames,
+      acceptedSpec: withoutDns,
       ...(status === undefined ? {} : { status }),
       deps: (clock) => {
         const store = slowStore(clock, takes);
-        ({ asked } = store);
+        ({ asked: calls } = store);
         return { engine: () => store.engine };
       },
     });
-    return { operator, asked };
+    return { operator, asked: calls };
   };
 
-  test('is said to be read while it is, and is read once for the whole execution', async () => {
-    const { operator: execution, asked } = reading(seconds(150));
+  test('is reported as being read, and is read only once per execution', async () => {
+    const { operator: execution, asked: calls } = reading(seconds(150));
 
     expect(await execution.during(seconds(10))).toMatchObject({
       phase: 'Pending',
@@ -71,21 +71,21 @@ describe('a recovery point that takes longer to read than a pass may last', () =
       conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'ReadingRecoveryPoint' }],
     });
     expect(await execution.during(minutes(3))).toMatchObject({ phase: 'Succeeded' });
-    expect(asked.opens).toBe(1);
+    expect(calls.opens).toBe(1);
   });
 
-  test('costs the steps of an execution that is resumed none of their time', async () => {
-    const { operator: execution, asked } = reading(minutes(8), restarted);
+  test('does not count against the step timeouts of a resumed execution', async () => {
+    const { operator: execution, asked: calls } = reading(minutes(8), restarted);
 
     expect(await execution.during(minutes(1))).toMatchObject({
       phase: 'Running',
       message: 'preparing (reading recovery point point-1)',
     });
     expect(await execution.during(minutes(8))).toMatchObject({ phase: 'Succeeded' });
-    expect(asked.opens).toBe(1);
+    expect(calls.opens).toBe(1);
   });
 
-  test('is given up on when it never comes', async () => {
+  test('times out when the read never finishes', async () => {
     const never = minutes(100_000);
     const begun = await reading(never).operator.during(minutes(35));
     await operator?.stop();
@@ -101,10 +101,10 @@ describe('a recovery point that takes longer to read than a pass may last', () =
     });
   });
 
-  test('that was named as a backup of Velero is imported beside the passes too', async () => {
+  test('is also imported in the background when it is a Velero backup', async () => {
     let imports = 0;
     operator = driven({
-      acceptedSpec: withoutNames,
+      acceptedSpec: withoutDns,
       recoveryPoint: 'nightly',
       deps: (clock) => ({
         engine: () => ({
@@ -128,13 +128,13 @@ describe('a recovery point that takes longer to read than a pass may last', () =
   });
 });
 
-test('a point of a store that the scenario had before is read in that one', async () => {
+test("a point in the scenario's previous store is read from that store", async () => {
   const store = { s3: { bucket: 'former', region: 'eu-north-1', forcePathStyle: false } };
   const time = '2026-01-01T00:00:00.000Z';
   const point = { name: 'point-1', capturedAt: time, verifiedAt: time, digest: 'sha256:right' };
   const read = new Set<string>();
   operator = driven({
-    acceptedSpec: withoutNames,
+    acceptedSpec: withoutDns,
     points: [{ ...point, objects: 1, bytes: 1, store }],
     deps: () => ({
       engine: ({ replication }) => {
@@ -148,7 +148,7 @@ test('a point of a store that the scenario had before is read in that one', asyn
   expect([...read].map((text) => JSON.parse(text))).toEqual([store]);
 });
 
-describe('of a scenario that was made anew, while the store has its points', () => {
+describe('the stored points of a recreated scenario', () => {
   const time = '2026-01-01T00:00:00.000Z';
   const stored: KeptPoint = {
     name: 'point-1',
@@ -164,30 +164,33 @@ describe('of a scenario that was made anew, while the store has its points', () 
     foreign: true,
   };
   const { claimsWithData: _, scenario: __, sourceRegion: ___, objective: ____, ...listed } = stored;
-  const restoring = (told: Parameters<typeof driven>[0], its: Parameters<typeof engineOf>[0] = {}) => {
-    const engine = engineOf({ points: [stored], ...its });
-    operator = driven({ acceptedSpec: withoutNames, deps: () => ({ engine: () => engine }), ...told });
+  const restoring = (
+    options: Parameters<typeof driven>[0],
+    engineOptions: Parameters<typeof engineOf>[0] = {},
+  ) => {
+    const engine = engineOf({ points: [stored], ...engineOptions });
+    operator = driven({ acceptedSpec: withoutDns, deps: () => ({ engine: () => engine }), ...options });
     return operator.during(minutes(1));
   };
 
-  test('the newest is restored once it was read back whole, with a warning in the report', async () => {
+  test('the newest is restored after it is read completely, with a warning in the report', async () => {
     const status = await restoring({ points: [] });
 
     expect(status).toMatchObject({ phase: 'Succeeded', plan: { recoveryPoint: 'point-1' } });
     expect(status.report?.warnings).toContainEqual(
       expect.stringMatching(
-        /point-1 was read back whole.* NOT compared .* another objective cluster, uid-lost/,
+        /point-1 was read completely.* not verified .* another objective cluster, uid-lost/,
       ),
     );
   });
 
-  test('one that is listed and was never verified is restored by its name', async () => {
+  test('a listed but unverified point is restored when it is named', async () => {
     const status = await restoring({ points: [listed], recoveryPoint: 'point-1' });
 
     expect(status).toMatchObject({ phase: 'Succeeded', plan: { pointUnproven: expect.any(String) } });
   });
 
-  test('none is restored that cannot be read back whole', async () => {
+  test('a point that cannot be read completely is refused', async () => {
     const open = () => Promise.reject(new PointDamagedError('recovery point point-1: its archive is gone'));
 
     expect(await restoring({ points: [] }, { open })).toMatchObject({
@@ -196,7 +199,7 @@ describe('of a scenario that was made anew, while the store has its points', () 
     });
   });
 
-  test('none is restored whose manifest says that its data is in another region', async () => {
+  test('a point whose volume data is in another region is refused', async () => {
     const volume = {
       claim: 'PersistentVolumeClaim/shop/db',
       strategy: 'SnapshotHandle' as const,
@@ -207,32 +210,30 @@ describe('of a scenario that was made anew, while the store has its points', () 
 
     expect(await restoring({ points: [] }, { point })).toMatchObject({
       phase: 'Refused',
-      message: expect.stringMatching(
-        /NoVerifiedRecoveryPoint.*data of its volumes in eu-south, not in eu-north/,
-      ),
+      message: expect.stringMatching(/NoVerifiedRecoveryPoint.*volume data in eu-south, not in eu-north/),
     });
   });
 
-  test('none is restored by an automatic failover, which waits', async () => {
-    const automatic = { automatic: true, acceptedSpec: failedOverBySelf, points: [listed] };
+  test('an automatic failover waits instead of restoring them', async () => {
+    const automatic = { automatic: true, acceptedSpec: automaticSpec, points: [listed] };
 
     expect(await restoring(automatic)).toMatchObject({
       phase: 'Pending',
       conditions: [{ reason: 'NoVerifiedRecoveryPoint' }],
-      message: expect.stringMatching(/only such as were not compared .*a person can take one/),
+      message: expect.stringMatching(/only unverified ones.*spec\.recoveryPoint/),
     });
   });
 
-  test('a store that does not answer is waited for', async () => {
-    let isAway = true;
+  test('the execution waits while the store is unreachable', async () => {
+    let isDown = true;
     operator = driven({
-      acceptedSpec: withoutNames,
+      acceptedSpec: withoutDns,
       points: [],
       deps: () => ({
         engine: () => ({
           ...engineOf({}),
           points: async () => {
-            if (isAway) throw new StoreError('StoreUnavailable', 'bucket points does not answer');
+            if (isDown) throw new StoreError('StoreUnavailable', 'bucket points does not answer');
             return [stored];
           },
         }),
@@ -243,7 +244,7 @@ describe('of a scenario that was made anew, while the store has its points', () 
       phase: 'Pending',
       message: 'bucket points does not answer',
     });
-    isAway = false;
+    isDown = false;
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
   });
 
@@ -255,25 +256,25 @@ describe('of a scenario that was made anew, while the store has its points', () 
   });
 });
 
-describe('a person', () => {
+describe('a user', () => {
   const deps = () => ({ engine: () => engineOf({}) });
 
-  test('lets an execution begin that waits for approval, and is told how', async () => {
+  test('approves a waiting execution with the command that its status shows', async () => {
     const more: { approval: 'Required'; control?: object } = { approval: 'Required' };
-    operator = driven({ acceptedSpec: withoutNames, more, deps });
+    operator = driven({ acceptedSpec: withoutDns, more, deps });
 
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Pending',
-      message: 'waits for approval to restore point-1 in eu-north: kubectl dr approve failover-1 -n dr',
+      message: 'waiting for approval to restore point-1 in eu-north: kubectl dr approve failover-1 -n dr',
       conditions: [{ type: 'Admitted', status: 'Unknown', reason: 'WaitsForApproval' }],
     });
     more.control = { approved: true };
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
   });
 
-  test('pauses an execution, which then neither goes on nor ends, and resumes it', async () => {
+  test('pauses an execution, which then neither continues nor ends, and resumes it', async () => {
     const more = { control: { paused: true } };
-    operator = driven({ acceptedSpec: withoutNames, more, deps });
+    operator = driven({ acceptedSpec: withoutDns, more, deps });
 
     const paused = await operator.during(minutes(1));
     expect(paused).toMatchObject({ phase: 'Running', message: expect.stringContaining('paused on request') });
@@ -284,7 +285,7 @@ describe('a person', () => {
 
   test('cancels an execution before it begins, and while it is paused', async () => {
     const cancelled = { control: { cancelled: true } };
-    operator = driven({ acceptedSpec: withoutNames, more: cancelled, deps });
+    operator = driven({ acceptedSpec: withoutDns, more: cancelled, deps });
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Refused',
       conditions: [{ reason: 'Cancelled' }],
@@ -292,20 +293,20 @@ describe('a person', () => {
     await operator.stop();
 
     const more: { control: object } = { control: { paused: true } };
-    operator = driven({ acceptedSpec: withoutNames, more, deps });
+    operator = driven({ acceptedSpec: withoutDns, more, deps });
     await operator.during(minutes(1));
     more.control = { paused: true, cancelled: true };
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Failed',
-      message: 'cancelled on request: what was restored stays',
+      message: 'cancelled on request: restored objects are kept',
     });
   });
 });
 
 describe('an automatic failover', () => {
-  const automatic = { automatic: true, acceptedSpec: failedOverBySelf };
+  const automatic = { automatic: true, acceptedSpec: automaticSpec };
 
-  test('that finds the recovery region away for a moment waits for it, and says so', async () => {
+  test('waits while the recovery region is unreachable, and reports it', async () => {
     operator = driven({ ...automatic, deps: () => ({ engine: () => engineOf({}) }) });
     operator.verdicts.set('eu-north', 'Unreachable');
 
@@ -318,7 +319,7 @@ describe('an automatic failover', () => {
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
   });
 
-  test('that finds its point damaged for a moment reads it again', async () => {
+  test('reads a temporarily damaged point again', async () => {
     let isDamaged = true;
     const opening = (clock: Clock) => async () => {
       await clock.sleep(seconds(8), new AbortController().signal);
@@ -343,7 +344,7 @@ describe('an automatic failover', () => {
     expect(await operator.during(minutes(1))).toMatchObject({ phase: 'Succeeded' });
   });
 
-  test('ends once the source has recovered, and waits for nothing else then', async () => {
+  test('stops waiting and is refused once the source has recovered', async () => {
     operator = driven({ ...automatic, deps: () => ({ engine: () => engineOf({}) }) });
     operator.verdicts.set('eu-north', 'Unreachable');
     await operator.during(minutes(1));
@@ -355,41 +356,41 @@ describe('an automatic failover', () => {
     });
   });
 
-  test('waits for one by hand, and restores nothing over what that has recovered', async () => {
-    const byHand = worldOf([]).execution.status;
-    const others = new Map<string, DRExecutionStatus>([['by-hand', byHand]]);
+  test('waits for a manual failover, and does not overwrite what it recovered', async () => {
+    const manual = worldOf([]).execution.status;
+    const others = new Map<string, DRExecutionStatus>([['by-hand', manual]]);
     operator = driven({ ...automatic, others, deps: () => ({ engine: () => engineOf({}) }) });
 
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Pending',
-      message: 'DRExecution by-hand is running on shop: wait for it to end',
+      message: 'DRExecution by-hand is running on shop: wait for it to finish',
     });
-    others.set('by-hand', { ...byHand, phase: 'Succeeded', finishedAt: '2026-01-01T00:02:00.000Z' });
+    others.set('by-hand', { ...manual, phase: 'Succeeded', finishedAt: '2026-01-01T00:02:00.000Z' });
     expect(await operator.during(minutes(1))).toMatchObject({
       phase: 'Refused',
       message: expect.stringContaining('shop already runs in eu-north'),
     });
   });
 
-  test('by hand is refused for a damaged point at once', async () => {
+  test('differs from a manual one, which is refused immediately for a damaged point', async () => {
     const open = () => Promise.reject(new PointDamagedError('it is not there'));
     operator = driven({ deps: () => ({ engine: () => engineOf({ open }) }) });
     expect(await operator.during(seconds(1))).toMatchObject({ phase: 'Refused' });
   });
 });
 
-test('an execution after one that was partly done runs no Job again, and restores what is missing', async () => {
+test('an execution that resumes a partial one restores what is missing without rerunning Jobs', async () => {
   const keys = ['Job.batch/shop/migrate', 'ConfigMap/shop/web'];
   const point = {
     ...openPoint(keys),
     object: (key: string) =>
       key === keys[0] ? anObject('Job', 'shop/migrate') : anObject('ConfigMap', 'shop/web'),
   };
-  const asked: string[] = [];
+  const calls: string[] = [];
   const engine = engineOf({
     point,
     restore: (given) => {
-      asked.push(...given);
+      calls.push(...given);
       return [{ kind: 'applied', object: anObject('ConfigMap', 'shop/web') }];
     },
   });
@@ -399,15 +400,15 @@ test('an execution after one that was partly done runs no Job again, and restore
     { id: `restore/${keys[1]}`, kind: 'Restore', phase: 'Failed', attempts: 1 },
   ]).execution.status;
   const others = new Map<string, DRExecutionStatus>([['first', { ...first, phase: 'Failed' }]]);
-  operator = driven({ acceptedSpec: withoutNames, others, deps: () => ({ engine: () => engine }) });
+  operator = driven({ acceptedSpec: withoutDns, others, deps: () => ({ engine: () => engine }) });
 
   const { phase, steps } = await operator.during(minutes(1));
 
-  expect([phase, asked]).toEqual(['Succeeded', ['ConfigMap/shop/web']]);
+  expect([phase, calls]).toEqual(['Succeeded', ['ConfigMap/shop/web']]);
   expect(steps?.[1]).toMatchObject({ phase: 'Succeeded', message: expect.stringContaining('not run again') });
 });
 
-describe('a name that cannot be moved as it is announced', () => {
+describe('a published DNS record that cannot be switched', () => {
   const desired = {
     hostname: 'shop.example.com',
     ttl: 30,
@@ -423,12 +424,12 @@ describe('a name that cannot be moved as it is announced', () => {
       }),
     });
 
-  test('is told of before anything is done, and keeps nothing from being restored', async () => {
+  test('is reported up front, and does not block the restore', async () => {
     operator = failingOver([service]);
     await operator.during(minutes(1));
 
     const warning = expect.stringMatching(
-      /not every name can be moved: shop\.example\.com would change from CNAME .* to A/,
+      /some DNS records cannot be switched: shop\.example\.com would change from CNAME .* to A/,
     );
     expect(operator.writes.find(({ phase }) => phase === 'Running')).toMatchObject({
       message: warning,
@@ -443,7 +444,7 @@ describe('a name that cannot be moved as it is announced', () => {
     });
   });
 
-  test('is not told of where nothing is announced yet', async () => {
+  test('is not reported when no record is published yet', async () => {
     operator = failingOver([]);
     await operator.during(minutes(1));
 
@@ -453,7 +454,7 @@ describe('a name that cannot be moved as it is announced', () => {
   });
 });
 
-describe('a unit whose restore does not come to an end', () => {
+describe('a unit whose restore hangs', () => {
   const hanging: Engine = {
     ...engineOf({ point: openPoint(['ConfigMap/shop/fine', 'ConfigMap/shop/hangs']) }),
     restore: (_point, [key = ''], _scenario, _target, _options, signal) =>
@@ -462,8 +463,8 @@ describe('a unit whose restore does not come to an end', () => {
         : orAborted(new Promise(() => {}), signal),
   };
 
-  test('fails when its time is up, and does not take the others with it', async () => {
-    operator = driven({ acceptedSpec: withoutNames, deps: () => ({ engine: () => hanging }) });
+  test('times out without failing the other units', async () => {
+    operator = driven({ acceptedSpec: withoutDns, deps: () => ({ engine: () => hanging }) });
 
     const after2m = await operator.during(minutes(2));
     const { phase, steps } = await operator.during(minutes(6));
@@ -472,7 +473,7 @@ describe('a unit whose restore does not come to an end', () => {
     expect(phase).toBe('Failed');
     expect(steps?.find(({ id }) => id === 'restore/ConfigMap/shop/hangs')).toMatchObject({
       phase: 'Failed',
-      message: expect.stringMatching(/^gave up after 5m: eu-north did not get it done within 1m15s/),
+      message: expect.stringMatching(/^timed out after 5m: eu-north did not complete the step within 1m15s/),
     });
   });
 });
@@ -500,9 +501,9 @@ describe('many units at once', () => {
     },
   });
 
-  test('that wait for one another to get a place have each their whole time', async () => {
+  test('each get their full timeout, however long they wait for a slot', async () => {
     operator = driven({
-      acceptedSpec: withoutNames,
+      acceptedSpec: withoutDns,
       status: { ...status, plan },
       deps: (clock) => ({ engine: () => applying(clock, seconds(40)) }),
     });

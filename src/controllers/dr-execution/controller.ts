@@ -1,14 +1,14 @@
 /**
- * Drives one DRExecution from its creation to its end, one pass at a time. A
- * pass acts only for steps that the published journal says are running, and
- * publishes what came of it together with the steps that start next:
+ * Reconciles one DRExecution from creation to completion, one pass at a time. The journal is `status.steps`.
+ * A pass acts only on steps that the published journal marks as Running. It publishes their results together
+ * with the steps that start next:
  *
  *   gather (journal as published) ─► act (its running steps) ─► reduce ─► publish
  *        ▲                                                                  │
  *        └──────────── at once when steps start, else after a moment ◄──────┘
  *
- * Killed anywhere, the next process finds every step that may have had an
- * effect marked Running, and runs it again.
+ * If the process is killed at any point, its successor finds every step that may have had an effect marked
+ * Running, and runs it again.
  */
 import { drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { refuse } from '../../domain/execution/admit.ts';
@@ -31,9 +31,9 @@ import { testNotes } from './test-end.ts';
 import { testTurns } from './test-turns.ts';
 import { isHeld, requestOf } from './unfinished.ts';
 
-const AT_ONCE = after(millis(0));
-const SOON = after(millis(500));
-const LATER = after(seconds(5));
+const REQUEUE_NOW = after(millis(0));
+const REQUEUE_SOON = after(millis(500));
+const REQUEUE_LATER = after(seconds(5));
 
 export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
   const caches = new Map<string, Cache>();
@@ -49,10 +49,10 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
         breakOff(read);
     caches.delete(keyText(key));
     deps.hooks.forget(key);
-    turns.end(keyText(key));
+    testSlots.end(keyText(key));
   };
-  const admission = exclusively();
-  const turns = testTurns();
+  const withAdmissionLock = exclusively();
+  const testSlots = testTurns();
   return async (key, signal) => {
     const readScenario = readOnChange(cacheOf(key), deps.watched?.scenarios() ?? []);
     const world = await gather(key, deps.objective, signal, readScenario);
@@ -63,12 +63,14 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
       case 'ended':
         forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
-        return world.held === undefined || (await release(world.held, deps.objective, signal)) ? done : SOON;
+        return world.held === undefined || (await release(world.held, deps.objective, signal))
+          ? done
+          : REQUEUE_SOON;
       case 'invalid':
         return refuseInvalid(world, deps, signal);
       case 'new': {
         const { namespace, spec } = world.execution;
-        const waiting = turns.take(world.execution);
+        const waiting = testSlots.take(world.execution);
         if (waiting !== undefined) {
           await publish(
             world.execution,
@@ -78,18 +80,20 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
           );
           return after(waiting.again);
         }
-        // Two executions judged at the same moment would each find that no other runs.
-        return admission(`${namespace}/${spec.scenario}`, () => begin(key, cacheOf(key), deps, signal));
+        // Serialise admission per scenario, or two new executions would each see that no other is running.
+        return withAdmissionLock(`${namespace}/${spec.scenario}`, () =>
+          begin(key, cacheOf(key), deps, signal),
+        );
       }
       case 'running':
-        turns.take(world.execution);
+        testSlots.take(world.execution);
         break;
     }
     return advance(world, cacheOf(key), deps, signal);
   };
 }
 
-/** Admission lets no such object in; one that was stored under an older schema ends here. */
+/** Refuses an invalid object. The API server rejects new ones, so it was stored under an older schema. */
 function refuseInvalid(
   { object, message }: Extract<World, { kind: 'invalid' }>,
   deps: ExecutionDeps,
@@ -102,7 +106,7 @@ function refuseInvalid(
   return end(execution, refuse('InvalidExecution', message), deps, signal);
 }
 
-/** One pass over a running execution. */
+/** Runs one pass over a running execution. */
 async function advance(
   world: RunningWorld,
   cache: Cache,
@@ -119,8 +123,8 @@ async function advance(
       scenario: `${execution.namespace}/${execution.spec.scenario}`,
       execution: execution.name,
     };
-    deps.log.warn(fields, 'the accepted spec of the scenario is missing from its status: waiting for it');
-    return LATER;
+    deps.log.warn(fields, 'waiting for the scenario to report status.acceptedSpec');
+    return REQUEUE_LATER;
   }
   const due = dueSteps(runningSteps(world.steps), cache, deps.clock.tick());
   const acting = { ...world, acceptedSpec: scenario.spec };
@@ -142,16 +146,21 @@ async function advance(
   });
   if (isRetry) for (const step of steps) if (step.phase === 'Pending') forgetTries(cache, step);
   const isAtEnd = isOver(steps) && !isHeld(control);
-  // A source that was lost a moment before this began is judged by its end.
+  // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = isAtEnd ? await regionFacts(plan.sourceRegion, deps.objective, signal) : undefined;
   deps.assertLeading();
   const isHandedOver = isAtEnd && plan.drill === undefined;
-  const owners = isHandedOver ? await handOver(acting, cache, deps, signal) : [];
+  const ownershipWarnings = isHandedOver ? await handOver(acting, cache, deps, signal) : [];
   const findings = isAtEnd ? await testNotes(acting, steps, cache, deps, signal) : [];
   const { claims, network } = cache;
-  const seen = { dataNotes: [...cache.dataNotes, ...findings, ...owners], claims, network, source };
+  const observed = {
+    dataNotes: [...cache.dataNotes, ...findings, ...ownershipWarnings],
+    claims,
+    network,
+    source,
+  };
   const status = {
-    ...nextStatus(world, steps, cache.point?.manifest, now, seen),
+    ...nextStatus(world, steps, cache.point?.manifest, now, observed),
     ...(replanned && { plan: replanned.plan }),
     ...(retries === 0 ? {} : { retries }),
   };
@@ -159,5 +168,5 @@ async function advance(
   if (isAtEnd) return done;
   const running = new Set(world.steps.filter(({ phase }) => phase === 'Running').map(({ id }) => id));
   const started = steps.some(({ id, phase }) => phase === 'Running' && !running.has(id));
-  return started ? AT_ONCE : SOON;
+  return started ? REQUEUE_NOW : REQUEUE_SOON;
 }

@@ -29,7 +29,7 @@ const succeeded = [
 const next = (steps: readonly StepStatus[]) => nextStatus(worldOf(steps), steps, manifestOf(), now);
 
 describe('the status of an execution', () => {
-  test('says what is being done while steps run', () => {
+  test('shows the current activity while steps run', () => {
     const status = next([
       step('prepare', 'Prepare', 'Succeeded'),
       step('restore/web', 'Restore', 'Running', '1 of 2 available'),
@@ -54,7 +54,7 @@ describe('the status of an execution', () => {
     });
   });
 
-  test('names the failed steps, and reports what there is and what is missing', () => {
+  test('names the failed steps, and reports what was and was not restored', () => {
     const status = next([
       step('prepare', 'Prepare', 'Failed', 'foreign objects'),
       step('restore/web', 'Restore', 'Skipped'),
@@ -62,7 +62,7 @@ describe('the status of an execution', () => {
     ]);
     expect(status.phase).toBe('Failed');
     expect(status.report).toMatchObject({ objectsRestored: 0 });
-    expect(status.report?.warnings[0]).toMatch(/^1 unit NOT recovered.*: web\./);
+    expect(status.report?.warnings[0]).toMatch(/^1 unit not recovered.*: web\./);
     expect(status.message).toContain('prepare (foreign objects)');
     expect(findCondition(status.conditions ?? [], 'Complete')).toMatchObject({
       status: 'False',
@@ -70,7 +70,7 @@ describe('the status of an execution', () => {
     });
   });
 
-  test('says first what serves when the rest failed', () => {
+  test('starts with what is serving when other steps failed', () => {
     const finishedAt = '2026-01-01T00:01:20.000Z';
     const status = next([
       step('prepare', 'Prepare', 'Succeeded'),
@@ -106,26 +106,26 @@ describe('the status of an execution', () => {
   });
 });
 
-test("a plan keeps the scenario's rules of readiness, for the scenario may be edited meanwhile", () => {
+test("a plan freezes the scenario's readiness rules, because the scenario may be edited", () => {
   const readiness = [{ name: 'db', match: 'true', ready: 'object.status.ok' }];
   const spec = drScenarioSpec.parse({ ...scenarioSpec, dependencies: { readiness } });
   expect(planOf('Healthy', spec).readiness).toEqual(readiness);
   expect(planOf('Healthy')).not.toHaveProperty('readiness');
 });
 
-test('a plan names the store of its point, whatever the scenario says later', () => {
+test('a plan keeps the store of its point when the scenario changes', () => {
   const plan = planOf('Healthy');
   const bucket = { s3: { bucket: 'other', region: 'us-east-1', forcePathStyle: false } };
   const edited = { ...scenarioSpec, replication: { ...scenarioSpec.replication, store: bucket } };
   expect(inStoreOf(edited, plan.store ?? {}).replication.store).toEqual({ filesystem: { path: '/points' } });
 });
 
-test('a plan remembers when the source was judged failed, and only then', () => {
+test('a plan records the time of the verdict only if the source is Failed', () => {
   expect(planOf('Failed')).toMatchObject({ verdictAt: '2026-01-01T00:00:41.000Z', sourceVerdict: 'Failed' });
   expect(planOf('Healthy').verdictAt).toBeUndefined();
 });
 
-test('a plan remembers as of when its point was still what the source had, if that was ever found', () => {
+test('a plan records when its point was last confirmed to match the source, if ever', () => {
   expect(planOf('Healthy')).not.toHaveProperty('pointConfirmedAt');
   const confirmedAt = '2026-01-01T00:00:30Z';
   expect(planOf('Healthy', scenarioSpec, { confirmedAt }).pointConfirmedAt).toBe(confirmedAt);

@@ -1,7 +1,6 @@
 /**
- * The statuses an execution goes through, as values: refused, started, and one
- * pass further. Everything that is decided is decided here or in the reducer;
- * nothing here reads or writes.
+ * Computes the status of an execution when it is refused, waits, starts or completes a pass. All decisions are made
+ * here or in the reducer. Pure.
  */
 import { cut } from '../../api/fitted.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
@@ -44,16 +43,16 @@ export function refusedStatus(
   };
 }
 
-/** What an execution waits for before it is admitted or refused. */
+/** The reason why an execution is neither admitted nor refused yet. */
 export interface Waiting {
   readonly kind: 'waiting';
   readonly reason: DRExecutionReason;
   readonly message: string;
-  /** When to look again. */
+  /** The delay before the next check. */
   readonly again: Millis;
 }
 
-/** The point is being read, or something may pass that is in the way; the execution waits for it rather than giving up. */
+/** The status while the recovery point is being read, or a transient condition blocks admission. */
 export function waitingStatus(
   { generation, status }: Execution,
   { reason, message }: Waiting,
@@ -68,30 +67,30 @@ export function waitingStatus(
   };
 }
 
-/** @param stuck why names cannot be moved: no reason not to bring the workload up, and better known before it is */
+/** @param dnsProblems why DNS records cannot be switched; reported up front, but the workloads are still restored */
 export function startedStatus(
   { generation, status }: Execution,
   plan: ExecutionPlan,
   steps: readonly StepStatus[],
   now: Instant,
-  stuck: readonly string[] = [],
+  dnsProblems: readonly string[] = [],
 ): DRExecutionStatus {
-  const unproven = plan.pointUnproven === undefined ? '' : ', which was not compared with the source';
-  const what = isPutBack(plan)
-    ? 'putting back objects of'
+  const unverifiedNote = plan.pointUnproven === undefined ? '' : ' (not verified against the source)';
+  const verb = isPutBack(plan)
+    ? 'restoring objects from'
     : plan.drill === undefined
       ? 'restoring'
       : 'testing';
-  const doing = plan.move?.planned
+  const activity = plan.move?.planned
     ? `moving from ${plan.sourceRegion} to ${plan.recoveryRegion}`
-    : `${what} recovery point ${plan.recoveryPoint}${unproven} in ${plan.recoveryRegion}`;
+    : `${verb} recovery point ${plan.recoveryPoint}${unverifiedNote} in ${plan.recoveryRegion}`;
   const message =
-    stuck.length === 0
-      ? doing
-      : `${doing}; warning: not every name can be moved: ${firstFew(stuck, 3, '; ')}`;
+    dnsProblems.length === 0
+      ? activity
+      : `${activity}; warning: some DNS records cannot be switched: ${firstFew(dnsProblems, 3, '; ')}`;
   const updates = [
     condition('Admitted', 'True', 'SafetyRulesHold', message),
-    condition('Complete', 'Unknown', 'StepsRunning', doing),
+    condition('Complete', 'Unknown', 'StepsRunning', activity),
   ];
   return {
     observedGeneration: generation,
@@ -106,25 +105,25 @@ export function startedStatus(
 }
 
 /**
- * @param manifest undefined when the point could not be read any more; needed only at the end
- * @param seen what the report needs besides, at the end
+ * @param manifest needed only at the end; undefined if the point can no longer be read
+ * @param observed additional input for the report, needed only at the end
  */
 export function nextStatus(
   { execution, plan, scenario }: RunningWorld,
   steps: readonly StepStatus[],
   manifest: PointManifest | undefined,
   now: Instant,
-  seen: Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'source'> = {},
+  observed: Pick<ReportFacts, 'claims' | 'dataNotes' | 'network' | 'source'> = {},
 ): DRExecutionStatus {
   const { generation } = execution;
   const outcome = outcomeOf(steps);
   const serving = isMove(plan)
     ? servingCondition(steps, plan.recoveryRegion, outcome.kind !== 'unfinished')
     : undefined;
-  const told = execution.status.conditions ?? [];
+  const previous = execution.status.conditions ?? [];
   const status = {
     ...execution.status,
-    ...(serving === undefined ? {} : { conditions: withConditions(told, [serving], generation, now) }),
+    ...(serving === undefined ? {} : { conditions: withConditions(previous, [serving], generation, now) }),
   };
   const running = { ...status, steps: [...steps], progress: progressOf(steps) };
   const { control } = execution.spec;
@@ -134,7 +133,7 @@ export function nextStatus(
   const conditions = (update: ConditionUpdate) =>
     withConditions(status.conditions ?? [], [update], generation, now);
   if (plan.move?.planned === true && !isCommitted(steps)) {
-    const why = outcome.kind === 'failed' ? outcome.message : 'It was cancelled';
+    const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
     const message = cut(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, LONGEST_MESSAGE);
     return {
       ...ended,
@@ -145,54 +144,62 @@ export function nextStatus(
   }
   const startedAt = fromRfc3339(status.startedAt ?? '') ?? now;
   const volumes = scenario.kind === 'accepted' ? scenario.spec.replication.volumes : undefined;
-  const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...seen });
+  const report = reportOf({ plan, manifest, steps, startedAt, now, volumes, ...observed });
   if (outcome.kind === 'cancelled') {
-    const message = `cancelled on request: ${plan.drill === undefined ? 'what was restored stays' : 'what the test made is removed'}`;
+    const message = `cancelled on request: ${plan.drill === undefined ? 'restored objects are kept' : "the DR test's resources are removed"}`;
     const update = condition('Complete', 'False', 'Cancelled', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
   if (outcome.kind === 'failed') {
-    const served = serving?.status === 'True' ? `${serving.message}; not all of the rest came up: ` : '';
+    const served = serving?.status === 'True' ? `${serving.message}, but the recovery is incomplete: ` : '';
     const message = cut(`${served}${outcome.message}. ${adviceAfter(plan)}`, LONGEST_MESSAGE);
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }
-  const update = condition('Complete', 'True', ...achieved(plan, report));
+  const update = condition('Complete', 'True', ...describeSuccess(plan, report));
   const { message } = update;
   return { ...ended, phase: 'Succeeded', message, report, conditions: conditions(update) };
 }
 
-const GO_ON =
-  'What was restored stays. Remove the cause, then create another DRExecution: it goes on from what is there.';
-const TEST_AGAIN = 'What is at work was not touched. Remove the cause, then create another DRExecution.';
+const RESUME_ADVICE =
+  'Restored objects are kept. Fix the cause, then create another DRExecution to resume from the current state.';
+const RETEST_ADVICE = 'Production was not affected. Fix the cause, then create another DRExecution.';
 
 function adviceAfter({ move, drill, recoveryPoint, recoveryRegion }: ExecutionPlan): string {
   if (move?.planned === true)
-    return `The application stays in ${recoveryRegion}, where users are sent already: mend the rest there.`;
-  return drill === undefined ? GO_ON : `${recoveryPoint} is not proven. ${TEST_AGAIN}`;
+    return `The application stays in ${recoveryRegion}, which already receives traffic. Fix the remaining problems there.`;
+  return drill === undefined ? RESUME_ADVICE : `The DR test of ${recoveryPoint} failed. ${RETEST_ADVICE}`;
 }
 
-function achieved(
+function describeSuccess(
   plan: ExecutionPlan,
   { lost, took, warnings }: ExecutionReport,
 ): [DRExecutionReason, string] {
-  const told = `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
-  if (plan.drill !== undefined) return ['Proven', provenBy(plan, plan.drill.checks.length, took)];
-  if (plan.move?.planned === true) return ['Moved', `moved to ${plan.recoveryRegion}: lost ${lost}, ${told}`];
-  if (isMove(plan)) return ['Recovered', `recovered in ${plan.recoveryRegion}: lost ${lost}, ${told}`];
-  return ['Restored', `put back in ${plan.recoveryRegion}, as it was ${lost} before: ${told}`];
+  const summary = `took ${took}; ${counted(warnings.length, 'warning')} in the report`;
+  if (plan.drill !== undefined) return ['Proven', describePassedTest(plan, plan.drill.checks.length, took)];
+  if (plan.move?.planned === true)
+    return ['Moved', `moved to ${plan.recoveryRegion}: lost ${lost}, ${summary}`];
+  if (isMove(plan)) return ['Recovered', `recovered in ${plan.recoveryRegion}: lost ${lost}, ${summary}`];
+  return [
+    'Restored',
+    `restored objects in ${plan.recoveryRegion} to their state ${lost} earlier: ${summary}`,
+  ];
 }
 
-/** Without checks of the user, no more is claimed than what was seen. */
-function provenBy({ recoveryPoint, recoveryRegion }: ExecutionPlan, checks: number, took: string): string {
-  const seen =
+/** Reports only what was observed: without user-defined checks, that is readiness alone. */
+function describePassedTest(
+  { recoveryPoint, recoveryRegion }: ExecutionPlan,
+  checks: number,
+  took: string,
+): string {
+  const result =
     checks === 0
-      ? 'all of it became ready'
-      : `all of it became ready, and ${counted(checks, 'check')} passed`;
-  return `${recoveryPoint} can be recovered in ${recoveryRegion}: ${seen}, in ${took}; what was made for it is removed`;
+      ? 'all objects became ready'
+      : `all objects became ready and ${counted(checks, 'check')} passed`;
+  return `${recoveryPoint} can be recovered in ${recoveryRegion}: ${result} (took ${took}). The DR test's resources were removed`;
 }
 
-/** Undefined while it is not decided. */
+/** Returns undefined while the outcome is still open. */
 function servingCondition(
   steps: readonly StepStatus[],
   region: string,
@@ -201,7 +208,7 @@ function servingCondition(
   const serving = servingOf(steps);
   if (serving !== undefined)
     return condition('Serving', 'True', 'ApplicationServes', describeServing(serving, region));
-  const message = `nothing that users ask for is known to be served from ${region}`;
+  const message = `the application is not known to be serving traffic from ${region}`;
   return isOver ? condition('Serving', 'False', 'NothingServes', message) : undefined;
 }
 
@@ -211,7 +218,7 @@ export function abandonedStatus(
   now: Instant,
 ): DRExecutionStatus {
   const moment = toRfc3339(now);
-  const closed = steps.map((step): StepStatus => {
+  const finished = steps.map((step): StepStatus => {
     if (step.phase === 'Running') return { ...step, phase: 'Failed', finishedAt: moment, message };
     return step.phase === 'Pending' ? { ...step, phase: 'Skipped', finishedAt: moment, message } : step;
   });
@@ -221,8 +228,8 @@ export function abandonedStatus(
     phase: 'Failed',
     message,
     finishedAt: moment,
-    steps: closed,
-    progress: progressOf(closed),
+    steps: finished,
+    progress: progressOf(finished),
     conditions: withConditions(execution.status.conditions ?? [], [update], execution.generation, now),
   };
 }
@@ -233,13 +240,13 @@ export const isOver = (steps: readonly StepStatus[]): boolean =>
 const progressOf = (steps: readonly StepStatus[]): string =>
   `${steps.filter((step) => step.phase === 'Succeeded').length}/${steps.length}`;
 
-/** A check ends by itself, with what was answered last. */
-const GRACE = minutes(2);
+/** Added to the check timeout, so that a check times out on its own first and reports its last response. */
+const CHECK_GRACE_PERIOD = minutes(2);
 
 export function limitsOf(plan: ExecutionPlan): Limits {
   return {
     step: parseDuration(plan.stepTimeout) ?? minutes(5),
     dns: parseDuration(plan.dnsTimeout) ?? minutes(2),
-    check: millis(Math.max(0, ...(plan.drill?.checks ?? []).map(checkTimeout)) + GRACE),
+    check: millis(Math.max(0, ...(plan.drill?.checks ?? []).map(checkTimeout)) + CHECK_GRACE_PERIOD),
   };
 }

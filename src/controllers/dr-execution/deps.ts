@@ -1,4 +1,4 @@
-/** What the execution controller is given, and what it remembers of an execution between passes. */
+/** The dependencies of the execution controller, and the in-memory state that it keeps between passes. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -41,67 +41,67 @@ export interface ExecutionDeps {
   readonly accessPolicy: AccessPolicy;
   readonly clusters: Clusters;
   readonly engine: (spec: DRScenarioSpec) => Engine;
-  /** Where a scenario's recovery points are, said in full; recorded in the plan. */
+  /** Resolves the scenario's store with all defaults applied. The result is recorded in the plan. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   readonly announcer: Announcer;
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
-  /** Of automatic failovers. Default: there are no limits. */
+  /** Limits concurrent automatic failovers. Default: no limit. */
   readonly turns?: Omit<FailoverTurns, 'reconcile'>;
   /** Default: the scenario is read in every pass. */
   readonly watched?: Pick<Watched, 'scenarios'>;
-  /** Uid of the objective cluster; undefined when it could not be read. */
+  /** The UID of the objective cluster, or undefined if it could not be read. */
   readonly objectiveUid: string | undefined;
-  /** With node; a test looks with it whether it is isolated. */
+  /** The image for the isolation probe of a DR test. It must contain Node.js. */
   readonly probeImage: string;
-  /** Told of executions that have ended and whose report is still to be written. */
+  /** The queue for ended executions whose signed report has not been written yet. */
   readonly evidence: Pick<WorkQueue, 'add'>;
   readonly clock: Clock;
   readonly log: Log;
   readonly events: EventRecorder;
   readonly observer: ExecutionObserver;
-  /** @throws when this process does not hold the lease any more; called before every effect */
+  /** Called before every effect. @throws when this process no longer holds the leader lease */
   readonly assertLeading: () => void;
-  /** Of this process as the leader: what outlasts a pass ends with it. */
+  /** Aborted when this process stops being the leader. It cancels work that outlasts a pass. */
   readonly lifetime: AbortSignal;
 }
 
 /**
- * What this process knows of an execution beyond its journal. Losing it
- * costs a second look and a longer patience, never correctness.
+ * The in-memory state of an execution. Losing it only repeats some reads and restarts the step timeouts.
+ * It never affects correctness.
  */
 export interface Cache {
   scenario: FoundScenario | undefined;
   point: TransformedPoint | undefined;
-  /** Of a restore: keys of what was asked for by name; see RestoreOptions. */
+  /** For a Restore: the keys of the objects that were requested by name. See RestoreOptions. */
   overwrites: ReadonlySet<string> | undefined;
-  /** By all steps together, for it is large. */
+  /** The read of the recovery point. All steps share it because the point is large. */
   readonly read: LongRead<OpenPoint>;
-  /** Of what its scenario has in the store. */
+  /** The listing of the scenario's points in the store. */
   readonly found: LongRead<readonly KeptPoint[]>;
-  /** Of a backup that was named, which is made into a point first. */
+  /** The import of the Velero backup named in `spec.recoveryPoint`. */
   readonly backup: LongRead<Imported>;
-  /** Of a planned move. */
+  /** The final capture of a planned move. */
   readonly lastCopy: LongRead<LastCopy>;
-  /** Of the point by which the application left the region that it returns to. */
+  /** The read of the departure point: the point with which the application left the region that it now returns to. */
   readonly departure: LongRead<OpenPoint | undefined>;
-  /** What has left by that point, and what could not be merged with it; set with `point`. */
+  /** The departure point's manifest and the conflicts from merging with it. Set together with `point`. */
   returning: { readonly departed: PointManifest; readonly conflicts: readonly string[] } | undefined;
-  /** What was seen last of the data of claims, by refKey. */
+  /** The latest data verification result of each PVC, by refKey. */
   readonly claims: Map<string, Evidence>;
-  /** What else is to be said at the end of what was restored. */
+  /** Additional warnings about the restored objects, for the report. */
   dataNotes: readonly string[];
-  /** What was measured, of a test. */
+  /** The network measurements of a DR test. */
   network: readonly NetworkFigure[];
-  /** Of the plan, ready for use. */
+  /** The plan's readiness rules, compiled. */
   rules: readonly CompiledReadiness[] | undefined;
-  /** When this process first tried the step; what its patience counts from. */
+  /** When this process first tried each step. The step timeout counts from here. */
   readonly triedSince: Map<string, Tick>;
   readonly lastTried: Map<string, Tick>;
-  /** By hostname: the addresses that its servers gave when it was announced. */
+  /** By hostname: the addresses that the authoritative servers returned when the new record was published. */
   readonly servedBefore: Map<string, readonly string[]>;
-  /** By unit: keys of the objects that were not ready when last seen, or no better than in the source. Absent: none was looked at yet. */
+  /** By unit: the keys of the objects that were not ready, or had a remark, at the last check. Absent until then. */
   readonly unready: Map<string, readonly string[]>;
 }
 
@@ -133,7 +133,7 @@ export function noteTried({ triedSince }: Cache, stepId: string, tick: Tick): vo
   if (!triedSince.has(stepId)) triedSince.set(stepId, tick);
 }
 
-/** Its patience begins anew with the next try. */
+/** Resets a step so that its timeout restarts with the next attempt. */
 export function forgetTries(
   { triedSince, lastTried, unready }: Cache,
   step: Pick<StepStatus, 'id' | 'kind'>,

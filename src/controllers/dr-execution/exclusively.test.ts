@@ -12,7 +12,7 @@ function gate() {
   return { open, opened };
 }
 
-test('a task waits for an earlier one of its name, also when that one fails', async () => {
+test('a task waits for an earlier task with the same name, even if that one fails', async () => {
   const run = exclusively();
   const first = gate();
   const order: string[] = [];

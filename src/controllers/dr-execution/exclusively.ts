@@ -1,4 +1,4 @@
-/** Runs tasks of the same name one after another; tasks of different names do not wait for each other. */
+/** A mutex per name: tasks with the same name run in sequence, and tasks with different names run concurrently. */
 
 export type Exclusively = <T>(name: string, task: () => Promise<T>) => Promise<T>;
 
@@ -17,5 +17,5 @@ export function exclusively(): Exclusively {
   };
 }
 
-/** The caller of a task gets its failure; who waits behind it must not. */
+/** A task's error goes to its own caller, and must not reach the tasks queued behind it. */
 const ignore = (): void => undefined;

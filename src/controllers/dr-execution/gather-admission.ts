@@ -1,4 +1,4 @@
-/** Reads what the safety rules for a new execution are decided on. */
+/** Reads the input of the safety rules for a new execution. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { announcedNames } from '../../dns/external-dns.ts';
@@ -21,7 +21,10 @@ import { type Execution, othersOf, regionFacts } from './gather.ts';
 import { type Whereabouts, whereaboutsOf } from './move/whereabouts.ts';
 import { scenarioOf } from './scenario-of.ts';
 
-/** A new selection is in force once the source has shown that it can be replayed; leaving more out needs no source, which may be lost. */
+/**
+ * Applies the newest exclusions to the accepted spec. A new selection is normally accepted only after it has been
+ * validated against the source, but excluding more does not need the source, which may be down.
+ */
 function withNewestExclusions(
   accepted: DRScenarioSpec | undefined,
   newest: DRScenarioSpec | undefined,
@@ -34,35 +37,35 @@ function withNewestExclusions(
 export interface AdmissionWorld {
   readonly facts: AdmissionFacts;
   readonly executionUid: string;
-  /** Default: it was never moved. */
+  /** Default: the application was never moved. */
   readonly whereabouts?: Whereabouts;
-  /** The recovery point that was proven last. Default: none was. */
+  /** The recovery point of the last successful DR test, if any. */
   readonly lastProven?: string | undefined;
   /** Empty when there is no scenario. */
   readonly scenarioUid: string;
-  /** What its names are announced with; empty when that could not be read. */
-  readonly names: readonly AnnouncedHere[];
+  /** The scenario's published DNS records. Empty if they could not be read. */
+  readonly names: readonly PublishedRecord[];
 }
 
-type AnnouncedHere = Announced & { readonly hostname: string };
+type PublishedRecord = Announced & { readonly hostname: string };
 
 export interface AdmissionDeps {
   readonly objective: Cluster;
   readonly accessPolicy: AccessPolicy;
-  /** Where a scenario's points are, said in full. */
+  /** Resolves the scenario's store with all defaults applied. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   readonly clock: Pick<Clock, 'now'>;
 }
 
-/** What the safety rules are decided on. @throws KubeError */
+/** @throws KubeError */
 export async function gatherAdmission(
   execution: Execution,
   { objective, accessPolicy, storePlace, clock }: AdmissionDeps,
   signal: AbortSignal,
 ): Promise<AdmissionWorld> {
-  const named = { namespace: execution.namespace, name: execution.spec.scenario };
+  const scenarioKey = { namespace: execution.namespace, name: execution.spec.scenario };
   const [objects, found, others] = await Promise.all([
-    readPointObjects(objective, named, signal),
+    readPointObjects(objective, scenarioKey, signal),
     scenarioOf(execution, objective, signal),
     othersOf(execution, objective, signal),
   ]);
@@ -78,7 +81,7 @@ export async function gatherAdmission(
     regionFacts(acceptedSpec?.recovery.region, objective, signal),
     acceptedSpec === undefined || acceptedSpec.dns.records.length === 0
       ? []
-      : namesOf(execution, objective, signal),
+      : readPublishedRecords(execution, objective, signal),
   ]);
   const { rules, ...whereabouts } = whereaboutsOf(
     execution.name,
@@ -102,7 +105,7 @@ export async function gatherAdmission(
           : {
               acceptedSpec,
               ...rules,
-              // The scenario says so only after it has looked itself.
+              // The scenario's status lags behind a finished move until the scenario is reconciled.
               activeRegion: move?.isWhole === true ? move.region : scenario.status.activeRegion,
               points: knownPoints(objects, scenario.status, accepted).offered,
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
@@ -113,7 +116,7 @@ export async function gatherAdmission(
               atRisk: acceptedSpec === undefined ? [] : claimsOf(scenario.status, acceptedSpec).atRisk,
               rights: { namespace: execution.namespace, policy: accessPolicy },
             },
-      running: others.filter(isInTheWayOf(execution)).map((other) => other.name),
+      running: others.filter(blocks(execution)).map((other) => other.name),
       source,
       recovery,
       now: clock.now(),
@@ -121,8 +124,11 @@ export async function gatherAdmission(
   };
 }
 
-/** A failover waits for nothing that gives way to it, and may be one into a region that was lost; nobody waits for a test but another. */
-const WAITS_FOR: Readonly<Record<Execution['spec']['kind'], readonly Execution['spec']['kind'][]>> = {
+/**
+ * The kinds of running execution that block each kind. A Failover does not wait for a Restore or a Test: both yield
+ * to it, and may be stuck on the failed region. A Test blocks only other Tests.
+ */
+const BLOCKED_BY: Readonly<Record<Execution['spec']['kind'], readonly Execution['spec']['kind'][]>> = {
   Failover: MOVES,
   Switchover: [...MOVES, 'Restore'],
   Failback: [...MOVES, 'Restore'],
@@ -130,17 +136,17 @@ const WAITS_FOR: Readonly<Record<Execution['spec']['kind'], readonly Execution['
   Test: [...MOVES, 'Restore', 'Test'],
 };
 
-const isInTheWayOf =
+const blocks =
   ({ spec }: Execution) =>
   (other: ExecutionView): boolean =>
-    other.status.phase === 'Running' && WAITS_FOR[spec.kind].includes(other.spec.kind);
+    other.status.phase === 'Running' && BLOCKED_BY[spec.kind].includes(other.spec.kind);
 
-/** They are only warned of, so that they cannot be read must not hold up a failover. */
-async function namesOf(
+/** DNS problems are only a warning, so a failure to read the records must not delay a failover. */
+async function readPublishedRecords(
   { namespace, spec }: Execution,
   objective: Cluster,
   signal: AbortSignal,
-): Promise<readonly AnnouncedHere[]> {
+): Promise<readonly PublishedRecord[]> {
   try {
     const names = await announcedNames(objective, { namespace, name: spec.scenario }, signal);
     return names.map(({ hostname, service, targets }) => ({

@@ -20,21 +20,21 @@ const withStatus = (status: object) =>
     }),
   });
 
-it('finds an execution invalid that an earlier version let in', async () => {
+it('detects an invalid execution that an earlier version accepted', async () => {
   expect(await gather(key, withStatus({}), signal)).toMatchObject({
     kind: 'invalid',
     message: expect.stringContaining('spec.recoveryPoint'),
   });
 });
 
-it('leaves the record of one that has ended as it is, whatever its spec would be called now', async () => {
+it('leaves an ended execution unchanged even if its spec is now invalid', async () => {
   expect(await gather(key, withStatus({ phase: 'Refused' }), signal)).toEqual({
     kind: 'ended',
     owesEvidence: false,
   });
 });
 
-it('leaves out what was excluded a moment ago, though no source can prove that selection any more', async () => {
+it('applies a new exclusion even though the source can no longer validate it', async () => {
   const exclude = ['ConfigMap/shop/prices'];
   const edited = { ...scenarioSpec, resources: { ...scenarioSpec.resources, exclude } };
   const objective = partialCluster('objective', {
@@ -60,7 +60,7 @@ it('leaves out what was excluded a moment ago, though no source can prove that s
   expect(facts.scenario?.acceptedSpec?.resources.exclude).toEqual(exclude);
 });
 
-it('does not hold up an execution because what names are announced with cannot be read', async () => {
+it('does not block an execution when the published DNS records cannot be read', async () => {
   const objective = partialCluster('objective', {
     get: async ({ kind }) =>
       kind === 'DRScenario'
@@ -121,7 +121,7 @@ describe('a restore and a failover at the same time', () => {
 
   it.each([
     ['ends when the failover began after it', '2026-01-01T00:00:20.000Z', 'abandoned'],
-    ['goes on after one that began before it', '2026-01-01T00:00:00.000Z', 'accepted'],
+    ['continues when the failover began before it', '2026-01-01T00:00:00.000Z', 'accepted'],
   ])('the restore %s', async (_what, startedAt, expected) => {
     const objective = objectiveWith(running('fire', 'Failover', startedAt));
     expect(await gather({ namespace: 'dr', name: 'undo' }, objective, signal)).toMatchObject({
@@ -129,7 +129,7 @@ describe('a restore and a failover at the same time', () => {
     });
   });
 
-  it('the failover waits for no restore, and a restore for every failover', async () => {
+  it('a failover does not wait for a restore, but a restore waits for a failover', async () => {
     const deps = { accessPolicy: OPEN_TO_ALL, storePlace: () => ({}), clock: { now: () => instant(0) } };
     const objective = objectiveWith(running('fire', 'Failover', '2026-01-01T00:00:20.000Z'));
     const { execution } = worldOf([]);

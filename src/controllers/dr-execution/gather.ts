@@ -1,4 +1,4 @@
-/** Reads what one pass over an execution needs from the objective cluster. The journal is never cached: it must be its newest. */
+/** Reads the input of one pass from the objective cluster. The journal must be current, so it is never cached. */
 
 import type { KubeObject } from '../../api/object.ts';
 import {
@@ -42,19 +42,19 @@ export interface RunningWorld {
   readonly steps: readonly StepStatus[];
   readonly scenario:
     | { readonly kind: 'accepted'; readonly spec: DRScenarioSpec }
-    /** It exists, but its status does not hold the accepted spec just now. */
+    /** The scenario exists, but `status.acceptedSpec` is currently missing. */
     | { readonly kind: 'unknown' }
     | Abandoned;
 }
 
-/** Why an execution ends before its time. */
+/** The reason why an execution ends early. */
 export interface Abandoned {
   readonly kind: 'abandoned';
   readonly reason: DRExecutionReason;
   readonly message: string;
 }
 
-/** The running world with the spec it runs by. */
+/** A running execution together with the scenario spec that applies to it. */
 export interface ActWorld extends RunningWorld {
   readonly acceptedSpec: DRScenarioSpec;
 }
@@ -63,13 +63,13 @@ export type World =
   | { readonly kind: 'gone' }
   | {
       readonly kind: 'ended';
-      /** Its report is still to be written. */
+      /** Whether the signed report still has to be written. */
       readonly owesEvidence: boolean;
-      /** Itself, while it has its finalizer. */
+      /** The execution, while it still has its finalizer. */
       readonly held?: Execution;
     }
   | { readonly kind: 'invalid'; readonly object: KubeObject; readonly message: string }
-  /** Not decided yet. */
+  /** Neither admitted nor refused yet. */
   | { readonly kind: 'new'; readonly execution: Execution }
   | RunningWorld;
 
@@ -105,12 +105,12 @@ export async function gather(
   const { plan, steps } = status;
   const found = await readScenario(execution, objective, signal);
   const isDeleted = found?.isDeleted === true;
-  const counts = !isDeleted || plan.move?.planned === true;
-  const scenario = await scenarioInForce(execution, plan, counts ? found : undefined, objective, signal);
+  const isUsable = !isDeleted || plan.move?.planned === true;
+  const scenario = await effectiveScenario(execution, plan, isUsable ? found : undefined, objective, signal);
   return { kind: 'running', execution: cancelledIf(isDeleted, execution), plan, steps, scenario };
 }
 
-/** A planned move that just stopped would leave both regions closed. */
+/** Treats deletion as cancellation. A planned move that simply stopped would leave both regions fenced. */
 function cancelledIf(isDeleted: boolean, execution: Execution): Execution {
   const { spec } = execution;
   return isDeleted
@@ -118,7 +118,7 @@ function cancelledIf(isDeleted: boolean, execution: Execution): Execution {
     : execution;
 }
 
-async function scenarioInForce(
+async function effectiveScenario(
   execution: Execution,
   plan: ExecutionPlan,
   found: FoundScenario | undefined,
@@ -126,17 +126,18 @@ async function scenarioInForce(
   signal: AbortSignal,
 ): Promise<RunningWorld['scenario']> {
   if (found === undefined || found.uid !== plan.scenarioUid) {
-    const end = plan.drill === undefined ? 'what was restored stays' : 'what the test made is being removed';
-    const message = `DRScenario ${execution.spec.scenario} was deleted while this ran; ${end}`;
+    const consequence =
+      plan.drill === undefined ? 'restored objects are kept' : "the DR test's resources are being removed";
+    const message = `DRScenario ${execution.spec.scenario} was deleted during this execution; ${consequence}`;
     return { kind: 'abandoned', reason: 'ScenarioDeleted', message };
   }
-  const failover = isMove(plan) ? undefined : await failoverBeside(execution, objective, signal);
+  const failover = isMove(plan) ? undefined : await concurrentMove(execution, objective, signal);
   if (failover !== undefined) {
-    const end =
+    const consequence =
       plan.drill === undefined
-        ? `nothing more is put back in ${plan.recoveryRegion}, and what was put back stays`
-        : `the test ends, and what it made in ${plan.recoveryRegion} is being removed`;
-    const message = `the application is moved by DRExecution ${failover}: ${end}`;
+        ? `no further objects are restored in ${plan.recoveryRegion}, and those already restored are kept`
+        : `the DR test is aborted, and its resources in ${plan.recoveryRegion} are being removed`;
+    const message = `DRExecution ${failover} is moving the application: ${consequence}`;
     return { kind: 'abandoned', reason: 'FailoverBegan', message };
   }
   // A move keeps the direction in which it was planned.
@@ -145,8 +146,11 @@ async function scenarioInForce(
   return acceptedSpec === undefined ? { kind: 'unknown' } : { kind: 'accepted', spec: acceptedSpec };
 }
 
-/** What is put back while its region is left would run in both. @returns the name of the failover */
-async function failoverBeside(
+/**
+ * Returns the name of a move that started after this execution. Workloads restored into a region that the
+ * application is leaving would run in both regions.
+ */
+async function concurrentMove(
   execution: Execution,
   objective: Cluster,
   signal: AbortSignal,
@@ -156,7 +160,7 @@ async function failoverBeside(
   return others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= since)?.name;
 }
 
-/** The other executions of its scenario. @throws KubeError */
+/** Lists the other executions of the same scenario. @throws KubeError */
 export async function othersOf(
   { namespace, name, spec }: Execution,
   objective: Cluster,

@@ -1,7 +1,7 @@
 /**
- * The end of an execution for whoever releases the application: the fields of its
- * objects are theirs again. Also when some of it failed, for the rest serves. What goes
- * wrong here is said and keeps no execution from ending.
+ * Returns ownership of the restored fields to the field managers that deploy the application. This also runs after
+ * a partial failure, because the rest of the application is serving. Errors become warnings in the report and never
+ * prevent the execution from ending.
  */
 import { seconds } from '../../domain/time.ts';
 import { withinDeadline } from '../../kube/deadline.ts';
@@ -10,10 +10,10 @@ import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
 import { engineFor } from './open-point.ts';
 
-/** Many times what thousands of objects take, and short enough for the pass that it ends. */
+/** Far longer than thousands of objects need, but short enough to fit into the final pass. */
 const DEADLINE = seconds(30);
 
-/** @returns what people should know, a sentence each. @throws the reason of `signal` */
+/** @returns warnings for the report. @throws the reason of `signal` */
 export async function handOver(
   world: ActWorld,
   { point }: Cache,
@@ -35,6 +35,6 @@ export async function handOver(
   const [first] = problems;
   if (first === undefined) return [];
   return [
-    `Some fields still belong to the field manager antipode: should the next "kubectl apply --server-side" conflict with it, add --force-conflicts once (${first}).`,
+    `Some fields are still owned by the field manager antipode. If the next "kubectl apply --server-side" reports a conflict, add --force-conflicts once (${first}).`,
   ];
 }

@@ -32,7 +32,7 @@ function runsWith(exec: Exec, { pods = [pod('db')], requested = [reindex] } = {}
   const clock = manualClock();
   const hooks = hooksSchema.parse(requested);
   const queued: string[] = [];
-  const told: string[] = [];
+  const requeued: string[] = [];
   const ran: string[] = [];
   const target = partialCluster('eu-north', {
     list: async (_type, { labelSelector }) => ({
@@ -46,74 +46,85 @@ function runsWith(exec: Exec, { pods = [pod('db')], requested = [reindex] } = {}
   });
   const runs = createHookRuns({
     hooks: { add: (name) => void queued.push(name) },
-    executions: { add: (name) => void told.push(name) },
+    executions: { add: (name) => void requeued.push(name) },
     clock,
   });
   const state = () => runs.stateOf(execution, 'restore/db', { hooks, target });
-  const ask = () => state().outcomes;
+  const poll = () => state().outcomes;
   const runQueued = () => runs.reconcile(keyFromText(queued.at(-1) ?? ''), never);
-  /** As long as the step waits, its execution asks. */
+  /** Polls the hooks as a waiting step does. */
   const passFor = async (time: Millis) => {
     const start = clock.tick();
     while (between(start, clock.tick()) < time) {
-      ask();
+      poll();
       await runQueued();
       await clock.advance(millis(500));
     }
   };
-  return { runs, state, ask, runQueued, passFor, told, ran, clock, pods };
+  return { runs, state, ask: poll, runQueued, passFor, told: requeued, ran, clock, pods };
 }
 
-test('hooks run beside the pass that asks for them, once, and the execution is told when they have ended', async () => {
+test('hooks run once in the background, and the execution is requeued when they finish', async () => {
   let times = 0;
-  const { ask, runQueued, told } = runsWith(async () => {
+  const {
+    ask: poll,
+    runQueued,
+    told: requeued,
+  } = runsWith(async () => {
     times += 1;
     return done;
   });
-  expect(ask()).toBeUndefined();
-  expect(told).toEqual([]);
+  expect(poll()).toBeUndefined();
+  expect(requeued).toEqual([]);
   await runQueued();
-  expect(told).toEqual(['dr/failover-1']);
-  expect(ask()).toMatchObject([{ kind: 'succeeded' }]);
+  expect(requeued).toEqual(['dr/failover-1']);
+  expect(poll()).toMatchObject([{ kind: 'succeeded' }]);
   await runQueued();
-  expect(ask()).toMatchObject([{ kind: 'succeeded' }]);
+  expect(poll()).toMatchObject([{ kind: 'succeeded' }]);
   expect(times).toBe(1);
 });
 
-test('hooks that could not run are run again, and until then it is said why', async () => {
+test('hooks that could not run are retried, and the error is reported until then', async () => {
   let times = 0;
-  const { ask, runQueued, clock } = runsWith(async () => {
+  const {
+    ask: poll,
+    runQueued,
+    clock,
+  } = runsWith(async () => {
     times += 1;
     if (times === 1) throw noKubelet();
     return done;
   });
-  ask();
+  poll();
   await runQueued();
-  expect(ask()).toMatchObject([{ kind: 'failed', again: true }]);
+  expect(poll()).toMatchObject([{ kind: 'failed', again: true }]);
   await clock.advance(millis(500));
   await runQueued();
-  expect(ask()).toMatchObject([{ kind: 'succeeded' }]);
+  expect(poll()).toMatchObject([{ kind: 'succeeded' }]);
 });
 
-test('hooks of an execution that is over are broken off', async () => {
-  const { runs, ask, runQueued, told } = runsWith((signal) =>
-    orAborted(new Promise<never>(() => {}), signal),
-  );
-  ask();
+test('the hooks of an ended execution are cancelled', async () => {
+  const {
+    runs,
+    ask: poll,
+    runQueued,
+    told: requeued,
+  } = runsWith((signal) => orAborted(new Promise<never>(() => {}), signal));
+  poll();
   const running = runQueued();
   runs.forget(execution);
   await running;
-  expect(told).toEqual([]);
+  expect(requeued).toEqual([]);
 });
 
 test('a hook that succeeded is not run again while one after it waits for its Pod', async () => {
-  const { passFor, ask, ran, pods } = runsWith(async () => done, { requested: [reindex, warm] });
+  const { passFor, ask: poll, ran, pods } = runsWith(async () => done, { requested: [reindex, warm] });
   await passFor(seconds(30));
-  expect(ask()).toMatchObject([{ kind: 'succeeded' }, { kind: 'failed', again: true }]);
+  expect(poll()).toMatchObject([{ kind: 'succeeded' }, { kind: 'failed', again: true }]);
   expect(ran).toEqual(['db-0: reindex']);
   pods.push(pod('cache'));
   await passFor(seconds(10));
-  expect(ask()).toMatchObject([{ kind: 'succeeded' }, { kind: 'succeeded' }]);
+  expect(poll()).toMatchObject([{ kind: 'succeeded' }, { kind: 'succeeded' }]);
   expect(ran).toEqual(['db-0: reindex', 'cache-0: warm']);
 });
 
@@ -123,15 +134,15 @@ test('a hook is not run again in Pods where it succeeded', async () => {
     if (name === 'db-1' && isDown) throw noKubelet();
     return done;
   };
-  const { passFor, ask, ran } = runsWith(exec, { pods: [pod('db', 0), pod('db', 1)] });
+  const { passFor, ask: poll, ran } = runsWith(exec, { pods: [pod('db', 0), pod('db', 1)] });
   await passFor(seconds(5));
   isDown = false;
   await passFor(seconds(10));
-  expect(ask()).toMatchObject([{ kind: 'succeeded', message: 'hook reindex: done in 2 Pods' }]);
+  expect(poll()).toMatchObject([{ kind: 'succeeded', message: 'hook reindex: done in 2 Pods' }]);
   expect(ran.filter((text) => text.startsWith('db-0'))).toHaveLength(1);
 });
 
-test('tries that come to nothing become rarer', async () => {
+test('failed attempts back off', async () => {
   const { passFor, ran } = runsWith(() => Promise.reject(noKubelet()));
   await passFor(seconds(15));
   expect(ran.length).toBeGreaterThanOrEqual(4);
@@ -139,10 +150,15 @@ test('tries that come to nothing become rarer', async () => {
   expect(ran.length).toBeLessThanOrEqual(12);
 });
 
-test('a step is patient while commands run, also at a later try, and not for one that came to nothing', async () => {
+test("the step's timeout restarts while commands run, but not after an attempt without progress", async () => {
   let end: (() => void) | undefined;
   let times = 0;
-  const { state, ask, runQueued, clock } = runsWith(async () => {
+  const {
+    state,
+    ask: poll,
+    runQueued,
+    clock,
+  } = runsWith(async () => {
     times += 1;
     if (times === 1) throw noKubelet();
     await new Promise<void>((resolve) => {
@@ -151,7 +167,7 @@ test('a step is patient while commands run, also at a later try, and not for one
     if (times === 2) throw noKubelet();
     return done;
   });
-  ask();
+  poll();
   await runQueued();
   await clock.advance(seconds(1));
   expect(state()).toMatchObject({ outcomes: [{ kind: 'failed' }], since: 0 });

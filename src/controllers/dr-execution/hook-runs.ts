@@ -1,7 +1,6 @@
 /**
- * Runs the hooks of executions beside their passes: a command may take as long
- * as its user allows, and neither other branches nor the time that one pass may
- * take wait for it.
+ * Runs the hooks of executions in the background. A command may run for as long as its own timeout allows, without
+ * blocking other steps or counting against the deadline of a pass.
  */
 import type { HookSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { between, type Clock, type Millis, millis, seconds, type Tick } from '../../domain/time.ts';
@@ -17,83 +16,82 @@ import {
 import { createBackgroundJobs } from '../background-jobs.ts';
 
 export interface HookRequest {
-  /** With namespaces as the target has them. */
+  /** The hooks, with namespaces mapped to the target region. */
   readonly hooks: readonly HookSpec[];
   readonly target: Cluster;
 }
 
 export interface HookState {
-  /** What came of the hooks; undefined while they run. */
+  /** The results, or undefined while the hooks are running. */
   readonly outcomes: readonly HookOutcome[] | undefined;
-  /** Since when nothing more has come of them: commands have limits of their own, so now while they run. */
+  /** When the hooks last made progress. This is the current time while they run, as each has its own timeout. */
   readonly since: Tick;
 }
 
 export interface HookRuns {
   /**
-   * Has the hooks of a step run, unless they have, and returns what is known.
-   * What failed and may work later is run again after a while; hooks that
-   * succeeded are not, nor are others in Pods where they did.
+   * Starts the hooks of a step if they have not run yet, and returns their state. Transient failures are retried
+   * with backoff. A hook is never run again in a Pod where it succeeded.
    */
   stateOf(execution: Key, step: string, request: HookRequest): HookState;
-  /** Of an execution that is over: what still runs is broken off. */
+  /** Cancels the running hooks of an ended execution and discards their state. */
   forget(execution: Key): void;
-  /** Runs the hooks of one step, for the loop of the queue. */
+  /** The queue's reconcile function, which runs the hooks of one step. */
   readonly reconcile: Reconcile;
 }
 
 export interface HookRunsDeps {
   readonly hooks: Pick<WorkQueue, 'add'>;
-  /** Told of an execution when hooks of it have ended. */
+  /** An execution is added to this queue when its hooks finish. */
   readonly executions: Pick<WorkQueue, 'add'>;
   readonly clock: Pick<Clock, 'tick'>;
 }
 
-/** Between tries: doubles, so that a Pod that is not there yet is met soon, and a node that is gone not hammered. */
-const FIRST_PAUSE = millis(500);
-const LONGEST_PAUSE = seconds(10);
-/** A try that comes to nothing is over sooner; until then it is told what the one before came to. */
-const SOON = seconds(5);
+/** The delay between attempts doubles, to pick up a late Pod quickly without hammering a lost node. */
+const INITIAL_BACKOFF = millis(500);
+const MAX_BACKOFF = seconds(10);
+/** A failing attempt ends sooner than this. Until then, the previous attempt's results are reported. */
+const FAST_FAILURE_WINDOW = seconds(5);
 
-/** What was tried for one step. */
-interface Tries {
+/** The attempts for one step. */
+interface Attempts {
   readonly progress: HookProgress;
-  /** When the try under way began. */
+  /** When the current attempt started. */
   begunAt: Tick | undefined;
-  /** When the last one ended. */
+  /** When the last attempt ended. */
   endedAt: Tick;
-  /** When the last one ended that brought something to its end. */
+  /** When the last attempt that made progress ended. */
   since: Tick;
-  /** Until the next one; undefined before the first. */
+  /** The delay before the next attempt. Undefined before the first. */
   pause: Millis | undefined;
 }
 
-interface Asked extends HookRequest {
-  readonly tries: Tries;
+interface HookJob extends HookRequest {
+  readonly tries: Attempts;
 }
 
 export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): HookRuns {
-  const steps = new Map<string, Map<string, Tries>>();
-  const jobs = createBackgroundJobs<Asked, readonly HookOutcome[]>({
+  const steps = new Map<string, Map<string, Attempts>>();
+  const jobs = createBackgroundJobs<HookJob, readonly HookOutcome[]>({
     queue: hooks,
     callers: { add: (name) => executions.add(executionOf(name)) },
-    work: async (asked, outcomes, signal) =>
-      outcomes === undefined || isDue(asked.tries, outcomes, clock.tick())
-        ? tryOnce(asked, clock, signal)
+    work: async (job, outcomes, signal) =>
+      outcomes === undefined || isDue(job.tries, outcomes, clock.tick())
+        ? tryOnce(job, clock, signal)
         : outcomes,
   });
   return {
     stateOf(execution, step, request) {
       const name = keyText(execution);
-      const known = steps.get(name) ?? new Map<string, Tries>();
+      const known = steps.get(name) ?? new Map<string, Attempts>();
       const now = clock.tick();
-      const tries = known.get(step) ?? untried(now);
+      const tries = known.get(step) ?? noAttempts(now);
       steps.set(name, known.set(step, tries));
       const outcomes = jobs.start(stepKey(execution, step), { ...request, tries });
       const { begunAt } = tries;
       if (begunAt === undefined && outcomes !== undefined) return { outcomes, since: tries.since };
-      const lasts = begunAt !== undefined && between(begunAt, now) > SOON;
-      return { outcomes: lasts ? undefined : outcomes, since: now };
+      const isLongRunning = begunAt !== undefined && between(begunAt, now) > FAST_FAILURE_WINDOW;
+      return { outcomes: isLongRunning ? undefined : outcomes, since: now };
     },
     forget(execution) {
       const name = keyText(execution);
@@ -104,7 +102,7 @@ export function createHookRuns({ hooks, executions, clock }: HookRunsDeps): Hook
   };
 }
 
-const untried = (now: Tick): Tries => ({
+const noAttempts = (now: Tick): Attempts => ({
   progress: noProgress(),
   begunAt: undefined,
   endedAt: now,
@@ -113,14 +111,14 @@ const untried = (now: Tick): Tries => ({
 });
 
 const isDue = (
-  { endedAt, pause = FIRST_PAUSE }: Tries,
+  { endedAt, pause = INITIAL_BACKOFF }: Attempts,
   outcomes: readonly HookOutcome[],
   now: Tick,
 ): boolean =>
   outcomes.some((outcome) => outcome.kind === 'failed' && outcome.again) && between(endedAt, now) >= pause;
 
 async function tryOnce(
-  { hooks, target, tries }: Asked,
+  { hooks, target, tries }: HookJob,
   clock: Pick<Clock, 'tick'>,
   signal: AbortSignal,
 ): Promise<readonly HookOutcome[]> {
@@ -136,11 +134,12 @@ async function tryOnce(
     tries.begunAt = undefined;
     tries.endedAt = now;
     if (isFirst || ended() > before) tries.since = now;
-    tries.pause = tries.pause === undefined ? FIRST_PAUSE : millis(Math.min(tries.pause * 2, LONGEST_PAUSE));
+    tries.pause =
+      tries.pause === undefined ? INITIAL_BACKOFF : millis(Math.min(tries.pause * 2, MAX_BACKOFF));
   }
 }
 
 const stepKey = ({ name, ...where }: Key, step: string): Key => ({ ...where, name: `${name}/${step}` });
 
-/** Names of executions hold no slash. */
+/** Execution names cannot contain a slash. */
 const executionOf = (text: string): string => text.split('/').slice(0, 2).join('/');

@@ -9,8 +9,8 @@ const names = ['a', 'b', 'c', 'd'];
 const keys = names.map((name) => `ConfigMap/shop/${name}`);
 const present = names.slice(1).map((name) => anObject('ConfigMap', `shop/${name}`));
 
-function counting() {
-  const asked: string[] = [];
+function recordingCluster() {
+  const requests: string[] = [];
   const cluster = partialCluster('eu-north', {
     typeFor: async ({ kind, group = '' }): Promise<ResourceType> => ({
       group,
@@ -21,42 +21,42 @@ function counting() {
       verbs: [],
     }),
     list: async ({ resource }, { namespace }: ListOptions) => {
-      asked.push(`list ${resource} ${namespace}`);
+      requests.push(`list ${resource} ${namespace}`);
       return { items: present, resourceVersion: '1' };
     },
     get: async ({ resource }, { name }) => {
-      asked.push(`get ${resource} ${name}`);
+      requests.push(`get ${resource} ${name}`);
       return present.find(({ metadata }) => metadata.name === name);
     },
   });
-  return { cluster, asked };
+  return { cluster, asked: requests };
 }
 
-test('what many steps wait for is read by one list', async () => {
-  const { cluster, asked } = counting();
-  const look = lookAt(cluster, keys);
-  const found = await Promise.all(keys.map((key) => look.object(key, signal)));
+test('objects that many steps wait for are read with one list request', async () => {
+  const { cluster, asked: requests } = recordingCluster();
+  const reader = lookAt(cluster, keys);
+  const found = await Promise.all(keys.map((key) => reader.object(key, signal)));
   expect(found.map((object) => object?.metadata.name)).toEqual([undefined, 'b', 'c', 'd']);
-  expect(asked).toEqual(['list configmaps shop']);
+  expect(requests).toEqual(['list configmaps shop']);
 });
 
-test('a few objects, and those of the whole cluster, are asked for one by one', async () => {
-  const { cluster, asked } = counting();
+test('small groups and cluster-scoped objects are read individually', async () => {
+  const { cluster, asked: requests } = recordingCluster();
   const classes = names.map((name) => `StorageClass.storage.k8s.io/${name}`);
-  const look = lookAt(cluster, [...keys.slice(0, 2), ...classes]);
-  await look.object('ConfigMap/shop/b', signal);
-  await look.object('StorageClass.storage.k8s.io/a', signal);
-  expect(asked).toEqual(['get configmaps b', 'get storageclasss a']);
+  const reader = lookAt(cluster, [...keys.slice(0, 2), ...classes]);
+  await reader.object('ConfigMap/shop/b', signal);
+  await reader.object('StorageClass.storage.k8s.io/a', signal);
+  expect(requests).toEqual(['get configmaps b', 'get storageclasss a']);
 });
 
-test('each list is read once in a look, and anew in the next', async () => {
-  const { cluster, asked } = counting();
+test('each list is read once per pass', async () => {
+  const { cluster, asked: requests } = recordingCluster();
   const type = await cluster.typeFor({ kind: 'ConfigMap' }, signal);
   if (type === undefined) throw new Error('no type');
-  const look = lookAt(cluster, []);
-  await look.cluster.list(type, { namespace: 'shop' }, signal);
-  await look.cluster.list(type, { namespace: 'shop' }, signal);
-  expect(asked).toHaveLength(1);
+  const reader = lookAt(cluster, []);
+  await reader.cluster.list(type, { namespace: 'shop' }, signal);
+  await reader.cluster.list(type, { namespace: 'shop' }, signal);
+  expect(requests).toHaveLength(1);
   await lookAt(cluster, []).cluster.list(type, { namespace: 'shop' }, signal);
-  expect(asked).toHaveLength(2);
+  expect(requests).toHaveLength(2);
 });

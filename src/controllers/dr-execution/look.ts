@@ -1,22 +1,21 @@
 /**
- * How one pass looks at the recovery cluster: what many steps wait for is read
- * by one list, and no list is read twice. A look lasts as long as its pass, so
- * nothing is believed longer than that.
+ * Caches reads of the recovery cluster for one pass. Objects that many steps wait for are read with a single list
+ * request, and no list is read twice. The cache is discarded at the end of the pass.
  */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 
-/** With fewer objects of a kind and namespace to look at, asking for each is as cheap. */
-const WORTH_A_LIST = 4;
+/** Below this many objects per kind and namespace, individual GET requests are as cheap as a list. */
+const MIN_OBJECTS_TO_LIST = 4;
 
 export interface Look {
-  /** The cluster, each of whose lists is read once. */
+  /** The cluster, with cached list requests. */
   readonly cluster: Cluster;
   /** @throws KubeError */
   object(key: string, signal: AbortSignal): Promise<KubeObject | undefined>;
 }
 
-/** @param wanted refKeys of what is going to be looked at */
+/** @param wanted the refKeys that the pass is expected to read */
 export function lookAt(target: Cluster, wanted: readonly string[]): Look {
   const lists = new Map<string, ReturnType<Cluster['list']>>();
   const cluster: Cluster = {
@@ -36,8 +35,8 @@ export function lookAt(target: Cluster, wanted: readonly string[]): Look {
       const type = ref === undefined ? undefined : await target.typeFor(ref, signal);
       if (ref === undefined || type === undefined) return undefined;
       const { namespace, name } = ref;
-      // Of cluster-wide kinds there may be very many that do not concern us.
-      if (namespace === undefined || (sizes.get(groupOf(key)) ?? 0) < WORTH_A_LIST)
+      // A cluster-scoped list may contain many unrelated objects.
+      if (namespace === undefined || (sizes.get(groupOf(key)) ?? 0) < MIN_OBJECTS_TO_LIST)
         return target.get(type, ref, signal);
       const { items } = await cluster.list(type, { namespace }, signal);
       return items.find(({ metadata }) => metadata.name === name);
@@ -45,7 +44,7 @@ export function lookAt(target: Cluster, wanted: readonly string[]): Look {
   };
 }
 
-/** Kind and namespace of a refKey. */
+/** Returns the kind and namespace part of a refKey. */
 const groupOf = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 function sizesOf(keys: readonly string[]): ReadonlyMap<string, number> {

@@ -5,13 +5,13 @@ import { StoreError } from '../../store/store.ts';
 import { emptyCache } from './deps.ts';
 import { openPoint, reasonOf } from './open-point.ts';
 
-it('knows what ends an execution and what it waits for, also of a backup that the rules in force put in no order', () => {
+it('maps store errors and invalid rules to reasons', () => {
   expect(reasonOf(new StoreError('StoreUnavailable', 'no answer'))).toBe('StoreUnavailable');
   expect(reasonOf(new InvalidRulesError('rule "queue-first" cannot be read'))).toBe('Unplannable');
   expect(reasonOf(new Error('not foreseen'))).toBeUndefined();
 });
 
-it('makes the point ready once, however many steps wait for the same read', async () => {
+it('transforms the point once, however many steps wait for the same read', async () => {
   const [world, cache, deps] = [worldOf([]), emptyCache(), depsOf()];
   const { signal } = new AbortController();
 

@@ -1,4 +1,4 @@
-/** The recovery point of an execution: read beside its passes, once in this process, and as its steps need it. */
+/** Reads an execution's recovery point in the background, once per process, and prepares it for the steps. */
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { PointFacts } from '../../domain/execution/choose-point.ts';
@@ -20,38 +20,37 @@ import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
 
-/** Of the store in which its point is, whatever the scenario says by now. */
+/** Returns the engine for the store recorded in the plan, even if the scenario has since changed its store. */
 export const engineFor = (
   { plan, acceptedSpec }: Pick<ActWorld, 'plan' | 'acceptedSpec'>,
   deps: Pick<ExecutionDeps, 'engine'>,
 ): Engine => deps.engine(inStoreOf(acceptedSpec, plan.store ?? {}));
 
-/** A pass waits for what it reads, so the next one may follow soon. */
-const READING = millis(500);
+/** Each pass already waits for the read, so the next one can follow quickly. */
+const READ_POLL_INTERVAL = millis(500);
 
 export const waitingToRead = (problem: Error | undefined, point: string): Waiting =>
   waitingFor(problem, `reading recovery point ${point}`);
 
-/** While it is read again, what reading it came to before stays told. */
+/** While a read is retried, the status keeps showing the previous error. */
 export function waitingFor(problem: Error | undefined, message: string): Waiting {
-  const base = { kind: 'waiting', again: READING } as const;
+  const base: Omit<Waiting, 'reason' | 'message'> = { kind: 'waiting', again: READ_POLL_INTERVAL };
   return problem === undefined
     ? { ...base, reason: 'ReadingRecoveryPoint', message }
     : { ...base, reason: reasonOf(problem) ?? 'StoreUnavailable', message: problem.message };
 }
 
-/** Of what reading a point, and making it what it is to be in the recovery region, may throw; undefined for anything else. */
+/** Maps an error from reading or transforming a point to a reason. Returns undefined for any other error. */
 export function reasonOf(error: Error): DRExecutionReason | undefined {
   if (error instanceof StoreError) return 'StoreUnavailable';
   if (error instanceof ReadTimeoutError) return 'RecoveryPointUnread';
   if (error instanceof PointDamagedError) return 'RecoveryPointDamaged';
-  const isOfSpec = error instanceof InvalidTransformsError || error instanceof InvalidRulesError;
-  return isOfSpec ? 'Unplannable' : undefined;
+  const isSpecError = error instanceof InvalidTransformsError || error instanceof InvalidRulesError;
+  return isSpecError ? 'Unplannable' : undefined;
 }
 
 /**
- * As it is stored, once it is seen to be what was verified.
- * @param store where it is
+ * Reads the point as stored, and checks that its digest is still the verified one.
  * @throws PointDamagedError, ReadTimeoutError, StoreError
  */
 export function readPoint(
@@ -61,11 +60,11 @@ export function readPoint(
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<Reading<OpenPoint>> {
-  const read = async (lasting: AbortSignal): Promise<OpenPoint> => {
-    const opened = await engine.open(name, lasting);
+  const read = async (readSignal: AbortSignal): Promise<OpenPoint> => {
+    const opened = await engine.open(name, readSignal);
     if (opened.digest === digest) return opened;
     throw new PointDamagedError(
-      `recovery point ${name} was changed since it was verified (${opened.digest} instead of ${digest}); choose another`,
+      `recovery point ${name} was changed after it was verified (digest ${opened.digest} instead of ${digest}); choose another recovery point`,
     );
   };
   const id = `${placeKey(store)} ${name} ${digest}`;
@@ -77,10 +76,9 @@ export type Opened =
   | { readonly kind: 'reading'; readonly message: string };
 
 /**
- * As it is to be in the recovery region. The time of the first read is not that
- * of the step: the point of an execution that another process has begun may take
- * longer to read than a step may last.
- * @param stepId of the step that needs it
+ * Returns the point transformed for the recovery region. The first read does not count against the step's timeout:
+ * after an operator restart, reading the point again may take longer than the timeout.
+ * @param stepId the step that needs the point
  * @throws PointDamagedError, ReadTimeoutError, StoreError, InvalidTransformsError
  */
 export async function openPoint(
@@ -102,12 +100,12 @@ export async function openPoint(
   const departed = await readDeparture(world, cache, deps, signal);
   if (departed.kind === 'reading')
     return { kind: 'reading', message: waitingFor(departed.problem, `reading ${DEPARTURE}`).message };
-  // Another step may have waited for the same read, and been first.
+  // Another step that waited for the same read may have finished first.
   if (cache.point !== undefined) return { kind: 'open', point: cache.point };
   const { exclude, excludeKinds, transforms = [] } = plan;
   const { leaveOut, objects } = execution.spec;
-  const leavingOut = { exclude, excludeKinds, leaveOut, objects };
-  const wanted = pointToRestore(asItRan(reading.value), leavingOut, transforms, plan.drill);
+  const exclusions = { exclude, excludeKinds, leaveOut, objects };
+  const wanted = pointToRestore(asItRan(reading.value), exclusions, transforms, plan.drill);
   const there = plan.move?.reversed && plan.move.departure?.transforms;
   const { point, conflicts } =
     departed.value && there
@@ -121,9 +119,12 @@ export async function openPoint(
   return { kind: 'open', point };
 }
 
-const DEPARTURE = 'the recovery point by which it left';
+const DEPARTURE = 'the recovery point with which the application left this region';
 
-/** As far as it was restored then; undefined for a region where it has not run. @throws as openPoint */
+/**
+ * Reads the part of the departure point that was restored. Undefined if the application never ran in the target.
+ * @throws the same errors as openPoint
+ */
 async function readDeparture(
   { plan, acceptedSpec }: ActWorld,
   cache: Cache,
@@ -132,8 +133,8 @@ async function readDeparture(
 ): Promise<Reading<OpenPoint | undefined>> {
   const departure = plan.move?.departure;
   if (departure === undefined) return { kind: 'read', value: undefined };
-  const read = async (lasting: AbortSignal) => {
-    const opened = await openDeparture(departure, acceptedSpec, deps.engine, lasting);
+  const read = async (readSignal: AbortSignal) => {
+    const opened = await openDeparture(departure, acceptedSpec, deps.engine, readSignal);
     return opened && chosenPoint(asItRan(opened), departure, departure.transforms ?? []);
   };
   return readBeside(cache.departure, { id: departure.recoveryPoint, what: DEPARTURE, read }, deps, signal);

@@ -1,7 +1,6 @@
 /**
- * The plan of an admitted execution, from the world it was admitted in and its
- * recovery point: what is restored, in which steps, and all that must not change
- * under it while it runs. Pure.
+ * Builds the plan of an admitted execution from the admission input and the recovery point: the steps, and a copy
+ * of every setting that must not change while it runs. Pure.
  */
 import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
@@ -32,13 +31,13 @@ export interface Planned {
   readonly kind: 'planned';
   readonly plan: ExecutionPlan;
   readonly steps: readonly StepStatus[];
-  /** Why names cannot be moved, as far as is known by now. */
+  /** The known reasons why DNS records cannot be switched. */
   readonly stuck: readonly string[];
 }
 
 export type Admitted = Extract<Admission, { kind: 'admitted' }>;
 
-/** @param store where the point was read from. @throws InvalidTransformsError */
+/** @param store the store that the point was read from. @throws InvalidTransformsError */
 export function planExecution(
   world: AdmissionWorld,
   admitted: Admitted,
@@ -51,18 +50,18 @@ export function planExecution(
   const refusal = refusalOf(world, admitted, opened);
   if (refusal !== undefined) return refusal;
   const leavingOut = { ...spec.resources, leaveOut, objects };
-  const drill = kind === 'Test' ? drillOf(world, admitted, opened) : undefined;
-  const wanted = pointToRestore(opened, leavingOut, transforms, drill);
+  const drTest = kind === 'Test' ? planDrTest(world, admitted, opened) : undefined;
+  const wanted = pointToRestore(opened, leavingOut, transforms, drTest);
   const { units, edges } = wanted.manifest;
   const needs = nameNeeds(spec.dns.records, wanted, spec.dns.moment);
-  // There is no way back once a name has moved, so each waits for all.
+  // A planned move cannot roll back once a DNS record is switched, so every record waits for all units.
   const names = isPlannedMove(kind) ? { ...needs, units: new Map() } : needs;
   const unfinished = kind === 'Failover' ? world.facts.scenario?.unfinished : undefined;
   const ran =
     unfinished?.plan.pointDigest === point.digest
       ? ranBefore(unfinished, (key) => wanted.object(key))
       : undefined;
-  const checks = drill?.checks.map(({ name }) => name);
+  const checks = drTest?.checks.map(({ name }) => name);
   const input = {
     name: `recovery point ${point.name}`,
     units,
@@ -73,21 +72,21 @@ export function planExecution(
   const planned = planSteps(input, hostnamesOf(spec), names, world.facts.now);
   if (planned.kind === 'unplannable') return refuse('Unplannable', planned.message);
   const moved = unfinished === undefined ? [] : movedNamespaces(opened.manifest, unfinished.plan, transforms);
-  const { move, steps: gates = [] } = moves(kind) ? planMove(world, spec, wanted) : {};
-  const stuck = stuckNames(spec.dns.records, world.names);
-  if (move?.planned && stuck.length > 0) return refuse('NamesStuck', stuck.join('; '));
+  const { move, steps: fenceSteps = [] } = moves(kind) ? planMove(world, spec, wanted) : {};
+  const dnsProblems = stuckNames(spec.dns.records, world.names);
+  if (move?.planned && dnsProblems.length > 0) return refuse('NamesStuck', dnsProblems.join('; '));
   if (move?.planned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY);
   const plan = {
     ...freezePlan(world, admitted, store),
     ...(moved.length === 0 ? {} : { moved }),
-    ...(drill && { drill }),
+    ...(drTest && { drill: drTest }),
     ...(move && { move }),
   };
-  return { kind: 'planned', plan, steps: planned.steps.toSpliced(1, 0, ...gates), stuck };
+  return { kind: 'planned', plan, steps: planned.steps.toSpliced(1, 0, ...fenceSteps), stuck: dnsProblems };
 }
 
-/** Where a test is made, and what is asked in it. */
-function drillOf(
+/** Collects the namespaces and checks of a DR test. */
+function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
   { spec: { verification } }: Admitted,
   { manifest }: OpenPoint,
@@ -104,7 +103,7 @@ function drillOf(
   };
 }
 
-/** What only the point itself can tell. */
+/** Applies the admission rules that need the contents of the point. */
 function refusalOf(
   { facts }: AdmissionWorld,
   { spec, point: { name } }: Admitted,
@@ -112,25 +111,25 @@ function refusalOf(
 ): Refusal | undefined {
   const { leaveOut = [], objects = [], kind } = facts.spec;
   const data = pointData(opened.manifest);
-  // Of a restore, it is seen claim by claim.
+  // A Restore checks the location of the data for each PVC instead.
   if (kind !== 'Restore' && isDataElsewhere(data, spec.recovery.region)) {
     const { dataRegion } = data;
-    const message = `recovery point ${name} has the data of its volumes in ${dataRegion}, not in ${spec.recovery.region}: choose another, or set spec.recovery.region of the scenario back to ${dataRegion}`;
+    const message = `recovery point ${name} has its volume data in ${dataRegion}, not in ${spec.recovery.region}: choose another recovery point, or set the scenario's spec.recovery.region back to ${dataRegion}`;
     return refuse('NoVerifiedRecoveryPoint', message);
   }
   const renamed = renamedBy(spec.replication.transforms);
   const [left] = strangersIn(leaveOut, opened, renamed);
   if (left !== undefined) {
-    const message = `spec.leaveOut names ${left}, which recovery point ${name} does not have: write it as Kind/namespace/name, as the steps of an execution do, or take it out`;
+    const message = `spec.leaveOut lists ${left}, which is not in recovery point ${name}: use the form Kind/namespace/name, as in the step IDs, or remove the entry`;
     return refuse('LeftOutUnknown', message);
   }
   const [unknown] = strangersIn(objects, opened, renamed);
   if (unknown === undefined) return undefined;
-  const message = `spec.objects names ${unknown}, which recovery point ${name} does not have: write it as Kind/namespace/name, or name another point in spec.recoveryPoint`;
+  const message = `spec.objects lists ${unknown}, which is not in recovery point ${name}: use the form Kind/namespace/name, or choose another point in spec.recoveryPoint`;
   return refuse('ObjectUnknown', message);
 }
 
-/** Namespaces that an earlier execution has put elsewhere than they are to be now. @throws InvalidTransformsError */
+/** Finds the namespaces that an earlier execution mapped to a different name. @throws InvalidTransformsError */
 function movedNamespaces(
   { objects }: PointManifest,
   { transforms: before = [] }: ExecutionPlan,
@@ -144,14 +143,14 @@ function movedNamespaces(
   });
 }
 
-/** @param store where the point was read from */
+/** @param store the store that the point was read from */
 export function freezePlan(
   { facts, scenarioUid }: AdmissionWorld,
   { spec, point }: Pick<Admitted, 'spec' | 'point'>,
   store: StoreSpec,
 ): ExecutionPlan {
   const { verdict, since, failingSince = since } = facts.source;
-  // What is put back where the application runs has nothing to do with a failure.
+  // Only a Failover is a response to the region's failure.
   const hasFailed = verdict === 'Failed' && facts.spec.kind === 'Failover';
   const { readiness } = spec.dependencies;
   const { transforms } = spec.replication;

@@ -1,7 +1,6 @@
 /**
- * The key that signs reports: a Secret in the operator's namespace, made when it
- * is first needed. It is read for each report, so one that people put in its
- * place is used at once.
+ * Loads the key that signs reports from a Secret in the operator's namespace, and creates it on first use.
+ * The Secret is read for every report, so a replaced key takes effect immediately.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -15,7 +14,7 @@ export const REPORT_KEY_SECRET = 'antipode-report-key';
 const PRIVATE = 'private.pem';
 const PUBLIC = 'public.pem';
 
-/** There is no key to sign with; the message says what to do. */
+/** No usable signing key is available. The message includes the remedy. */
 export class ReportKeyError extends Error {
   override readonly name = 'ReportKeyError';
   readonly code = 'ReportKeyUnusable';
@@ -24,7 +23,7 @@ export class ReportKeyError extends Error {
 
 export interface ReportKeyDeps {
   readonly objective: Cluster;
-  /** Of the operator. */
+  /** The operator's namespace. */
   readonly namespace: string;
   readonly makeKeyPair: () => KeyTexts;
 }
@@ -36,26 +35,26 @@ export async function reportKey(
 ): Promise<SigningKey> {
   const read = secretReader(objective, namespace);
   const data = await read(REPORT_KEY_SECRET, signal);
-  if (data !== undefined) return keyIn(data, namespace);
+  if (data !== undefined) return parseKey(data, namespace);
   try {
     await createUnlessThere(secretOf(makeKeyPair(), namespace), objective, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     throw new ReportKeyError(
-      `reports wait for Secret ${namespace}/${REPORT_KEY_SECRET}, which the operator may not make: upgrade its chart, whose Role allows it (${error.message})`,
+      `cannot sign reports: the operator is not allowed to create Secret ${namespace}/${REPORT_KEY_SECRET}. To grant the RBAC permission, upgrade its chart (${error.message})`,
       { cause: error },
     );
   }
-  // Another replica may have been first: what is there counts.
-  return keyIn(await read(REPORT_KEY_SECRET, signal), namespace);
+  // Read it back, because another replica may have created it first.
+  return parseKey(await read(REPORT_KEY_SECRET, signal), namespace);
 }
 
-function keyIn(data: unknown, namespace: string): SigningKey {
+function parseKey(data: unknown, namespace: string): SigningKey {
   const text = Buffer.from(textAt(data, PRIVATE) ?? '', 'base64').toString('utf8');
   const key = readPrivateKey(text);
   if (key !== undefined) return key;
   throw new ReportKeyError(
-    `reports wait, because ${PRIVATE} of Secret ${namespace}/${REPORT_KEY_SECRET} is no Ed25519 key in PEM: put the right one there, or delete the Secret to have a new key made`,
+    `cannot sign reports: ${PRIVATE} in Secret ${namespace}/${REPORT_KEY_SECRET} is not a PEM-encoded Ed25519 key. Store a valid key, or delete the Secret to generate a new one`,
   );
 }
 

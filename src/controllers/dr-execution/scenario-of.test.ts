@@ -13,12 +13,12 @@ const version = (resourceVersion: string, uid = 'uid-1') => ({
 });
 
 test.each([
-  ['has what was read', 1, [version('7')]],
+  ['has the same version', 1, [version('7')]],
   ['is behind', 2, [version('6')]],
   ['is ahead', 2, [version('8')]],
-  ['has a namesake', 2, [version('7', 'uid-2')]],
-  ['has seen it go', 2, []],
-])('when the watch %s, two passes ask for the scenario %i times', async (_what, times, watched) => {
+  ['has a recreated scenario', 2, [version('7', 'uid-2')]],
+  ['no longer has the scenario', 2, []],
+])('when the watch %s, two passes read the scenario %i times', async (_what, times, watched) => {
   const get = vi.fn<Cluster['get']>(async () => version('7'));
   const read = readOnChange({ scenario: undefined }, watched);
   const pass = () => read(worldOf([]).execution, partialCluster('objective', { get }), signal);

@@ -16,12 +16,12 @@ export interface FoundScenario {
   readonly object: KubeObject;
   readonly isDeleted: boolean;
   readonly uid: string;
-  /** A spec that cannot be parsed changes nothing: what counts is the last accepted one, in the status. */
+  /** The current spec, or undefined if it is invalid. Executions use the accepted spec in the status. */
   readonly newest: DRScenarioSpec | undefined;
   readonly status: DRScenarioStatus;
 }
 
-/** Undefined when there is none. @throws KubeError */
+/** Returns undefined if the scenario does not exist. @throws KubeError */
 export type ScenarioReader = (
   execution: { readonly namespace: string; readonly spec: { readonly scenario: string } },
   objective: Cluster,
@@ -42,8 +42,8 @@ export const scenarioOf: ScenarioReader = async ({ namespace, spec }, objective,
 };
 
 /**
- * For the passes of one execution: reads again only when the watch has another version than was read.
- * What the watch has is never the answer, for it may be older than what the execution was planned by.
+ * Returns a reader for one execution that fetches the scenario again only when the watch shows a different version.
+ * The watched object itself is never returned, because it may be older than the one the execution was planned with.
  */
 export function readOnChange(
   memory: { scenario: FoundScenario | undefined },

@@ -1,8 +1,7 @@
 /**
- * Publishing an execution's status, and telling people and metrics what became
- * different with it. The journal is the only thing that survives a crash, so it
- * is written under the resourceVersion it was read at: a process that has lost
- * the lease without knowing cannot overwrite the journal of its successor.
+ * Publishes an execution's status, and records Events and metrics for what changed. Only the journal survives a
+ * crash, so it is written with the resourceVersion at which it was read. A process that has lost the lease without
+ * noticing therefore cannot overwrite its successor's journal.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { fitted } from '../../api/fitted.ts';
@@ -23,22 +22,22 @@ import type { ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
 
 /**
- * Writes the status if it differs from what was read, then records Events and metrics of the difference.
- * @throws KubeError code 'Conflict' when the execution was written by another since it was read
+ * Writes the status if it has changed, then records Events and metrics.
+ * @throws KubeError with code 'Conflict' if the execution was modified after it was read
  */
 export async function publish(
   execution: Execution,
-  told: DRExecutionStatus,
+  desired: DRExecutionStatus,
   deps: ExecutionDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  const status = writable(isEndPhase(told.phase) ? owingEvidence(told) : told);
+  const status = writable(isEndPhase(desired.phase) ? withPendingReport(desired) : desired);
   if (isDeepStrictEqual(execution.status, status)) return;
   await apply(execution.object, status, deps, signal);
-  announceDifference(execution, status, deps);
+  recordChanges(execution, status, deps);
 }
 
-/** Says what became of the report of an execution that has ended; nothing else of it changes any more. @throws KubeError */
+/** Updates `status.evidence`, the only field that changes after an execution has ended. @throws KubeError */
 export function publishEvidence(
   { object, status }: Pick<Execution, 'object' | 'status'>,
   evidence: EvidenceStatus,
@@ -51,8 +50,11 @@ export function publishEvidence(
 const writable = (status: DRExecutionStatus): DRExecutionStatus =>
   withinSize(fitted(drExecutionStatus, status));
 
-/** In the same write as the end: an operator that starts later sees by it what is still to be written, and what ended before there were reports. */
-const owingEvidence = (status: DRExecutionStatus): DRExecutionStatus => ({
+/**
+ * Marks the signed report as pending in the same write that ends the execution. After a restart, this tells a pending
+ * report from an execution that ended under a release without reports.
+ */
+const withPendingReport = (status: DRExecutionStatus): DRExecutionStatus => ({
   ...status,
   evidence: { state: 'Waiting', message: 'being written' },
 });
@@ -82,7 +84,7 @@ function withStatus({ kind, metadata }: KubeObject, status: DRExecutionStatus): 
   };
 }
 
-function announceDifference(execution: Execution, status: DRExecutionStatus, deps: ExecutionDeps): void {
+function recordChanges(execution: Execution, status: DRExecutionStatus, deps: ExecutionDeps): void {
   const { object, namespace, name, spec } = execution;
   const scenario = `${namespace}/${spec.scenario}`;
   const record = (type: 'Normal' | 'Warning', reason: DRExecutionReason, message: string) => {
@@ -100,13 +102,13 @@ function announceDifference(execution: Execution, status: DRExecutionStatus, dep
   const message = status.message ?? '';
   if (status.phase === 'Running') record('Normal', 'ExecutionStarted', message);
   if (status.phase === 'Refused') record('Warning', 'ExecutionRefused', message);
-  if (status.phase === 'Succeeded') record('Normal', ACHIEVED[spec.kind], message);
+  if (status.phase === 'Succeeded') record('Normal', SUCCESS_REASONS[spec.kind], message);
   if (status.phase === 'Failed') record('Warning', 'StepsFailed', message);
   if (status.phase !== 'Running' && status.phase !== 'Pending')
     deps.observer.execution(scenario, spec.kind, status.phase);
 }
 
-const ACHIEVED: Readonly<Record<Execution['spec']['kind'], DRExecutionReason>> = {
+const SUCCESS_REASONS: Readonly<Record<Execution['spec']['kind'], DRExecutionReason>> = {
   Failover: 'Recovered',
   Switchover: 'Moved',
   Failback: 'Moved',
@@ -119,7 +121,7 @@ const RESULTS = { Succeeded: 'succeeded', Failed: 'failed', Skipped: 'skipped' }
 
 const isFinished = (step: StepStatus): step is Finished => step.phase in RESULTS;
 
-/** Steps that ended in `after` and had not in `before`. */
+/** Returns the steps that are finished in `after` but were not in `before`. */
 function finishedBetween(before: readonly StepStatus[], after: readonly StepStatus[]): readonly Finished[] {
   const ended = new Set(before.filter(isFinished).map((step) => step.id));
   return after.filter(isFinished).filter((step) => !ended.has(step.id));

@@ -1,4 +1,4 @@
-/** The end of a test for its report: what it did without, and after a failure what is otherwise than when it last succeeded. */
+/** Builds the report warnings of a DR test: what was not tested and, on failure, what changed since the last pass. */
 
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { changesSince } from '../../domain/dr-test/changes.ts';
@@ -10,7 +10,6 @@ import type { Cache, ExecutionDeps } from './deps.ts';
 import type { ActWorld } from './gather.ts';
 import { engineFor } from './open-point.ts';
 
-/** @returns a sentence each */
 export async function testNotes(
   world: ActWorld,
   steps: readonly StepStatus[],
@@ -23,8 +22,8 @@ export async function testNotes(
   const { lastProven } = world.plan.drill ?? {};
   if (lastProven === undefined || outcomeOf(steps).kind !== 'failed') return findings;
   try {
-    const proven = await engineFor(world, deps).manifest(lastProven, signal);
-    const changes = proven && changesSince(proven, point.captured);
+    const lastTested = await engineFor(world, deps).manifest(lastProven, signal);
+    const changes = lastTested && changesSince(lastTested, point.captured);
     return changes === undefined ? findings : [changes, ...findings];
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;

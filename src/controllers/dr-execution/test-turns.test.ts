@@ -10,17 +10,21 @@ function aTest(name: string, isScheduled: boolean) {
   return { ...execution, name, object, spec: { ...execution.spec, kind: 'Test' as const } };
 }
 
-test('tests by schedule are made a few at a time, and one that was asked for by hand waits for none', () => {
-  const turns = testTurns();
+test('scheduled DR tests run a few at a time, and a manual one never waits', () => {
+  const slots = testTurns();
   const scheduled = ['a', 'b', 'c', 'd'].map((name) => aTest(name, true));
-  expect(scheduled.map((one) => turns.take(one)?.reason)).toEqual([
+  expect(scheduled.map((drTest) => slots.take(drTest)?.reason)).toEqual([
     undefined,
     undefined,
     undefined,
     'OtherTestsRunning',
   ]);
-  expect(scheduled.slice(0, 3).map((one) => turns.take(one))).toEqual([undefined, undefined, undefined]);
-  expect(turns.take(aTest('by-hand', false))).toBeUndefined();
-  for (const name of ['dr/a', 'dr/by-hand']) turns.end(name);
-  expect(scheduled.slice(1).map((one) => turns.take(one))).toEqual([undefined, undefined, undefined]);
+  expect(scheduled.slice(0, 3).map((drTest) => slots.take(drTest))).toEqual([
+    undefined,
+    undefined,
+    undefined,
+  ]);
+  expect(slots.take(aTest('by-hand', false))).toBeUndefined();
+  for (const name of ['dr/a', 'dr/by-hand']) slots.end(name);
+  expect(scheduled.slice(1).map((drTest) => slots.take(drTest))).toEqual([undefined, undefined, undefined]);
 });

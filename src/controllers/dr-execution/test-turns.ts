@@ -1,7 +1,6 @@
 /**
- * Tests by schedule wait for each other: many scenarios ask for theirs at the same moment,
- * and what is restored for them takes room in regions that have other work. Who asks for a
- * test by hand waits for nobody.
+ * Limits the number of concurrent scheduled DR tests. Many scenarios are due at the same time, and their restores
+ * take capacity in regions that have other work. A manually started DR test never waits.
  */
 import { seconds } from '../../domain/time.ts';
 import { keyText } from '../../kube/reconciler.ts';
@@ -9,12 +8,12 @@ import { SCHEDULED_LABEL } from '../executions.ts';
 import type { Waiting } from './decide.ts';
 import type { Execution } from './gather.ts';
 
-const AT_ONCE = 3;
+const MAX_CONCURRENT_TESTS = 3;
 
 export interface TestTurns {
-  /** Takes a turn, unless it has one. @returns why there is none; undefined when it may go on */
+  /** Takes a slot unless the execution already has one. @returns the reason to wait, or undefined to proceed */
   take(execution: Execution): Waiting | undefined;
-  /** Of one that is over, by `namespace/name`. */
+  /** Releases the slot of an ended execution, given as `namespace/name`. */
   end(name: string): void;
 }
 
@@ -24,11 +23,11 @@ export function testTurns(): TestTurns {
     take: (execution) => {
       const name = keyText(execution);
       const isScheduled = execution.object.metadata.labels?.[SCHEDULED_LABEL] === 'true';
-      if (isScheduled && running.size >= AT_ONCE && !running.has(name))
+      if (isScheduled && running.size >= MAX_CONCURRENT_TESTS && !running.has(name))
         return {
           kind: 'waiting',
           reason: 'OtherTestsRunning',
-          message: `${running.size} tests are running: this one, which is made by schedule, comes after them`,
+          message: `this scheduled DR test is queued because ${running.size} DR tests are already running`,
           again: seconds(10),
         };
       if (execution.spec.kind === 'Test') running.add(name);

@@ -1,4 +1,4 @@
-/** What is said of an execution that goes on: what it does, or which person it waits for. Pure. */
+/** Computes the status of a running execution: its current activity, or the user action that it waits for. Pure. */
 import { cut } from '../../api/fitted.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Control } from '../../api/v1alpha1/dr-execution-control.ts';
@@ -7,9 +7,10 @@ import { type ConditionUpdate, findCondition, withConditions } from '../../domai
 import type { Request } from '../../domain/execution/control.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { describeStep } from '../../domain/execution/step-kinds.ts';
+import { firstFew } from '../../domain/first-few.ts';
 import type { Instant } from '../../domain/time.ts';
 
-/** Of the schema. */
+/** The schema's limit for `status.message`. */
 export const LONGEST_MESSAGE = 4096;
 
 export const condition = (
@@ -19,21 +20,21 @@ export const condition = (
   message: string,
 ): ConditionUpdate => ({ type, status, reason, message });
 
-/** Whether no name moves until a person says so. */
-const holdsNames = ({ namesOnRequest }: ExecutionPlan, control: Control | undefined): boolean =>
+/** Whether the DNS cutover is waiting for approval. */
+const awaitsDnsApproval = ({ namesOnRequest }: ExecutionPlan, control: Control | undefined): boolean =>
   namesOnRequest === true && control?.moveNames !== true;
 
-/** What people ask of its steps. */
+/** Converts `spec.control` into a request for the reducer. */
 export const requestOf = (plan: ExecutionPlan, control: Control | undefined): Request => ({
   ...control,
-  isHoldingNames: holdsNames(plan, control),
+  isHoldingNames: awaitsDnsApproval(plan, control),
 });
 
-/** Whether it must not end: a person is looking at it. */
+/** Whether the execution is paused, which also prevents it from ending. */
 export const isHeld = (control: Control | undefined): boolean =>
   control?.paused === true && control.cancelled !== true;
 
-const isDoneButNames = ({ kind, phase }: StepStatus): boolean =>
+const isDoneExceptDns = ({ kind, phase }: StepStatus): boolean =>
   kind === 'DNS' || kind === 'Report' || (phase !== 'Pending' && phase !== 'Running');
 
 export function unfinishedStatus(
@@ -44,20 +45,20 @@ export function unfinishedStatus(
   now: Instant,
 ): DRExecutionStatus {
   const isWaiting =
-    status.plan !== undefined && holdsNames(status.plan, control) && steps.every(isDoneButNames);
+    status.plan !== undefined && awaitsDnsApproval(status.plan, control) && steps.every(isDoneExceptDns);
   const activity = isWaiting
-    ? 'all is done but the names, which move when a person sets spec.control.moveNames'
+    ? 'only the DNS cutover remains: set spec.control.moveNames to switch the records'
     : activityOf(steps);
-  const held = `paused on request: no further step begins until spec.control.paused is false${activity === '' ? '' : `; goes on: ${activity}`}`;
-  const message = isHeld(control) ? cut(held, LONGEST_MESSAGE) : activity;
-  const told = findCondition(status.conditions ?? [], 'Complete');
+  const pausedMessage = `paused on request: no further step starts until spec.control.paused is false${activity === '' ? '' : `; still running: ${activity}`}`;
+  const message = isHeld(control) ? cut(pausedMessage, LONGEST_MESSAGE) : activity;
+  const previous = findCondition(status.conditions ?? [], 'Complete');
   const update = isHeld(control)
     ? condition('Complete', 'Unknown', 'Paused', message)
     : condition(
         'Complete',
         'Unknown',
         'StepsRunning',
-        told?.reason === 'Paused' ? 'it goes on' : (told?.message ?? ''),
+        previous?.reason === 'Paused' ? 'the execution was resumed' : (previous?.message ?? ''),
       );
   return {
     ...status,
@@ -67,10 +68,10 @@ export function unfinishedStatus(
 }
 
 function activityOf(steps: readonly StepStatus[]): string {
-  const running = steps.filter((step) => step.phase === 'Running');
-  const named = running.slice(0, 3).map((step) => {
-    return step.message === undefined ? describeStep(step) : `${describeStep(step)} (${step.message})`;
-  });
-  const more = running.length > named.length ? ` and ${running.length - named.length} more` : '';
-  return `${named.join('; ')}${more}`;
+  const activities = steps
+    .filter((step) => step.phase === 'Running')
+    .map((step) =>
+      step.message === undefined ? describeStep(step) : `${describeStep(step)} (${step.message})`,
+    );
+  return firstFew(activities, 3, '; ');
 }

@@ -28,7 +28,7 @@ test.each([
   expect(textIn(text)).toBe(expected);
 });
 
-test('an address in a Secret is changed, and every other byte stays', () => {
+test('an address in a Secret is rewritten, and all other bytes are preserved', () => {
   fc.assert(
     fc.property(fc.uint8Array(), fc.uint8Array(), (before, after) => {
       const framed = (host: string) =>

@@ -1,8 +1,7 @@
 /**
- * Addresses of the application's own Services in texts: in the environment and
- * arguments of containers, ConfigMaps and Secrets. In a drill its namespaces have other
- * names, so an address that were left as it is would lead to the application at work, or
- * nowhere. Only what names a Service that exists is changed. Pure.
+ * Rewrites the addresses of the application's Services in container environments and arguments, ConfigMaps and
+ * Secrets. A DR test uses different namespace names, so an unchanged address would point to production or to
+ * nothing. Only addresses of existing Services are rewritten. Pure.
  */
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -17,8 +16,8 @@ interface ServiceName {
 export type Readdress = (object: KubeObject) => KubeObject;
 
 /**
- * @param services of the application, by the names that their namespaces have in the source
- * @param namespaces from these names to those of the drill
+ * @param services the application's Services, with their source namespaces
+ * @param namespaces maps source namespaces to those of the DR test
  */
 export function readdressing(services: readonly ServiceName[], namespaces: Mapping): Readdress {
   const places = new Map(
@@ -28,10 +27,12 @@ export function readdressing(services: readonly ServiceName[], namespaces: Mappi
     }),
   );
   if (places.size === 0) return (object) => object;
-  const named = [...new Set(services.map(({ namespace }) => namespace))].filter((one) => namespaces.has(one));
-  // Only namespaces are in the pattern, which are few: with all Services in it, each text would take longer the more there are.
-  // `db-0.db.shop` is a Pod of a StatefulSet: what stands before the Service is kept.
-  const pattern = new RegExp(String.raw`\.(${named.join('|')})(?![\w-])(?<=(?<![\w-])([\w-]+)\.\1)`, 'g');
+  const mapped = [...new Set(services.map(({ namespace }) => namespace))].filter((namespace) =>
+    namespaces.has(namespace),
+  );
+  // The pattern lists only the few namespaces. Listing every Service would slow matching as their number grows.
+  // A prefix is kept, as in `db-0.db.shop`, which is a Pod of a StatefulSet.
+  const pattern = new RegExp(String.raw`\.(${mapped.join('|')})(?![\w-])(?<=(?<![\w-])([\w-]+)\.\1)`, 'g');
   const changed = (text: string): string =>
     text.replaceAll(pattern, (found: string, namespace: string, name: string) => {
       const to = places.get(`${name}.${namespace}`);
@@ -55,7 +56,7 @@ function rewritten(value: unknown, changed: (text: string) => string): unknown {
   return Object.fromEntries(Object.entries(value).map(([name, inner]) => [name, rewritten(inner, changed)]));
 }
 
-/** Latin-1 gives back every byte that is not part of an address, whatever it is. */
+/** Decodes as Latin-1, which preserves every byte outside the addresses, even in binary data. */
 const inBase64 =
   (changed: (text: string) => string) =>
   (data: string): string => {

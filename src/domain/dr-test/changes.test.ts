@@ -14,7 +14,7 @@ const point = (name: string, digests: Readonly<Record<string, string>>) =>
     })),
   });
 
-test('it is told what has changed, come and gone since the last point that was proven', () => {
+test('lists the objects changed, added and removed since the last point that passed a DR test', () => {
   const proven = point('monday', {
     'Secret/shop/db': 'a',
     'ConfigMap/shop/old': 'b',
@@ -26,7 +26,7 @@ test('it is told what has changed, come and gone since the last point that was p
     'Job.batch/shop/seed': 'd',
   });
   expect(changesSince(proven, now)).toBe(
-    'Since monday, which was proven: changed: Secret/shop/db; new: Job.batch/shop/seed; gone: ConfigMap/shop/old.',
+    'Since monday, which passed a DR test: changed: Secret/shop/db; new: Job.batch/shop/seed; removed: ConfigMap/shop/old.',
   );
-  expect(changesSince(proven, { ...proven, name: 'tuesday' })).toContain('its objects are the same');
+  expect(changesSince(proven, { ...proven, name: 'tuesday' })).toContain('no objects changed');
 });

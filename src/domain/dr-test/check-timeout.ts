@@ -1,4 +1,4 @@
-/** How long a check may take until it is good. */
+/** The time that a DR test check has to pass. */
 import type { CheckSpec } from '../../api/v1alpha1/dr-scenario-verification.ts';
 import { type Millis, parseDuration, seconds } from '../time.ts';
 

@@ -1,18 +1,18 @@
-/** What a test did not show, for its report: one sentence for each reason. Pure. */
+/** Builds the report warnings about objects that a DR test omitted, one sentence per reason. Pure. */
 import { parseRefKey } from '../../api/object.ts';
 import { firstFew } from '../first-few.ts';
 
-const NAMED = 5;
+const MAX_LISTED = 5;
 
-/** @param without by key in the source, why the test does without it */
-export function drillFindings(without: ReadonlyMap<string, string>): readonly string[] {
+/** @param omitted the reason why each object was omitted, by source key */
+export function drillFindings(omitted: ReadonlyMap<string, string>): readonly string[] {
   const reasons = new Map<string, string[]>();
-  for (const [key, reason] of without) {
-    // Namespaces are made anew, under names of their own.
+  for (const [key, reason] of omitted) {
+    // The DR test creates its own namespaces under different names.
     if (isNamespace(key)) continue;
     reasons.set(reason, [...(reasons.get(reason) ?? []), key]);
   }
-  return [...reasons].map(([reason, keys]) => `Not tested: ${firstFew(keys, NAMED)}; ${reason}.`);
+  return [...reasons].map(([reason, keys]) => `Not tested: ${firstFew(keys, MAX_LISTED)}; ${reason}.`);
 }
 
 const isNamespace = (key: string): boolean => {

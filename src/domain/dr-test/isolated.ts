@@ -1,7 +1,6 @@
 /**
- * An object as it is restored in a drill: beside what is at work, and without any way
- * to touch it. What could reach out, or would act for the application that runs, is
- * left out, and each time that is said: what a drill does without, it does not prove. Pure.
+ * Transforms an object for a DR test so that it cannot affect production. Objects that could act outside the test,
+ * or on behalf of the live application, are omitted with a reason, because the test does not cover them. Pure.
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
@@ -12,24 +11,25 @@ import { withField } from '../standby/field.ts';
 
 export type Isolated =
   | { readonly kind: 'isolated'; readonly object: KubeObject }
-  /** `reason` is a sentence without its end. */
+  /** `reason` is a clause without final punctuation. */
   | { readonly kind: 'left-out'; readonly reason: string };
 
-const ANNOUNCES = 'it would announce names or addresses of the application that is at work';
+const PUBLISHES_ADDRESSES = 'it would publish the hostnames or addresses of the production application';
 
-/** Kinds of a namespace that have no place in a drill, and why. */
-const LEFT_OUT: Readonly<Record<string, string>> = {
-  'Gateway.gateway.networking.k8s.io': ANNOUNCES,
-  'GRPCRoute.gateway.networking.k8s.io': ANNOUNCES,
-  'HTTPRoute.gateway.networking.k8s.io': ANNOUNCES,
-  'Ingress.networking.k8s.io': ANNOUNCES,
-  'NetworkPolicy.networking.k8s.io': 'policies add up, and those of the drill let nothing out',
-  'TCPRoute.gateway.networking.k8s.io': ANNOUNCES,
-  'TLSRoute.gateway.networking.k8s.io': ANNOUNCES,
-  'UDPRoute.gateway.networking.k8s.io': ANNOUNCES,
+/** The namespaced kinds that a DR test omits, with the reason. */
+const OMITTED_KINDS: Readonly<Record<string, string>> = {
+  'Gateway.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'GRPCRoute.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'HTTPRoute.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'Ingress.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'NetworkPolicy.networking.k8s.io':
+    "NetworkPolicies are additive, so it could weaken the DR test's isolation",
+  'TCPRoute.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'TLSRoute.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
+  'UDPRoute.gateway.networking.k8s.io': PUBLISHES_ADDRESSES,
 };
 
-/** Volumes of a Pod that hold nothing but its own. A claim is filled with a clone. */
+/** The volume types that cannot reach production data. A PVC is filled from a clone. */
 const OWN_VOLUMES: ReadonlySet<string> = new Set([
   'configMap',
   'downwardAPI',
@@ -41,23 +41,23 @@ const OWN_VOLUMES: ReadonlySet<string> = new Set([
   'secret',
 ]);
 
-/** Drivers that make a volume for one Pod alone; others may mount a share that is at work. */
+/** CSI drivers that create a private volume per Pod. Other drivers might mount a production share. */
 const OWN_DRIVERS: ReadonlySet<string | undefined> = new Set([
   'csi.cert-manager.io',
   'csi.spiffe.io',
   'secrets-store.csi.k8s.io',
 ]);
 
-/** By these a Pod may act for the application at its cloud. */
-const IDENTITIES: readonly string[] = [
+/** These annotations let a Pod assume the application's cloud identity. */
+const CLOUD_IDENTITY_ANNOTATIONS: readonly string[] = [
   'azure.workload.identity/client-id',
   'eks.amazonaws.com/role-arn',
   'iam.gke.io/gcp-service-account',
 ];
 
-/** @param allowed kinds of custom resources (`Cluster.postgresql.cnpg.io`) that may be restored in a drill */
+/** @param allowed the custom resource kinds (`Cluster.postgresql.cnpg.io`) that a DR test may restore */
 export function isolated(object: KubeObject, allowed: ReadonlySet<string>): Isolated {
-  const reason = reasonToLeaveOut(object, allowed);
+  const reason = reasonToOmit(object, allowed);
   if (reason !== undefined) return { kind: 'left-out', reason };
   const settings = [...settingsFor(object), ...priorities(object), ...hostPorts(object)];
   return {
@@ -66,17 +66,17 @@ export function isolated(object: KubeObject, allowed: ReadonlySet<string>): Isol
   };
 }
 
-function reasonToLeaveOut(object: KubeObject, allowed: ReadonlySet<string>): string | undefined {
+function reasonToOmit(object: KubeObject, allowed: ReadonlySet<string>): string | undefined {
   const kind = kindOf(object);
-  const listed = LEFT_OUT[kind];
+  const listed = OMITTED_KINDS[kind];
   if (listed !== undefined) return listed;
   if (isCustom(groupOf(object.apiVersion)) && !allowed.has(kind))
-    return 'its controller may act outside of the drill, on the same bucket or database';
+    return 'its controller might act outside the DR test, on the same bucket or database as production';
   for (const { spec } of podTemplatesOf(object)) {
     if (spec['hostNetwork'] === true)
-      return 'its Pods use the network of their node, which no policy isolates';
+      return 'its Pods use the host network, which a NetworkPolicy cannot isolate';
     const foreign = arrayAt(spec, 'volumes').flatMap(foreignVolume);
-    if (foreign.length > 0) return `its Pods write to what is no clone: ${foreign.join(', ')}`;
+    if (foreign.length > 0) return `its Pods mount volumes that are not cloned: ${foreign.join(', ')}`;
   }
   return undefined;
 }
@@ -99,13 +99,13 @@ function settingsFor(object: KubeObject): readonly Setting[] {
       ? [{ path: ['spec', 'volumeName'] }, { path: ['spec', 'selector'] }]
       : []),
     ...actingAnnotations(object),
-    ...IDENTITIES.map((name) => ({ path: ['metadata', 'annotations', name] })),
-    // Whoever takes them off looks after the application that is at work: the drill could not be removed.
+    ...CLOUD_IDENTITY_ANNOTATIONS.map((name) => ({ path: ['metadata', 'annotations', name] })),
+    // The controller that removes them manages only production, so they would block the cleanup.
     { path: ['metadata', 'finalizers'] },
   ].filter(({ path, value }) => value !== undefined || has(object, path));
 }
 
-/** A node port belongs to the application that is at work. */
+/** Makes a Service cluster-internal. Its node ports belong to the production application. */
 function withinCluster(object: KubeObject): readonly Setting[] {
   if (textAt(object, 'spec', 'type') !== 'NodePort') return withoutAddress(object);
   const ports = arrayAt(object, 'spec', 'ports').map((port) =>
@@ -119,7 +119,7 @@ function withinCluster(object: KubeObject): readonly Setting[] {
   ];
 }
 
-/** What is at work is not to make room for a drill. */
+/** Removes Pod priorities, so that a DR test never preempts production Pods. */
 const priorities = (object: KubeObject): readonly Setting[] =>
   podTemplatesOf(object).flatMap(({ spec, path }) =>
     ['priorityClassName', 'priority', 'preemptionPolicy']

@@ -1,7 +1,6 @@
 /**
- * Where a drill puts things: namespaces of its own, whose names tell whose they are, and
- * the identity that marks its objects, so that nothing takes them for those of the
- * scenario. Pure.
+ * Names the namespaces of a DR test, and provides the identity that labels its objects so that they are never
+ * mistaken for the scenario's. Pure.
  */
 import { bounded } from '../../api/ownership.ts';
 import type { Mapping } from '../transforms/names.ts';
@@ -10,16 +9,16 @@ import { type Drill, wholeDrillNamespace } from './outside.ts';
 const NAME_LIMIT = 63;
 const ID_LENGTH = 8;
 
-/** Of the execution with this uid. */
+/** Derives the DR test's ID from the UID of its execution. */
 export const drillId = (uid: string): string => uid.slice(0, ID_LENGTH);
 
-/** `drill-0a1b2c3d-shop`: the same name for the same drill and namespace, wherever it is asked for. */
+/** Returns a deterministic name such as `drill-0a1b2c3d-shop`. */
 export const drillNamespace = (id: string, namespace: string): string =>
   bounded(wholeDrillNamespace(id, namespace), NAME_LIMIT);
 
-/** From the names that namespaces have in the source to those of the drill. */
+/** Maps source namespaces to those of the DR test. */
 export const namespacesOf = ({ id, namespaces }: Pick<Drill, 'id' | 'namespaces'>): Mapping =>
   new Map(namespaces.map((namespace) => [namespace, drillNamespace(id, namespace)]));
 
-/** As a scenario is known by, in marks on its objects. */
+/** Takes the place of the scenario's identity in the ownership labels of restored objects. */
 export const drillIdentity = (id: string) => ({ namespace: 'drill', name: id, uid: id });

@@ -1,25 +1,28 @@
 /**
- * Which namespace of the source one of a drill stands for. Apart from how these are named (names.ts), because long
- * names end with a hash, which pages of the console cannot make. Pure.
+ * Maps a DR test namespace back to its source namespace. This is separate from names.ts because long names end with
+ * a hash, which the console cannot compute in the browser. Pure.
  */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 export type Drill = NonNullable<NonNullable<DRExecutionStatus['plan']>['drill']>;
 
-/** Before it is cut to the length that Kubernetes allows. */
+/** Returns the name before it is truncated to the Kubernetes length limit. */
 export const wholeDrillNamespace = (id: string, namespace: string): string => `drill-${id}-${namespace}`;
 
-/** Undefined for one that is not the drill's. */
+/** Returns undefined for a namespace that does not belong to the DR test. */
 export function outsideOf(
   { id, namespaces }: Pick<Drill, 'id' | 'namespaces'>,
-  inside: string,
+  testNamespace: string,
 ): string | undefined {
   const whole = (namespace: string): string => wholeDrillNamespace(id, namespace);
-  const cut = inside.replace(/-[0-9a-f]{16}$/, '');
+  const withoutHash = testNamespace.replace(/-[0-9a-f]{16}$/, '');
   return (
-    namespaces.find((one) => whole(one) === inside) ??
+    namespaces.find((candidate) => whole(candidate) === testNamespace) ??
     namespaces.find(
-      (one) => cut !== inside && whole(one).length > inside.length && whole(one).startsWith(cut),
+      (candidate) =>
+        withoutHash !== testNamespace &&
+        whole(candidate).length > testNamespace.length &&
+        whole(candidate).startsWith(withoutHash),
     )
   );
 }

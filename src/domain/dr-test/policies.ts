@@ -1,28 +1,28 @@
 /**
- * What isolates the namespaces of a drill: nothing gets out but to each other and to
- * DNS, and nothing gets in but the API server, through which the checks ask. Pure.
+ * The NetworkPolicy that isolates the namespaces of a DR test. They can reach only each other and DNS. The only
+ * outside ingress is from the API server, which proxies the checks. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 
-/** On the namespaces of a drill: its id. */
+/** Labels the namespaces of a DR test with its ID. */
 export const DRILL_LABEL = 'antipode.dev/drill';
 const POLICY_NAME = 'antipode-drill';
 
-/** Namespaces in which clusters have their DNS, by the label that every namespace has. */
+/** The namespaces in which clusters commonly run DNS. */
 const DNS_NAMESPACES = ['kube-system', 'openshift-dns'];
-/** Where the DNS cache of each node listens, by Kubernetes' own manifest. */
+/** The address of NodeLocal DNSCache in the upstream Kubernetes manifest. */
 const NODE_LOCAL_DNS = '169.254.20.10/32';
 const DNS_PORTS = [53, 5353].flatMap((port) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port })));
 
-/** @param apiServers their addresses, as the cluster's own Service `kubernetes` leads to them */
+/** @param apiServers the endpoint addresses of the `kubernetes` Service */
 export function drillPolicy(namespace: string, id: string, apiServers: readonly string[]): KubeObject {
-  const each = { namespaceSelector: { matchLabels: { [DRILL_LABEL]: id } } };
+  const sameTest = { namespaceSelector: { matchLabels: { [DRILL_LABEL]: id } } };
   const dns = {
     namespaceSelector: {
       matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: DNS_NAMESPACES }],
     },
   };
-  // Where the API server reaches Pods through agents, these run among the system's own.
+  // Some API servers reach Pods through agents that run in kube-system.
   const agents = { namespaceSelector: { matchLabels: { 'kubernetes.io/metadata.name': 'kube-system' } } };
   const callers = apiServers.map((address) => ({
     ipBlock: { cidr: `${address}/${address.includes(':') ? 128 : 32}` },
@@ -34,8 +34,8 @@ export function drillPolicy(namespace: string, id: string, apiServers: readonly 
     spec: {
       podSelector: {},
       policyTypes: ['Ingress', 'Egress'],
-      ingress: [{ from: [each, agents, ...callers] }],
-      egress: [{ to: [each] }, { to: [dns, { ipBlock: { cidr: NODE_LOCAL_DNS } }], ports: DNS_PORTS }],
+      ingress: [{ from: [sameTest, agents, ...callers] }],
+      egress: [{ to: [sameTest] }, { to: [dns, { ipBlock: { cidr: NODE_LOCAL_DNS } }], ports: DNS_PORTS }],
     },
   };
 }

@@ -1,11 +1,10 @@
 /**
- * Pods that show whether the network keeps the policies of a drill. One has to reach the
- * API server before there is a policy, or its successor would prove nothing; that one must
- * not reach it any more. Pure.
+ * Builds the Pods that verify that the cluster enforces a DR test's NetworkPolicy. The first must reach its target
+ * before the policy exists, or the second would show nothing. The second must then fail to reach it. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 
-/** Told to the Pod: whether it is to get through, and how long it may take, in seconds. */
+/** For each phase: whether the connection should succeed, and the timeout in seconds. */
 const PHASES = {
   open: { isOpen: true, seconds: 60 },
   closed: { isOpen: false, seconds: 20 },
@@ -15,8 +14,8 @@ export type ProbePhase = keyof typeof PHASES;
 export const probeName = (phase: ProbePhase): string => `antipode-probe-${phase}`;
 
 /**
- * Ends with 0 once what is wanted is so: one connection, or three in a row that come to
- * nothing, as policies may take a moment to hold.
+ * Exits with 0 after one successful connection or, when isolation is expected, after three consecutive failures.
+ * It retries because a policy may take a moment to be enforced.
  */
 const SCRIPT = `
 const { connect } = require('node:net');
@@ -28,7 +27,7 @@ const seen = (isOpen) => {
   inRow = isOpen === (wanted === 'open') ? inRow + 1 : 0;
   if (inRow >= (wanted === 'open' ? 1 : 3)) process.exit(0);
   if (Date.now() > until) {
-    console.log(host + ':' + port + (isOpen ? ' answers' : ' does not answer'));
+    console.log(host + ':' + port + (isOpen ? ' is reachable' : ' is unreachable'));
     process.exit(1);
   }
   setTimeout(ask, 500);
@@ -45,7 +44,7 @@ const ask = () => {
 ask();
 `;
 
-/** Lets Pods of a probe be told from those of the application. */
+/** Distinguishes probe Pods from the application's. */
 const PROBE_LABEL = 'antipode.dev/drill-probe';
 
 /** An address that a Pod reaches unless a policy forbids it. */
@@ -55,8 +54,8 @@ export interface ProbeTarget {
 }
 
 /**
- * @param image that has node, as that of the operator has
- * @param target default: the API server, which no policy keeps from Pods on its own node
+ * @param image must contain Node.js, as the operator's image does
+ * @param target default: the API server, which policies cannot block for Pods on the same node
  */
 export function probePod(
   namespace: string,

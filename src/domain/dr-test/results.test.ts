@@ -17,7 +17,7 @@ const plan = {
   dnsTimeout: '2m',
 };
 
-/** One that began at that hour and took a minute. */
+/** Builds a DR test that started at the given hour and took a minute. */
 function aTest(
   name: string,
   hours: number,
@@ -48,8 +48,8 @@ function aTest(
   };
 }
 
-describe('the proof of a scenario', () => {
-  it('is that of the newest test that succeeded, also when its record is gone', () => {
+describe('the DR test result of a scenario', () => {
+  it('comes from the newest successful test, even after its execution is deleted', () => {
     const executions = [
       aTest('one', 1, 'Succeeded'),
       aTest('two', 2, 'Succeeded'),
@@ -61,7 +61,7 @@ describe('the proof of a scenario', () => {
     expect(newestProof(executions, 'of another scenario of that name', undefined)).toBeUndefined();
   });
 
-  it('is not asked for by who has no interval and no test', () => {
+  it('has no condition without a schedule or a test', () => {
     expect(provenCondition([], 'uid-1', undefined, undefined, at(0))).toBeUndefined();
     expect(provenCondition([], 'uid-1', undefined, hour, at(0))).toMatchObject({ reason: 'NeverProven' });
   });
@@ -70,11 +70,11 @@ describe('the proof of a scenario', () => {
     ['after a failure', [aTest('good', 1, 'Succeeded'), aTest('bad', 2, 'Failed')], 'ProofFailed'],
     ['after a success', [aTest('bad', 1, 'Failed'), aTest('good', 2, 'Succeeded')], 'ProofSucceeded'],
     [
-      'after a test that gave way to a failover',
+      'after a test that a failover aborted',
       [aTest('good', 1, 'Succeeded'), aTest('ended', 2, 'Failed', 'FailoverBegan')],
       'ProofSucceeded',
     ],
-  ])('says what the last answer was %s', (_, executions, reason) => {
+  ])('reports the latest result %s', (_, executions, reason) => {
     const proven = newestProof(executions, 'uid-1', undefined);
     expect(provenCondition(executions, 'uid-1', proven, parseDuration('24h'), at(3))).toMatchObject({
       reason,
@@ -89,24 +89,24 @@ describe('the proof of a scenario', () => {
   });
 });
 
-describe('a test by schedule', () => {
+describe('a scheduled DR test', () => {
   const verification = { every: '6h', checks: [], customResources: [], withoutIsolation: false };
   const facts = { scenarioName: 'shop', spec: { verification }, scenarioUid: 'uid-1', isReady: true };
   const due = (executions: readonly TestView[], hours: number, isReady = true) =>
     dueTest({ ...facts, executions, isReady, now: at(hours) })?.name;
 
-  it('is due when there is something to test, and then in its interval, whoever made the last', () => {
+  it('is due once the scenario is ready, then one interval after the last test of any origin', () => {
     expect(due([], 1)).toBe('shop-test-2026030100');
     expect(due([], 1, false)).toBeUndefined();
     expect(due([aTest('by-hand', 1, 'Failed')], 6)).toBeUndefined();
     expect(due([aTest('by-hand', 1, 'Failed')], 7)).toBe('shop-test-2026030106');
   });
 
-  it('waits for whatever runs', () => {
+  it('waits for running executions', () => {
     expect(due([aTest('long', 1, 'Running')], 20)).toBeUndefined();
   });
 
-  it('leaves the records of the last ten, and of all that people have asked for', () => {
+  it('is pruned beyond the last ten, while manual tests are kept', () => {
     const scheduled = Array.from({ length: 13 }, (_, index) => ({
       ...aTest(`t-${index}`, index, 'Succeeded'),
       isScheduled: true,

@@ -1,6 +1,6 @@
 /**
- * What tests have shown of a scenario: when it was last proven to be recoverable, whether
- * the last test found it so, and when the next one is due. Pure.
+ * Summarises a scenario's DR test results: when a test last passed, whether the latest one failed, and when the next
+ * one is due. Pure.
  */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -21,7 +21,7 @@ import {
 
 export interface TestView {
   readonly name: string;
-  /** Default: somebody has asked for it. */
+  /** Default: the test was started manually. */
   readonly isScheduled?: boolean;
   readonly spec: Pick<DRExecutionSpec, 'kind'>;
   readonly status: DRExecutionStatus;
@@ -29,30 +29,30 @@ export interface TestView {
 
 export type Proven = NonNullable<DRScenarioStatus['proven']>;
 
-/** Those of this very scenario that came so far as to have a plan, the latest first. */
+/** Returns this scenario's DR tests that were admitted, newest first. */
 function testsOf(executions: readonly TestView[], scenarioUid: string | undefined): readonly TestView[] {
   return executions
     .filter(({ spec, status }) => spec.kind === 'Test' && status.plan?.scenarioUid === scenarioUid)
     .toSorted((a, b) => (b.status.startedAt ?? '').localeCompare(a.status.startedAt ?? ''));
 }
 
-/** @param before what was known, as records of executions may be deleted */
+/** @param before the previously recorded result, which is kept because executions can be deleted */
 export function newestProof(
   executions: readonly TestView[],
   scenarioUid: string | undefined,
   before: Proven | undefined,
 ): Proven | undefined {
-  const proofs = testsOf(executions, scenarioUid).flatMap(({ name, status }): readonly Proven[] =>
+  const results = testsOf(executions, scenarioUid).flatMap(({ name, status }): readonly Proven[] =>
     status.phase === 'Succeeded' && status.finishedAt !== undefined && status.plan !== undefined
       ? [{ at: status.finishedAt, execution: name, recoveryPoint: status.plan.recoveryPoint }]
       : [],
   );
-  return [...proofs, ...(before === undefined ? [] : [before])]
+  return [...results, ...(before === undefined ? [] : [before])]
     .toSorted((a, b) => a.at.localeCompare(b.at))
     .at(-1);
 }
 
-/** By the digest of a point, when it was last proven. */
+/** Returns when each recovery point last passed a DR test, by digest. */
 export const provenPoints = (executions: readonly TestView[]): ReadonlyMap<string, string> =>
   new Map(
     executions
@@ -64,15 +64,15 @@ export const provenPoints = (executions: readonly TestView[]): ReadonlyMap<strin
       ),
   );
 
-/** The last test that has come to an answer; one that gave way to a failover has none. */
-function lastAnswer(tests: readonly TestView[]): TestView | undefined {
+/** Returns the last DR test that passed or failed. One that was aborted by a failover has no result. */
+function lastConclusiveTest(tests: readonly TestView[]): TestView | undefined {
   return tests.find(({ status: { phase, conditions = [] } }) => {
     const why = findCondition(conditions, 'Complete')?.reason;
     return phase === 'Succeeded' || (phase === 'Failed' && why === 'StepsFailed');
   });
 }
 
-/** Undefined while nobody has asked for a proof. */
+/** Returns undefined if no DR test is scheduled and none has a result. */
 export function provenCondition(
   executions: readonly TestView[],
   scenarioUid: string | undefined,
@@ -80,22 +80,26 @@ export function provenCondition(
   every: Millis | undefined,
   now: Instant,
 ): ConditionUpdate | undefined {
-  const last = lastAnswer(testsOf(executions, scenarioUid));
-  const say = (status: ConditionUpdate['status'], reason: DRScenarioReason, message: string) => ({
+  const last = lastConclusiveTest(testsOf(executions, scenarioUid));
+  const condition = (status: ConditionUpdate['status'], reason: DRScenarioReason, message: string) => ({
     type: 'Proven',
     status,
     reason,
     message,
   });
   if (last?.status.phase === 'Failed')
-    return say('False', 'ProofFailed', `DRExecution ${last.name}: ${last.status.message ?? 'it failed'}`);
+    return condition(
+      'False',
+      'ProofFailed',
+      `DRExecution ${last.name}: ${last.status.message ?? 'it failed'}`,
+    );
   if (proven === undefined)
-    return every === undefined ? undefined : say('Unknown', 'NeverProven', 'no test has succeeded yet');
+    return every === undefined ? undefined : condition('Unknown', 'NeverProven', 'no DR test has passed yet');
   const age = elapsed(fromRfc3339(proven.at) ?? now, now);
-  const what = `${proven.recoveryPoint} was restored and found at work by DRExecution ${proven.execution}`;
+  const what = `${proven.recoveryPoint} passed a DR test in DRExecution ${proven.execution}`;
   return every !== undefined && age > 2 * every
-    ? say('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
-    : say('True', 'ProofSucceeded', what);
+    ? condition('False', 'ProofTooOld', `${what}, more than twice ${formatDuration(every)} ago`)
+    : condition('True', 'ProofSucceeded', what);
 }
 
 export interface ScheduleFacts {
@@ -103,16 +107,16 @@ export interface ScheduleFacts {
   readonly spec: Pick<DRScenarioSpec, 'verification'>;
   readonly executions: readonly TestView[];
   readonly scenarioUid: string | undefined;
-  /** Whether there is a verified point, and the source is at work. */
+  /** Whether there is a verified point and the application runs in the source region. */
   readonly isReady: boolean;
   readonly now: Instant;
 }
 
-/** Default: none is asked for. */
+/** Returns undefined if no DR tests are scheduled. */
 export const intervalOf = ({ verification }: Pick<DRScenarioSpec, 'verification'>): Millis | undefined =>
   verification.every === undefined ? undefined : parseDuration(verification.every);
 
-/** One that is due now. The same time has the same name, so to create it twice is harmless. */
+/** Returns the DR test that is due, if any. Its name derives from the time slot, so creating it is idempotent. */
 export function dueTest({
   scenarioName,
   spec,
@@ -128,7 +132,7 @@ export function dueTest({
   if (isRunning || (last !== undefined && elapsed(last, now) < every)) return undefined;
   const slot = Math.floor(now / every) * every;
   const name = `${scenarioName}-test-${toRfc3339(instant(slot)).replaceAll(/\D/g, '').slice(0, 10)}`;
-  if (executions.some((one) => one.name === name)) return undefined;
+  if (executions.some((execution) => execution.name === name)) return undefined;
   return {
     name,
     spec: {
@@ -140,13 +144,13 @@ export function dueTest({
   };
 }
 
-/** Records of tests by schedule that are kept, with what each found; older ones say nothing of today. */
-const KEPT = 10;
+/** The number of scheduled DR test executions to keep. Older results are no longer relevant. */
+const MAX_KEPT_TESTS = 10;
 
-/** Names of records that may go. */
+/** Returns the names of the executions that can be deleted. */
 export function outdatedTests(executions: readonly TestView[]): readonly string[] {
   const ended = executions
     .filter(({ isScheduled, status }) => isScheduled === true && status.finishedAt !== undefined)
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
-  return ended.slice(KEPT).map(({ name }) => name);
+  return ended.slice(MAX_KEPT_TESTS).map(({ name }) => name);
 }

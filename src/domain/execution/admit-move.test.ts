@@ -17,8 +17,8 @@ const acceptedSpec = drScenarioSpec.parse({
 const points = [
   { name: 'point', digest: 'sha256:0', capturedAt: toRfc3339(now), verifiedAt: toRfc3339(now) },
 ];
-const home: ScenarioFacts = { acceptedSpec, activeRegion: 'west', points };
-const away: ScenarioFacts = {
+const inPrimary: ScenarioFacts = { acceptedSpec, activeRegion: 'west', points };
+const inRecovery: ScenarioFacts = {
   acceptedSpec: reversedSpec(acceptedSpec, []),
   activeRegion: 'north',
   isReversed: true,
@@ -27,55 +27,76 @@ const away: ScenarioFacts = {
 const region = (verdict: Verdict) => ({ verdict, since: now, message: 'as told' });
 
 test.for<[string, string, object, ScenarioFacts, Verdict?]>([
-  ['a Switchover from home', 'admitted', { kind: 'Switchover' }, home],
-  ['a Failback from away', 'admitted', { kind: 'Failback' }, away],
-  ['a Failover home from a region that is lost', 'admitted', { kind: 'Failover' }, away, 'Failed'],
-  ['a Failover home that names the region it leaves', 'admitted', { kind: 'Failover', from: 'north' }, away],
-  ['a Failover that needs no gate', 'admitted', { kind: 'Failover' }, { ...home, notClosable: 'read only' }],
+  ['a Switchover from the primary region', 'admitted', { kind: 'Switchover' }, inPrimary],
+  ['a Failback from the recovery region', 'admitted', { kind: 'Failback' }, inRecovery],
   [
-    'a Switchover whose final copy would time out',
+    'a Failover to the primary region from a failed region',
+    'admitted',
+    { kind: 'Failover' },
+    inRecovery,
+    'Failed',
+  ],
+  [
+    'a Failover to the primary region with spec.from',
+    'admitted',
+    { kind: 'Failover', from: 'north' },
+    inRecovery,
+  ],
+  [
+    'a Failover that does not need fencing',
+    'admitted',
+    { kind: 'Failover' },
+    { ...inPrimary, notClosable: 'read only' },
+  ],
+  [
+    'a Switchover whose final capture would time out',
     'CaptureTooSlow',
     { kind: 'Switchover' },
-    { ...home, lastCaptureMillis: 301_000 },
+    { ...inPrimary, lastCaptureMillis: 301_000 },
   ],
   [
     'a Failover after a slow capture',
     'admitted',
     { kind: 'Failover' },
-    { ...home, lastCaptureMillis: 301_000 },
+    { ...inPrimary, lastCaptureMillis: 301_000 },
   ],
-  ['a Failover that is sent twice', 'AlreadyFailedOver', { kind: 'Failover' }, away],
-  ['a Switchover that is sent twice', 'AlreadyFailedOver', { kind: 'Switchover' }, away],
-  ['a Failback that is sent twice', 'RunsElsewhere', { kind: 'Failback' }, home],
-  ['a move from where it does not run', 'RunsElsewhere', { kind: 'Failover', from: 'west' }, away],
-  ['a move that Git applies anew', 'AlreadyRun', { kind: 'Failover' }, { ...home, hasRun: true }],
+  ['a Failover that is sent twice', 'AlreadyFailedOver', { kind: 'Failover' }, inRecovery],
+  ['a Switchover that is sent twice', 'AlreadyFailedOver', { kind: 'Switchover' }, inRecovery],
+  ['a Failback that is sent twice', 'RunsElsewhere', { kind: 'Failback' }, inPrimary],
   [
-    'a Failback before copying has turned round',
+    'a move from a region that is not active',
+    'RunsElsewhere',
+    { kind: 'Failover', from: 'west' },
+    inRecovery,
+  ],
+  ['a move that GitOps recreates', 'AlreadyRun', { kind: 'Failover' }, { ...inPrimary, hasRun: true }],
+  [
+    'a Failback before replication is reversed',
     'LastMoveUnsettled',
     { kind: 'Failback' },
-    { ...home, activeRegion: 'north' },
+    { ...inPrimary, activeRegion: 'north' },
   ],
   [
     'a Switchover to a region that still serves',
     'LastMoveUnsettled',
     { kind: 'Switchover' },
-    { ...home, notFenced: 'silent' },
+    { ...inPrimary, notFenced: 'silent' },
   ],
   [
-    'a Switchover from a region that may only be read',
+    'a Switchover from a read-only region',
     'NotClosable',
     { kind: 'Switchover' },
-    { ...home, notClosable: 'read only' },
+    { ...inPrimary, notClosable: 'read only' },
   ],
-  ['a Switchover from a region that is lost', 'NotClosable', { kind: 'Switchover' }, home, 'Failed'],
+  ['a Switchover from a failed region', 'NotClosable', { kind: 'Switchover' }, inPrimary, 'Failed'],
   [
-    'a Switchover that would lose the data of a claim',
+    'a Switchover that would lose the data of a PVC',
     'VolumeDataMissing',
     { kind: 'Switchover' },
-    { ...home, atRisk: ['shop/db'] },
+    { ...inPrimary, atRisk: ['shop/db'] },
   ],
-])('%s: %s', ([, expected, asked, scenario, verdict = 'Healthy']) => {
-  const spec = drExecutionSpec.parse({ scenario: 'shop', ...asked });
+])('%s: %s', ([, expected, request, scenario, verdict = 'Healthy']) => {
+  const spec = drExecutionSpec.parse({ scenario: 'shop', ...request });
   const answer = admitMove({
     spec,
     scenario,

@@ -1,6 +1,6 @@
 /**
- * The rules that come with moving both ways, beside those of admit.ts: a request that is sent
- * twice must not move the application back, and a planned move begins only when it can lose nothing. Pure.
+ * Admission rules for moves in either direction, in addition to those in admit.ts. A duplicate request must not move
+ * the application back, and a planned move starts only if it cannot lose data. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
@@ -35,23 +35,24 @@ function checkDirection(
   { activeRegion, isReversed = false, hasRun, unfinished }: ScenarioFacts,
   spec: DRScenarioSpec,
 ): Refusal | undefined {
-  const [here, there] = [spec.source.region, spec.recovery.region];
-  const runs = `${name} runs in ${activeRegion ?? here}`;
+  const [sourceRegion, targetRegion] = [spec.source.region, spec.recovery.region];
+  const runs = `${name} runs in ${activeRegion ?? sourceRegion}`;
   if (hasRun === true)
     return refuse(
       'AlreadyRun',
-      `a DRExecution of this name has moved ${name} before: to move it again, choose another name`,
+      `a DRExecution with this name has already moved ${name}: use a new name to move it again`,
     );
-  if (from !== undefined && from !== here && from !== activeRegion)
+  if (from !== undefined && from !== sourceRegion && from !== activeRegion)
     return refuse('RunsElsewhere', `spec.from is ${from}, but ${runs}`);
-  const isHome = isReversed === (activeRegion === there);
-  if (kind === 'Failback') return isHome ? refuse('RunsElsewhere', `${runs}, which is its home`) : undefined;
-  const isMeant =
+  const isInPrimary = isReversed === (activeRegion === targetRegion);
+  if (kind === 'Failback')
+    return isInPrimary ? refuse('RunsElsewhere', `${runs}, which is already its primary region`) : undefined;
+  const isIntentional =
     from !== undefined || (kind === 'Failover' && (source.verdict === 'Failed' || unfinished !== undefined));
-  if (!isReversed || isMeant || isHome) return undefined;
+  if (!isReversed || isIntentional || isInPrimary) return undefined;
   return refuse(
     'AlreadyFailedOver',
-    `${runs} already: a Failback brings it to ${there} without loss; for a ${kind} there all the same, set spec.from to ${here}`,
+    `${name} already runs in ${activeRegion ?? sourceRegion}. Start a Failback to return to ${targetRegion} without data loss, or set spec.from to ${sourceRegion} to confirm the ${kind}`,
   );
 }
 
@@ -61,23 +62,23 @@ function checkPlanned(
   spec: DRScenarioSpec,
 ): Refusal | undefined {
   if (notClosable !== undefined)
-    return refuse('NotClosable', `a ${kind} has to be able to close both regions: ${notClosable}`);
+    return refuse('NotClosable', `a ${kind} must be able to fence both regions: ${notClosable}`);
   if (notFenced !== undefined) return refuse('LastMoveUnsettled', notFenced);
   if (activeRegion !== spec.source.region)
     return refuse(
       'LastMoveUnsettled',
-      `${name} is not protected where it runs: see its conditions Fenced and Protected`,
+      `${name} is not yet protected in its active region: check its Fenced and Protected conditions`,
     );
   if (source.verdict === 'Failed')
     return refuse(
       'NotClosable',
-      `${spec.source.region} is Failed, so there can be no last copy: start a Failover`,
+      `${spec.source.region} is Failed, so a final capture is not possible: start a Failover instead`,
     );
   const { stepTimeout } = spec.failover;
   if (lastCaptureMillis > (parseDuration(stepTimeout) ?? Number.POSITIVE_INFINITY))
     return refuse(
       'CaptureTooSlow',
-      `the last capture took ${formatDuration(millis(lastCaptureMillis))}, so the final copy would exceed failover.stepTimeout (${stepTimeout}) while the application is stopped. Raise the timeout, or wait for a faster capture`,
+      `the last capture took ${formatDuration(millis(lastCaptureMillis))}, so the final capture would exceed failover.stepTimeout (${stepTimeout}) while the application is stopped. Raise the timeout, or wait for a faster capture`,
     );
   const empty = emptyVolumes(atRisk, spec);
   return empty === undefined ? undefined : refuse('VolumeDataMissing', empty);

@@ -49,7 +49,7 @@ function facts(scenario: Partial<ScenarioFacts> = {}, changes: Partial<Admission
   };
 }
 
-test('objects are put back where the application runs, and no name moves', () => {
+test('objects are restored in the active region, and no DNS record is switched', () => {
   expect(admitRestore(facts())).toMatchObject({
     kind: 'admitted',
     point: { name: 'p2' },
@@ -62,24 +62,24 @@ test('objects are put back where the application runs, and no name moves', () =>
   });
 });
 
-test('after a failover that is the recovery region, with the names of namespaces there', () => {
+test('after a failover, objects are restored in the recovery region with its namespace mapping', () => {
   const { transforms } = acceptedSpec.replication;
   expect(admitRestore(facts({ activeRegion: 'eu-north' }))).toMatchObject({
     spec: { source: { region: 'eu-north' }, recovery: { region: 'eu-north' }, replication: { transforms } },
   });
 });
 
-test('the latest is the point that has what has vanished, while that is asked', () => {
+test('during an unconfirmed mass deletion, latest is the point that has the deleted objects', () => {
   const scenario = { vanished: '7 of 8 objects are gone', vanishedFrom: 'p1' };
   expect(admitRestore(facts(scenario))).toMatchObject({ point: { name: 'p1' } });
 });
 
 test.each([
-  ['where the application runs is not known', facts({ activeRegion: undefined }), 'ActiveRegionUnknown'],
+  ['the active region is unknown', facts({ activeRegion: undefined }), 'ActiveRegionUnknown'],
   ['another execution runs', facts({}, { running: ['other'] }), 'OneExecutionAtATime'],
   ['there is no point', facts({ points: [] }), 'NoVerifiedRecoveryPoint'],
   [
-    'the owner of the region lets nobody write there',
+    'the access rules of the region forbid writes',
     facts(
       { rights: { namespace: 'dr', policy: { isClosed: false, stores: undefined } } },
       {
@@ -91,6 +91,6 @@ test.each([
     ),
     'AccessDenied',
   ],
-])('nothing is put back when %s', (_why, given, rule) => {
+])('a Restore is refused when %s', (_why, given, rule) => {
   expect(admitRestore(given)).toMatchObject({ kind: 'refused', rule });
 });

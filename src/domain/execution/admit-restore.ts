@@ -1,7 +1,6 @@
 /**
- * Whether objects may be put back where the application runs, and from which point.
- * Nothing moves, so the rules of a failover that guard against two regions at work
- * do not apply. Pure.
+ * Admission rules for a Restore, which restores objects into the region where the application runs. Nothing moves,
+ * so the split-brain rules of a failover do not apply. Pure.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../access.ts';
@@ -16,7 +15,7 @@ export function admitRestore(facts: AdmissionFacts): Admission {
   const region = scenario.activeRegion;
   const isRegion = region === spec.source.region || region === spec.recovery.region;
   if (region === undefined || !isRegion) {
-    const message = `it is not known in which of its regions ${name} runs: see its conditions, then create another DRExecution`;
+    const message = `the active region of ${name} is unknown: check its conditions, then create another DRExecution`;
     return refuse('ActiveRegionUnknown', message);
   }
   const placed = inRegion(spec, region);
@@ -30,7 +29,7 @@ export function admitRestore(facts: AdmissionFacts): Admission {
     scenario: name,
     recoveryPoint: (recoveryPoint === 'latest' ? scenario.vanishedFrom : undefined) ?? recoveryPoint,
     sourceRegion: spec.source.region,
-    // Whose data can be read where the application runs is seen claim by claim.
+    // Whether the volume data is readable in the active region is checked later for each PVC.
     recoveryRegion: spec.recovery.region,
   };
   const choice = choosePoint(wanted, scenario.points, scenario.found);
@@ -39,7 +38,10 @@ export function admitRestore(facts: AdmissionFacts): Admission {
     : { kind: 'admitted', spec: placed, point: choice.point };
 }
 
-/** As if the region were both sides: no name moves, nothing is renamed in the source, and no hook tells the application that it has moved. */
+/**
+ * Makes the region both source and target. No DNS record is switched, no hook runs, and transforms apply only in the
+ * recovery region.
+ */
 function inRegion(spec: DRScenarioSpec, region: string): DRScenarioSpec {
   const { replication } = spec;
   const transforms = region === spec.recovery.region ? replication.transforms : [];

@@ -1,6 +1,6 @@
 /**
- * Whether a recovery point may be tested in the recovery region. Nothing that is at work is
- * touched, so only what is known of the point and of the owner's rules counts. Pure.
+ * Admission rules for a DR test. It does not affect production, so only the recovery point, the regions' access
+ * rules and other running executions are checked. Pure.
  */
 import { accessProblem } from '../access.ts';
 import { type Admission, type AdmissionFacts, acceptedIn, busyWith, refuse } from './admit.ts';
@@ -26,6 +26,6 @@ export function admitTest(facts: AdmissionFacts): Admission {
   };
   const choice = choosePoint(wanted, scenario.points, scenario.found);
   if (choice.kind === 'none') return refuse('NoVerifiedRecoveryPoint', choice.message);
-  // No name moves because of a test.
+  // A DR test never switches DNS.
   return { kind: 'admitted', spec: { ...spec, dns: { ...spec.dns, records: [] } }, point: choice.point };
 }

@@ -31,7 +31,7 @@ const facts = (changes: Partial<AdmissionFacts> = {}): AdmissionFacts => ({
   now: fromRfc3339('2026-01-01T00:13:00Z') ?? instant(0),
   ...changes,
 });
-const asking = (recoveryPoint: string) => ({ ...facts().spec, recoveryPoint });
+const withPoint = (recoveryPoint: string) => ({ ...facts().spec, recoveryPoint });
 const withSpec = (acceptedSpec: typeof spec) => ({ acceptedSpec, activeRegion: 'eu-west', points: [newer] });
 
 describe('admit', () => {
@@ -39,7 +39,7 @@ describe('admit', () => {
     expect(admit(facts())).toMatchObject({ kind: 'admitted', point: { name: 'p2' } });
   });
 
-  test('takes the one that was made last for latest, though a clock that was ahead has dated another later', () => {
+  test('chooses latest by sequence, even if clock skew gave an older point a later timestamp', () => {
     const points = [
       { ...older, sequence: 2 },
       { ...newer, sequence: 1 },
@@ -48,7 +48,7 @@ describe('admit', () => {
     expect(admit(facts({ scenario }))).toMatchObject({ kind: 'admitted', point: { name: 'p1' } });
   });
 
-  describe('after a failover that was only partly done', () => {
+  describe('after a partial failover', () => {
     const plan = {
       scenarioUid: 'uid-1',
       sourceRegion: 'eu-west',
@@ -66,18 +66,21 @@ describe('admit', () => {
       unfinished: { plan, steps: [], startedAt: '2026-01-01T00:12:00Z' },
     };
 
-    test('another goes on from its point, unless one is named', () => {
+    test('the next one resumes with the same point, unless another is named', () => {
       expect(admit(facts({ scenario }))).toMatchObject({ kind: 'admitted', point: { name: 'p1' } });
-      expect(admit(facts({ scenario, spec: asking('p2') }))).toMatchObject({ point: { name: 'p2' } });
+      expect(admit(facts({ scenario, spec: withPoint('p2') }))).toMatchObject({ point: { name: 'p2' } });
     });
 
-    test('none does so by itself', () => {
+    test('an automatic failover does not resume it', () => {
       expect(admit(facts({ scenario, automatic: true }))).toMatchObject({ rule: 'AlreadyFailedOver' });
     });
   });
 
   test('takes the point that is named', () => {
-    expect(admit(facts({ spec: asking('p1') }))).toMatchObject({ kind: 'admitted', point: { name: 'p1' } });
+    expect(admit(facts({ spec: withPoint('p1') }))).toMatchObject({
+      kind: 'admitted',
+      point: { name: 'p1' },
+    });
   });
 
   test('names the ten newest points when the one asked for does not exist, and counts the others', () => {
@@ -86,16 +89,16 @@ describe('admit', () => {
     );
     const scenario = { acceptedSpec: spec, activeRegion: 'eu-west', points };
 
-    const answer = admit(facts({ scenario, spec: asking('p790') }));
+    const result = admit(facts({ scenario, spec: withPoint('p790') }));
 
     const newest = 'p59, p58, p57, p56, p55, p54, p53, p52, p51, p50';
-    expect(answer).toMatchObject({
+    expect(result).toMatchObject({
       kind: 'refused',
-      message: `recovery point p790 of shop does not exist; verified ones: ${newest} and 69 more, see status.recoveryPoints of the DRScenario`,
+      message: `recovery point p790 of shop does not exist; verified points: ${newest} and 69 more, see status.recoveryPoints of the DRScenario`,
     });
   });
 
-  test('takes a point of the store that is not verified for a person, and never for an automatic failover', () => {
+  test('accepts an unverified stored point for a manual failover, but never for an automatic one', () => {
     const found = [{ ...older, sourceRegion: 'eu-west' }];
     const scenario = { acceptedSpec: spec, activeRegion: 'eu-west', points: [], found };
 
@@ -106,12 +109,12 @@ describe('admit', () => {
     expect(admit(facts({ scenario, automatic: true }))).toMatchObject({ rule: 'NoVerifiedRecoveryPoint' });
   });
 
-  test('may have another answer with what is in the store, once, for a person without a verified point', () => {
+  test('lists the store once, and only for a manual execution without a verified point', () => {
     const scenario = { acceptedSpec: spec, activeRegion: 'eu-west', points: [] };
     const mayFindBy = (changes: Partial<AdmissionFacts>): boolean => {
       const all = facts({ scenario, ...changes });
-      const answer = admit(all);
-      return answer.kind === 'refused' && mayFind(all, answer);
+      const result = admit(all);
+      return result.kind === 'refused' && mayFind(all, result);
     };
 
     expect(mayFindBy({})).toBe(true);
@@ -126,7 +129,7 @@ describe('admit', () => {
     const changed = (...points: readonly PointFacts[]) =>
       facts({ scenario: { acceptedSpec: south, activeRegion: 'eu-west', points } });
 
-    test('takes no point of which another region has the data, and names both', () => {
+    test('refuses a point whose data is in another region, and names both regions', () => {
       expect(admit(changed(there))).toMatchObject({
         kind: 'refused',
         rule: 'NoVerifiedRecoveryPoint',
@@ -134,14 +137,14 @@ describe('admit', () => {
       });
     });
 
-    test('takes none of them by its name either', () => {
-      expect(admit({ ...changed(there, older), spec: asking('p2') })).toMatchObject({
+    test('refuses such a point even when it is named', () => {
+      expect(admit({ ...changed(there, older), spec: withPoint('p2') })).toMatchObject({
         kind: 'refused',
-        message: expect.stringMatching(/p2 of shop has .*data.* in eu-north, not in eu-south.*ones: p1$/),
+        message: expect.stringMatching(/p2 of shop has .*data.* in eu-north, not in eu-south.*points: p1$/),
       });
     });
 
-    test('takes an older point of objects only, and one whose data it has', () => {
+    test('accepts a point without volume data, or with data in the new region', () => {
       expect(admit(changed(there, older))).toMatchObject({ kind: 'admitted', point: { name: 'p1' } });
       expect(admit(changed({ ...newer, dataRegion: 'eu-south' }, older))).toMatchObject({
         point: { name: 'p2' },
@@ -168,16 +171,16 @@ describe('admit', () => {
       'no verified recovery point',
     ],
     'a named point that is not verified': [
-      { spec: asking('p3') },
+      { spec: withPoint('p3') },
       'NoVerifiedRecoveryPoint',
       'is not verified',
     ],
     'a named point that does not exist': [
-      { spec: asking('p9') },
+      { spec: withPoint('p9') },
       'NoVerifiedRecoveryPoint',
-      'does not exist; verified ones: p2, p1',
+      'does not exist; verified points: p2, p1',
     ],
-    'a name that would change from addresses to an alias': [
+    'a DNS record that would change from addresses to an alias': [
       {
         scenario: withSpec({
           ...spec,
@@ -210,9 +213,9 @@ describe('admit', () => {
         source: { verdict: 'Healthy', since: undefined, message: 'all zones healthy' },
       },
       'SourceNotFailed',
-      'nothing is moved without need',
+      'no automatic failover is needed',
     ],
-    'an automatic failover of a scenario that is to be failed over by hand by now': [
+    'an automatic failover of a scenario whose mode was changed to Manual': [
       {
         automatic: true,
         scenario: withSpec({ ...spec, failover: { ...spec.failover, mode: 'Manual' } }),
@@ -233,26 +236,26 @@ describe('admit', () => {
       'MaxDataLoss',
       'would lose 7m, more than the 6m',
     ],
-    'an automatic failover to a point that a clock has dated ahead': [
+    'an automatic failover to a point with a timestamp in the future': [
       { automatic: true, now: fromRfc3339('2026-01-01T00:03:00Z') ?? instant(0) },
       'MaxDataLoss',
-      "what recovery point p2 would lose is not known, as its instant 2026-01-01T00:05:00Z is ahead of the operator's clock",
+      "the data loss of recovery point p2 is unknown because its timestamp 2026-01-01T00:05:00Z is invalid or ahead of the operator's clock",
     ],
   };
-  test.each(Object.entries(refusals))('refuses %s', (_, [changes, rule, says]) => {
+  test.each(Object.entries(refusals))('refuses %s', (_, [changes, rule, text]) => {
     expect(admit(facts(changes))).toMatchObject({
       kind: 'refused',
       rule,
-      message: expect.stringContaining(says),
+      message: expect.stringContaining(text),
     });
   });
 
-  test('waits with an automatic failover for what may pass while the source is failed, and never with one by hand', () => {
+  test('waits for transient refusals in an automatic failover, but never in a manual one', () => {
     const waited = (automatic: boolean) =>
       Object.values(refusals).flatMap(([changes]) => {
-        const asked = facts({ ...changes, automatic });
-        const admission = admit(asked);
-        return admission.kind === 'refused' && mayPass(asked, admission) ? admission.rule : [];
+        const input = facts({ ...changes, automatic });
+        const admission = admit(input);
+        return admission.kind === 'refused' && mayPass(input, admission) ? admission.rule : [];
       });
     expect(new Set(waited(true))).toEqual(
       new Set([
@@ -271,14 +274,14 @@ describe('admit', () => {
     expect(admit(facts({ automatic: true }))).toMatchObject({ kind: 'admitted' });
   });
 
-  test('allows an automatic failover into a region where the application has yet to run for its probes to pass', () => {
+  test('allows an automatic failover to a region whose probes cannot pass until the application runs', () => {
     const recovery = { verdict: 'Unknown', since: undefined, message: 'web has not passed' } as const;
     expect(admit(facts({ automatic: true, recovery }))).toMatchObject({ rule: 'RecoveryRegionUnhealthy' });
     const standby = { ...recovery, isUnproven: true };
     expect(admit(facts({ automatic: true, recovery: standby }))).toMatchObject({ kind: 'admitted' });
   });
 
-  test('counts what an automatic failover would lose from when the chosen point was last confirmed, not another', () => {
+  test("counts an automatic failover's data loss from the last confirmation of the chosen point", () => {
     const strict = { ...spec, failover: { ...spec.failover, maxDataLoss: '2m' } };
     const confirmedAt = '2026-01-01T00:11:00Z';
     const points = (changes: { older?: object; newer?: object }) => ({
@@ -288,13 +291,13 @@ describe('admit', () => {
         { ...newer, ...changes.newer },
       ],
     });
-    const ask = (changes: { older?: object; newer?: object }) =>
+    const admitWith = (changes: { older?: object; newer?: object }) =>
       admit(facts({ automatic: true, scenario: points(changes) }));
-    expect(ask({ newer: { confirmedAt } })).toMatchObject({ kind: 'admitted', point: { name: 'p2' } });
-    expect(ask({ older: { confirmedAt } })).toMatchObject({ kind: 'refused', rule: 'MaxDataLoss' });
+    expect(admitWith({ newer: { confirmedAt } })).toMatchObject({ kind: 'admitted', point: { name: 'p2' } });
+    expect(admitWith({ older: { confirmedAt } })).toMatchObject({ kind: 'refused', rule: 'MaxDataLoss' });
   });
 
-  test('lets a person fail over whatever the regions look like', () => {
+  test('allows a manual failover whatever the verdicts are', () => {
     const unknown = { verdict: 'Unreachable', since: undefined, message: 'no answer' } as const;
     expect(admit(facts({ source: unknown, recovery: unknown }))).toMatchObject({ kind: 'admitted' });
   });

@@ -1,8 +1,7 @@
 /**
- * The safety rules an execution must pass before anything is touched. The first
- * rule that is broken is the answer, with what to do about it. A refusal is final
- * for who asked by hand, because the world it was decided in is gone when they
- * read it; one that nobody asked for waits for as long as its cause lasts.
+ * The safety rules that an execution must pass before it changes anything. The first violated rule is returned with
+ * its remedy. A manual execution is refused for good, because the situation may have changed by the time the user
+ * reads the refusal. An automatic execution waits for as long as the failure that triggered it lasts.
  */
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -18,56 +17,56 @@ import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from 
 import { pointToGoOnWith, type Unfinished } from './earlier.ts';
 import { type EndedMove, tooSoonAfter } from './wait-period.ts';
 
-/** Label of executions that no person asked for: the stricter rules apply to them. */
+/** Marks executions that Antipode started automatically. Stricter rules apply to them. */
 export const AUTOMATIC_LABEL = 'antipode.dev/automatic';
 
 export interface RegionFacts {
   readonly verdict: Verdict;
   /** When that verdict began. */
   readonly since: Instant | undefined;
-  /** Of a failed region: when the failure was first seen, before the verdict. */
+  /** For a failed region: when the failure was first observed, which precedes the verdict. */
   readonly failingSince?: Instant | undefined;
-  /** When it was last seen to serve users; undefined when it never was. */
+  /** When the region was last observed serving traffic, if ever. */
   readonly lastServed?: Instant | undefined;
-  /** Why no failure of it would start a failover by itself; undefined when one would. */
+  /** Why a failure of this region would not trigger an automatic failover. Undefined if it would. */
   readonly withheld?: string | undefined;
-  /** `Unknown` only because no probe has ever passed there, as where the application has yet to run. */
+  /** The verdict is `Unknown` only because no probe has ever passed, as when the application has never run there. */
   readonly isUnproven?: boolean;
   readonly message: string;
-  /** What its owner lets scenarios do there. */
+  /** What the region's owner allows scenarios to do. */
   readonly access?: RegionAccess;
 }
 
 export interface ScenarioFacts {
-  /** Undefined while none has come into force. */
+  /** Undefined until a spec has been accepted. */
   readonly acceptedSpec: DRScenarioSpec | undefined;
   /** Region that serves now; undefined before the first protection. */
   readonly activeRegion: string | undefined;
-  /** Whether the spec is turned round: its source is not the application's home. */
+  /** Whether replication is reversed, so that the spec's source is not the primary region. */
   readonly isReversed?: boolean;
-  /** Whether an execution of this name has moved it before. */
+  /** Whether an execution with this name has already moved the application. */
   readonly hasRun?: boolean;
-  /** Why not both regions can be closed. */
+  /** Why at least one of the regions cannot be fenced. */
   readonly notClosable?: string | undefined;
-  /** Why the region that the last move left is not ready for another. */
+  /** Why the region that the last move left is not ready for another move. */
   readonly notFenced?: string | undefined;
-  /** Those that status lists. */
+  /** The recovery points that the scenario lists. */
   readonly points: readonly PointFacts[];
-  /** Those that are in the store of the spec; undefined while it was not asked. */
+  /** The recovery points in the spec's store. Undefined until the store has been listed. */
   readonly found?: readonly FoundPoint[] | undefined;
-  /** The execution that another goes on from. Default: there is none. */
+  /** The partial execution to resume from, if any. */
   readonly unfinished?: Unfinished | undefined;
-  /** These claims would come back empty although nobody asked for that; see data-at-risk.ts. */
+  /** PVCs that would unintentionally be restored empty. See data-at-risk.ts. */
   readonly atRisk?: readonly string[];
   /** How long the last capture took. */
   readonly lastCaptureMillis?: number | undefined;
-  /** What of the source has vanished, while nobody has said that it was meant. */
+  /** Describes an unconfirmed mass deletion in the source. */
   readonly vanished?: string | undefined;
-  /** The point that has it. */
+  /** The recovery point that still contains the deleted objects. */
   readonly vanishedFrom?: string | undefined;
-  /** Its last move. Default: there was none. */
+  /** The scenario's last move, if any. */
   readonly moved?: EndedMove | undefined;
-  /** Says where the scenario is, and what the installation lets it do; undefined where that was checked before. */
+  /** The scenario's namespace and the installation's access policy. Undefined if access was already checked. */
   readonly rights?: Pick<AccessFacts, 'namespace' | 'policy'> | undefined;
 }
 
@@ -93,7 +92,7 @@ interface Accepted {
   readonly spec: DRScenarioSpec;
 }
 
-/** What every execution needs first: a scenario with a spec in force. */
+/** Checks the precondition of every execution: the scenario exists and has an accepted spec. */
 export function acceptedIn({ scenario, spec: { scenario: name } }: AdmissionFacts): Accepted | Refusal {
   if (scenario === undefined) {
     return refuse(
@@ -103,7 +102,7 @@ export function acceptedIn({ scenario, spec: { scenario: name } }: AdmissionFact
   }
   const spec = scenario.acceptedSpec;
   if (spec === undefined) {
-    const message = `DRScenario ${name} has not been accepted: see its condition Accepted, then create another DRExecution`;
+    const message = `DRScenario ${name} has not been accepted: check its Accepted condition, then create another DRExecution`;
     return refuse('ScenarioNotAccepted', message);
   }
   return { kind: 'accepted', scenario, spec };
@@ -111,11 +110,11 @@ export function acceptedIn({ scenario, spec: { scenario: name } }: AdmissionFact
 
 export function busyWith({ running: [other], spec }: AdmissionFacts): Refusal | undefined {
   if (other === undefined) return undefined;
-  const message = `DRExecution ${other} is running on ${spec.scenario}: wait for it to end`;
+  const message = `DRExecution ${other} is running on ${spec.scenario}: wait for it to finish`;
   return refuse('OneExecutionAtATime', message);
 }
 
-/** Of a failover. */
+/** Applies the admission rules of a failover. */
 export function admit(facts: AdmissionFacts): Admission {
   const accepted = acceptedIn(facts);
   if (accepted.kind === 'refused') return accepted;
@@ -126,15 +125,15 @@ export function admit(facts: AdmissionFacts): Admission {
     scenario.rights &&
     accessProblem(spec, { ...scenario.rights, source: source.access, recovery: recovery.access });
   if (denied !== undefined) return refuse('AccessDenied', denied);
-  const over = facts.automatic ? checkCause(facts, spec) : undefined;
-  if (over !== undefined) return over;
+  const obsolete = facts.automatic ? checkTrigger(facts, spec) : undefined;
+  if (obsolete !== undefined) return obsolete;
   const busy = busyWith(facts);
   if (busy !== undefined) return busy;
   const unfinished = facts.automatic ? undefined : scenario.unfinished;
   if (scenario.activeRegion === spec.recovery.region && unfinished === undefined) {
     return refuse(
       'AlreadyFailedOver',
-      `${name} already runs in ${spec.recovery.region}: restoring a recovery point over it would undo what was changed there since; to go back, start a Failback once it is protected there`,
+      `${name} already runs in ${spec.recovery.region}, and restoring a recovery point would overwrite the changes made there. To return, start a Failback once the scenario is protected there`,
     );
   }
   const wanted = {
@@ -143,21 +142,21 @@ export function admit(facts: AdmissionFacts): Admission {
     sourceRegion: spec.source.region,
     recoveryRegion: spec.recovery.region,
   };
-  // Nobody looks at what an automatic one is about to restore.
+  // An automatic failover uses only verified points, because nobody reviews what it restores.
   const found = facts.automatic ? undefined : scenario.found;
   const choose = (recoveryPoint: string) => choosePoint({ ...wanted, recoveryPoint }, scenario.points, found);
   const before = unfinished && pointToGoOnWith(unfinished, scenario.points);
-  const again = wanted.recoveryPoint === 'latest' && before !== undefined ? choose(before) : undefined;
-  const choice = again?.kind === 'chosen' ? again : choose(wanted.recoveryPoint);
+  const resumed = wanted.recoveryPoint === 'latest' && before !== undefined ? choose(before) : undefined;
+  const choice = resumed?.kind === 'chosen' ? resumed : choose(wanted.recoveryPoint);
   if (choice.kind === 'none') return refuse('NoVerifiedRecoveryPoint', choice.message);
   const { point } = choice;
-  const problem = checkNames(spec) ?? (facts.automatic ? checkAutomatic(facts, spec, point) : undefined);
+  const problem = checkDnsTypes(spec) ?? (facts.automatic ? checkAutomatic(facts, spec, point) : undefined);
   return problem ?? { kind: 'admitted', spec, point };
 }
 
-/** For people. */
+/** Builds the message for an unconfirmed mass deletion. */
 export const unanswered = (vanished: string): string =>
-  `${vanished}, and nobody has said that it was meant: see the condition SourceIntact of the DRScenario`;
+  `${vanished}, and the deletion has not been confirmed: check the DRScenario's SourceIntact condition`;
 
 export type Refusal = Extract<Admission, { kind: 'refused' }>;
 
@@ -167,8 +166,8 @@ export const refuse = (rule: DRExecutionReason, message: string): Refusal => ({
   message,
 });
 
-/** A name cannot move between an address and an alias without a gap in which it does not exist. */
-function checkNames(spec: DRScenarioSpec): Refusal | undefined {
+/** A DNS record cannot change between an address and an alias without briefly not existing. */
+function checkDnsTypes(spec: DRScenarioSpec): Refusal | undefined {
   for (const record of spec.dns.records) {
     const problem = typeChange(record);
     if (problem !== undefined) return refuse('DNSTypesMixed', problem);
@@ -176,41 +175,40 @@ function checkNames(spec: DRScenarioSpec): Refusal | undefined {
   return undefined;
 }
 
-/** Before all rules that may be waited for: without its cause an automatic execution must not wait for them. */
-function checkCause({ source }: AdmissionFacts, spec: DRScenarioSpec): Refusal | undefined {
+/** Runs before the rules that can be waited for, so that an automatic execution ends once its trigger is gone. */
+function checkTrigger({ source }: AdmissionFacts, spec: DRScenarioSpec): Refusal | undefined {
   if (spec.failover.mode === 'Manual') {
-    const message = 'spec.failover.mode is Manual by now: create a DRExecution by hand';
+    const message = 'spec.failover.mode has been changed to Manual: create a DRExecution manually';
     return refuse('ManualMode', message);
   }
   if (source.verdict === 'Failed') return undefined;
-  const message = `the source region ${spec.source.region} is ${source.verdict} (${source.message}), not Failed: nothing is moved without need; create a DRExecution by hand to move it all the same`;
+  const message = `the source region ${spec.source.region} is ${source.verdict} (${source.message}), not Failed, so no automatic failover is needed. To fail over anyway, create a DRExecution manually`;
   return refuse('SourceNotFailed', message);
 }
 
-/** What an automatic execution was created for is over, or done: a new failure makes a new one. */
-const OVER: ReadonlySet<DRExecutionReason> = new Set([
+/** These refusals end an automatic execution, because its trigger is gone. A new failure creates a new execution. */
+const FINAL_REFUSALS: ReadonlySet<DRExecutionReason> = new Set([
   'ScenarioNotFound',
   'AlreadyFailedOver',
   'ManualMode',
   'SourceNotFailed',
 ]);
 
-/** Whether what is in the store may have another answer: it is asked only for who has nothing verified to take. */
+/** Whether listing the store could change the refusal. The store is listed only if no verified point is usable. */
 export const mayFind = ({ automatic, scenario, spec }: AdmissionFacts, { rule }: Refusal): boolean =>
   rule === 'NoVerifiedRecoveryPoint' &&
   !automatic &&
   scenario !== undefined &&
   scenario.found === undefined &&
-  // What was never compared with the source proves nothing; who names a point may try it.
+  // A DR test of an unverified point shows little, so it runs only if the point is named explicitly.
   !(spec.kind === 'Test' && spec.recoveryPoint === 'latest');
 
 /**
- * Whether a refusal is waited out instead of being final: an automatic execution
- * is the only one of its failure, so what is in its way for a moment (a region
- * that does not answer, a store, a point) must not end it.
+ * Whether to wait for the cause of a refusal to clear. Each failure creates only one automatic execution, so a
+ * transient problem with a region, store or recovery point must not end it.
  */
 export const mayPass = ({ automatic }: Pick<AdmissionFacts, 'automatic'>, { rule }: Refusal): boolean =>
-  automatic && !OVER.has(rule);
+  automatic && !FINAL_REFUSALS.has(rule);
 
 function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: PointFacts): Refusal | undefined {
   const { source, recovery, now } = facts;
@@ -229,10 +227,10 @@ function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: Poin
   const isKnown = current !== undefined && !isAhead(elapsed(current, now));
   const loss = isKnown ? elapsed(current, source.failingSince ?? source.since ?? now) : undefined;
   if (loss !== undefined && loss <= budget) return undefined;
-  const allowed = `${formatDuration(budget)} that failover.maxDataLoss allows; create a DRExecution by hand to accept it`;
+  const allowed = `${formatDuration(budget)} that failover.maxDataLoss allows. To accept the loss, create a DRExecution manually`;
   const message =
     loss === undefined
-      ? `what recovery point ${point.name} would lose is not known, as its instant ${point.capturedAt} is ahead of the operator's clock or cannot be read: it may be more than the ${allowed}`
+      ? `the data loss of recovery point ${point.name} is unknown because its timestamp ${point.capturedAt} is invalid or ahead of the operator's clock. It may exceed the ${allowed}`
       : `recovery point ${point.name} would lose ${formatDuration(loss)}, more than the ${allowed}`;
   return refuse('MaxDataLoss', message);
 }

@@ -26,68 +26,66 @@ const chosen = (name: string, unproven: object) => ({ kind: 'chosen', point: { n
 const none = (message: RegExp) => ({ kind: 'none', message: expect.stringMatching(message) });
 
 describe('without a verified point', () => {
-  test('the newest of the store is taken, and is known not to be proven', () => {
+  test('the newest stored point is chosen, and marked as unverified', () => {
     expect(choose('latest', [], [found('p1'), found('p2')])).toMatchObject(chosen('p2', {}));
     expect(choose('latest', [point('p3')], [found('p1'), found('p3')])).toMatchObject(chosen('p3', {}));
   });
 
-  test('the newest that an objective cluster has left which was lost is taken, and is known to be of it', () => {
+  test('the newest point of a lost objective cluster is chosen, and marked as foreign', () => {
     const choice = choose('latest', [], [lost('p1', 'uid-a'), lost('p2', 'uid-a')]);
 
     expect(choice).toMatchObject(chosen('p2', { foreign: true, objective: 'uid-a' }));
   });
 
-  test('one that our own objective cluster has made goes before those of another', () => {
+  test('a point of this objective cluster takes precedence over foreign ones', () => {
     expect(choose('latest', [], [found('p1'), lost('p2', 'uid-a')])).toMatchObject(chosen('p1', {}));
   });
 
-  test('a person is to say which, when several other objective clusters have made points', () => {
+  test('the user must choose between points of several other objective clusters', () => {
     const choice = choose('latest', [], [lost('p1', 'uid-a'), lost('p2', 'uid-b')]);
 
-    expect(choice).toEqual(none(/several objective clusters: name one .*: p2, p1$/));
+    expect(choice).toEqual(none(/several objective clusters.* spec\.recoveryPoint: p2, p1$/));
     expect(choose('p1', [], [lost('p1', 'uid-a'), lost('p2', 'uid-b')])).toMatchObject(
       chosen('p1', { foreign: true, objective: 'uid-a' }),
     );
   });
 
-  test('one of another source is taken by its name alone, as it may be of another application', () => {
+  test('a point from another source region must be named, as it may belong to another application', () => {
     const other = found('p1', { sourceRegion: 'us-east' });
 
-    expect(choose('latest', [], [other])).toEqual(none(/naming it in spec\.recoveryPoint .*: p1$/));
+    expect(choose('latest', [], [other])).toEqual(none(/its name in spec\.recoveryPoint: p1$/));
     expect(choose('p1', [], [other])).toMatchObject(chosen('p1', {}));
   });
 
-  test('one whose data another region has is not taken, neither as the newest nor by its name', () => {
+  test('a point whose data is in another region is never chosen', () => {
     const there = found('p2', { dataRegion: 'eu-south' });
 
-    expect(choose('latest', [], [there])).toEqual(none(/the data of the volumes in p2 is in eu-south/));
+    expect(choose('latest', [], [there])).toEqual(none(/the volume data of p2 is in eu-south/));
     expect(choose('latest', [], [there, found('p1')])).toMatchObject(chosen('p1', {}));
-    expect(choose('p2', [point('p2')], [there])).toEqual(
-      none(/data of its volumes in eu-south, not in eu-n/),
-    );
+    expect(choose('p2', [point('p2')], [there])).toEqual(none(/volume data in eu-south, not in eu-n/));
   });
 
-  test('what the store was not asked for is not taken, and a person is told what to do', () => {
-    expect(choose('latest', [point('p1')], undefined)).toEqual(none(/only such .* not compared .*: p1$/));
+  test('no point is chosen unless the store was listed, and the message gives the remedy', () => {
+    expect(choose('latest', [point('p1')], undefined)).toEqual(none(/only unverified ones.*: p1$/));
     expect(choose('p1', [point('p1')], undefined)).toEqual(none(/is not verified/));
   });
 
-  test('what is listed and not in the store any more is not taken', () => {
+  test('a listed point that is no longer in the store is not chosen', () => {
     expect(choose('p1', [point('p1')], [])).toEqual(
-      none(/p1 of shop is not verified, and not whole in the st/),
+      none(/p1 of shop is not verified and is no longer complete in the store/),
     );
   });
 });
 
 describe('with a verified point', () => {
-  test('nothing else is taken for latest, however new it is', () => {
+  test('latest never means an unverified point, however new it is', () => {
     const choice = choose('latest', [verified('p1')], [found('p1'), found('p2')]);
 
     expect(choice).toMatchObject({ kind: 'chosen', point: { name: 'p1' } });
     expect(choice).not.toHaveProperty('point.unproven');
   });
 
-  test('an older one that is not is taken by its name, as when bad data was copied', () => {
+  test('an older unverified point can be named, for example after bad data was replicated', () => {
     const listed = [verified('p2'), point('p1')];
 
     expect(choose('p1', listed, [found('p2'), found('p1')])).toMatchObject(chosen('p1', {}));

@@ -1,9 +1,8 @@
 /**
- * Which recovery point an execution restores. One that the scenario has verified
- * goes before all others. What a store has beyond those, since the scenario or
- * its whole objective cluster was made anew, or because a proof did not pass, was
- * compared with the source by nobody here, and there may be no source left to
- * compare it with: a person may take it, an automatic failover never does. Pure.
+ * Chooses the recovery point that an execution restores. Points that the scenario has verified take precedence.
+ * A store can also hold unverified points, because the scenario or its objective cluster was recreated or because
+ * verification failed, and the source may no longer exist to verify them. A manual execution may use such a point.
+ * An automatic failover never does. Pure.
  */
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { firstFew } from '../first-few.ts';
@@ -13,40 +12,40 @@ import { newestFirst } from '../protection/point-order.ts';
 /** A recovery point as the scenario's status lists it. */
 export interface PointFacts {
   readonly name: string;
-  /** Which point is the newer one; absent when Velero made the point by itself. */
+  /** Orders the points. Absent for a backup that Velero created on its own. */
   readonly sequence?: number | undefined;
-  /** The instant the copy is of. RFC 3339. */
+  /** The time of the capture, in RFC 3339. */
   readonly capturedAt: string;
-  /** As of when the source was last found to be the same as this point. RFC 3339. */
+  /** When the source was last confirmed to match this point, in RFC 3339. */
   readonly confirmedAt?: string | undefined;
   readonly verifiedAt?: string | undefined;
   readonly digest: string;
-  /** The one recovery region that has the data of its volumes; absent when it has none, or none that is bound to a region. */
+  /** The only region that can read the volume data. Absent if there is no data that is bound to a region. */
   readonly dataRegion?: string | undefined;
-  /** Where it is, when that is not the store of the accepted spec. */
+  /** The point's store, if it differs from the store in the accepted spec. */
   readonly store?: StoreSpec | undefined;
 }
 
-/** As it was found in the store of the accepted spec. */
+/** A recovery point that was found by listing the store in the accepted spec. */
 export interface FoundPoint
   extends Pick<PointFacts, 'name' | 'sequence' | 'capturedAt' | 'digest' | 'dataRegion'> {
   /** The region it was captured in. */
   readonly sourceRegion: string;
-  /** Made by an operator of another objective cluster, or by Velero alone. Default: by ours. */
+  /** Set if the point was created by another objective cluster, or by Velero on its own. */
   readonly foreign?: true | undefined;
-  /** Uid of the objective cluster whose operator made it, when known. */
+  /** The UID of the objective cluster that created the point, if known. */
   readonly objective?: string | undefined;
 }
 
 export interface ChosenPoint extends PointFacts {
-  /** Set when the scenario has not verified it: it is good enough if it can be read back whole. */
+  /** Set if the scenario has not verified the point. It is then accepted if it can be read completely. */
   readonly unproven?: Unproven;
 }
 
 export type Unproven = Pick<FoundPoint, 'foreign' | 'objective'>;
 
 export interface Wanted {
-  /** Of the scenario. */
+  /** The scenario's name. */
   readonly scenario: string;
   /** Name of a point, or `latest`. */
   readonly recoveryPoint: string;
@@ -56,12 +55,12 @@ export interface Wanted {
 
 export type Choice =
   | { readonly kind: 'chosen'; readonly point: ChosenPoint }
-  /** Why there is none, and what to do. */
+  /** No point is usable. The message gives the cause and the remedy. */
   | { readonly kind: 'none'; readonly message: string };
 
 /**
- * @param listed by the scenario's status
- * @param found in the store; undefined when it was not asked, or must not be
+ * @param listed the points that the scenario lists
+ * @param found the points in the store; undefined if the store was not listed or must not be used
  */
 export function choosePoint(
   wanted: Wanted,
@@ -73,7 +72,7 @@ export function choosePoint(
   if (recoveryPoint === 'latest') {
     const [newest] = verified;
     if (newest !== undefined) return { kind: 'chosen', point: newest };
-    return newestFound(wanted, found ?? []) ?? none(noneFor(wanted, listed, found));
+    return newestFound(wanted, found ?? []) ?? none(describeNoPoint(wanted, listed, found));
   }
   const named = verified.find(({ name }) => name === recoveryPoint);
   if (named !== undefined) return { kind: 'chosen', point: named };
@@ -82,10 +81,10 @@ export function choosePoint(
   const known = other ?? listed.find(({ name }) => name === recoveryPoint);
   const why =
     known !== undefined && other === undefined && found !== undefined
-      ? 'is not verified, and not whole in the store any more'
+      ? 'is not verified and is no longer complete in the store'
       : whyNot(known, recoveryRegion);
   const choice = verified.length === 0 ? 'none' : namesOf(verified);
-  return none(`recovery point ${recoveryPoint} of ${wanted.scenario} ${why}; verified ones: ${choice}`);
+  return none(`recovery point ${recoveryPoint} of ${wanted.scenario} ${why}; verified points: ${choice}`);
 }
 
 const none = (message: string): Choice => ({ kind: 'none', message });
@@ -104,9 +103,8 @@ const chosen = ({
 });
 
 /**
- * Those of our own objective cluster first. Others are of one that was lost, or of
- * one that shares the store and has a scenario of the same name: which of several
- * is meant only a person knows.
+ * Prefers the points of this objective cluster. Other points come from a lost cluster, or from one that shares the
+ * store and has a scenario with the same name. If several clusters qualify, the user must choose.
  * @returns undefined when there is nothing to choose from
  */
 function newestFound(
@@ -122,11 +120,11 @@ function newestFound(
   if (own.length > 0 || others.every(({ objective }) => objective === newest.objective))
     return chosen(newest);
   return none(
-    `${scenario} has no verified recovery point, and those in its store are of several objective clusters: name one in spec.recoveryPoint of another DRExecution: ${namesOf(usable)}`,
+    `${scenario} has no verified recovery point, and its store has points from several objective clusters. Create another DRExecution with one of these in spec.recoveryPoint: ${namesOf(usable)}`,
   );
 }
 
-function noneFor(
+function describeNoPoint(
   { scenario, recoveryRegion }: Wanted,
   listed: readonly PointFacts[],
   found: readonly FoundPoint[] = [],
@@ -136,35 +134,35 @@ function noneFor(
   );
   if (elsewhere !== undefined) {
     const { name, dataRegion } = elsewhere;
-    return `${scenario} has no point that is verified for ${recoveryRegion}: the data of the volumes in ${name} is in ${dataRegion}; wait for a point that is captured for ${recoveryRegion}, or set spec.recovery.region back to ${dataRegion}`;
+    return `${scenario} has no point that is verified for ${recoveryRegion}: the volume data of ${name} is in ${dataRegion}. Wait for a capture for ${recoveryRegion}, or set spec.recovery.region back to ${dataRegion}`;
   }
   const others = newestFirst([...listed, ...found]);
   if (others.length === 0)
-    return `${scenario} has no verified recovery point yet: there is nothing to restore; see its condition Protected`;
-  return `${scenario} has no verified recovery point, only such as were not compared with its source: a person can take one by naming it in spec.recoveryPoint of a DRExecution: ${namesOf(others)}`;
+    return `${scenario} has no verified recovery point yet, so there is nothing to restore: check its Protected condition`;
+  return `${scenario} has no verified recovery point, only unverified ones. To restore one, create a DRExecution with its name in spec.recoveryPoint: ${namesOf(others)}`;
 }
 
-/** Points that a refusal names: more than these nobody reads, and all of them would not fit. */
-const NAMED = 10;
+/** A full list would be unreadable, and might exceed the message limit. */
+const MAX_LISTED_POINTS = 10;
 
 /** @param points newest first */
 function namesOf(points: readonly { readonly name: string }[]): string {
   const names = [...new Set(points.map(({ name }) => name))];
-  const where = names.length > NAMED ? ', see status.recoveryPoints of the DRScenario' : '';
-  return `${firstFew(names, NAMED)}${where}`;
+  const where = names.length > MAX_LISTED_POINTS ? ', see status.recoveryPoints of the DRScenario' : '';
+  return `${firstFew(names, MAX_LISTED_POINTS)}${where}`;
 }
 
 function whyNot(point: Pick<PointFacts, 'verifiedAt' | 'dataRegion'> | undefined, region: string): string {
   if (point === undefined) return 'does not exist';
   return isDataElsewhere(point, region)
-    ? `has the data of its volumes in ${point.dataRegion}, not in ${region}`
+    ? `has its volume data in ${point.dataRegion}, not in ${region}`
     : 'is not verified';
 }
 
-/** For people, who are to look at what was restored. */
+/** Builds the warning that asks the user to review what was restored from an unverified point. */
 export function describeUnproven(name: string, { foreign, objective }: Unproven): string {
-  const base = `Recovery point ${name} was read back whole, and all its digests hold, but this DRScenario has NOT compared it with the source: see that nothing is missing from what was restored.`;
+  const base = `Recovery point ${name} was read completely and its digests match, but this DRScenario has not verified it against the source. Check that nothing is missing from the restored application.`;
   if (foreign !== true) return base;
-  const maker = objective === undefined ? '' : `, ${objective}`;
-  return `${base} It was made for another objective cluster${maker}: see that this is the one that was lost, and not one with a scenario of the same name.`;
+  const origin = objective === undefined ? '' : `, ${objective}`;
+  return `${base} It was created by another objective cluster${origin}. Check that this is the lost cluster, and not another one with a scenario of the same name.`;
 }

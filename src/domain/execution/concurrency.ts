@@ -1,7 +1,7 @@
-/** Apart from who restores and who forecasts it: what is promised must be counted with what is done. */
+/** The restore concurrency. It is shared with the RTO forecast so that the estimate matches the execution. */
 
 /**
- * Units in work at once: enough to keep the recovery cluster as busy as it lets itself be, also with
- * units of one object. How many requests it gets at once is the engine's to say.
+ * The number of units restored concurrently. It is enough to saturate the recovery cluster even with single-object
+ * units. The engine separately limits the number of concurrent requests.
  */
 export const UNITS_AT_ONCE = 48;

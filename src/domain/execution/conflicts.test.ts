@@ -27,13 +27,13 @@ const point = {
   },
   object: (key: string) => byKey.get(key),
 };
-const inTheWay = (kind: InTheWay['kind'], key: string): InTheWay => ({
+const aConflict = (kind: InTheWay['kind'], key: string): InTheWay => ({
   kind,
   key,
   message: `${key} is there`,
 });
 
-describe('an object in the way', () => {
+describe('a conflicting object', () => {
   const rows: readonly (readonly [
     what: string,
     InTheWay,
@@ -41,51 +41,56 @@ describe('an object in the way', () => {
     held: readonly string[],
   ])[] = [
     [
-      "that is somebody else's Service holds all that runs in its namespace",
-      inTheWay('foreign', 'Service/shop/db'),
+      'that is a foreign Service holds back all workloads in its namespace',
+      aConflict('foreign', 'Service/shop/db'),
       ['db'],
       ['web'],
     ],
     [
-      "that is somebody else's workload does so too",
-      inTheWay('foreign', 'Deployment.apps/shop/web'),
+      'that is a foreign workload holds them back too',
+      aConflict('foreign', 'Deployment.apps/shop/web'),
       ['web'],
       ['db'],
     ],
     [
-      'whose operator runs Pods for it does so too',
-      inTheWay('foreign', 'Cluster.postgresql.cnpg.io/data/pg'),
+      'whose operator runs Pods for it holds them back too',
+      aConflict('foreign', 'Cluster.postgresql.cnpg.io/data/pg'),
       ['pg'],
       ['api'],
     ],
-    ['that serves nobody stops only its own unit', inTheWay('foreign', 'ConfigMap/shop/web'), ['web'], []],
+    [
+      'that serves no traffic stops only its own unit',
+      aConflict('foreign', 'ConfigMap/shop/web'),
+      ['web'],
+      [],
+    ],
     [
       'of a custom kind that runs nothing stops only its own unit',
-      inTheWay('foreign', 'Certificate.cert-manager.io/blog/tls'),
+      aConflict('foreign', 'Certificate.cert-manager.io/blog/tls'),
       ['certificate'],
       [],
     ],
-    ['that the cluster refuses stops only its own unit', inTheWay('refused', 'Service/shop/db'), ['db'], []],
+    ['that the cluster refuses stops only its own unit', aConflict('refused', 'Service/shop/db'), ['db'], []],
     [
-      'of a unit whose objects have nothing to do with each other is left to its step',
-      inTheWay('foreign', 'ConfigMap/shop/texts'),
+      'in a unit of unrelated objects is left to its step',
+      aConflict('foreign', 'ConfigMap/shop/texts'),
       [],
       [],
     ],
     [
-      'that all of the cluster shares stops only its own unit',
-      inTheWay('foreign', 'StorageClass.storage.k8s.io/fast'),
+      'that is cluster-scoped stops only its own unit',
+      aConflict('foreign', 'StorageClass.storage.k8s.io/fast'),
       ['fast'],
       [],
     ],
   ];
-  it.each(rows)('%s', (_what, obstacle, failed, held) => {
-    const found = conflictsOf([obstacle], point, 'eu-north');
+  it.each(rows)('%s', (_what, conflict, failed, held) => {
+    const found = conflictsOf([conflict], point, 'eu-north');
     expect([[...found.failed.keys()], [...found.held.keys()]]).toEqual([failed, held]);
   });
 
-  it('is told of with what can be set', () => {
-    const { failed, held } = conflictsOf([inTheWay('foreign', 'Service/shop/db')], point, 'eu-north');
+  it('is reported with the settings that resolve it', () => {
+    const { failed, held } = conflictsOf([aConflict('foreign', 'Service/shop/db')], point, 'eu-north');
     expect(failed.get('db')).toBe('Service/shop/db is there');
     expect(held.get('web')).toMatch(
       /Service\/shop\/db in eu-north .*spec\.replication\.transforms.*spec\.leaveOut/,

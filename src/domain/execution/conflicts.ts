@@ -1,9 +1,8 @@
 /**
- * What objects in the way of a restore mean for its units: each stops its own and
- * what needs that, never the execution. A Service or workload that somebody else
- * has under the same name tells more: the application, or another like it, lives
- * in that namespace, and what runs there of ours might write into its database.
- * So there all waits but what certainly uses nothing. Pure.
+ * Determines which units are blocked by conflicting objects. A conflict blocks its own unit and the dependent units,
+ * never the whole execution. A foreign Service or workload with the same name suggests that another copy of the
+ * application runs in that namespace, and restored workloads might write to its database. In such a namespace,
+ * everything except inert objects is held back. Pure.
  */
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -12,23 +11,23 @@ import { isPassive } from '../graph/loose.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
 import type { PointManifest } from '../protection/point.ts';
 
-/** What is in the way and will stay there. */
+/** A conflict that waiting cannot resolve. */
 export interface InTheWay {
   readonly kind: 'foreign' | 'refused';
   readonly key: string;
-  /** With the remedy. */
+  /** The message includes the remedy. */
   readonly message: string;
 }
 
-/** By unit id, why it cannot be restored now. */
+/** The reasons why units cannot be restored, by unit ID. */
 export interface Conflicts {
-  /** In its own way is an object of it. */
+  /** Units that contain a conflicting object. */
   readonly failed: ReadonlyMap<string, string>;
-  /** Only its namespace is somebody else's. */
+  /** Units that are held back only because their namespace has a foreign Service or workload. */
   readonly held: ReadonlyMap<string, string>;
 }
 
-/** As it is to be in the recovery region. */
+/** The recovery point, transformed for the recovery region. */
 export interface ConflictingPoint {
   readonly manifest: Pick<PointManifest, 'units'>;
   object(key: string): KubeObject | undefined;
@@ -36,13 +35,13 @@ export interface ConflictingPoint {
 
 /** @param target name of the recovery region */
 export function conflictsOf(
-  inTheWay: readonly InTheWay[],
+  conflicts: readonly InTheWay[],
   point: ConflictingPoint,
   target: string,
 ): Conflicts {
-  const messages = new Map(inTheWay.map(({ key, message }) => [key, message]));
+  const messages = new Map(conflicts.map(({ key, message }) => [key, message]));
   const taken = new Map<string, string>();
-  for (const { kind, key } of inTheWay) {
+  for (const { kind, key } of conflicts) {
     const object = point.object(key);
     const { namespace } = object?.metadata ?? {};
     if (kind === 'foreign' && namespace !== undefined && isAtWork(object) && !taken.has(namespace))
@@ -53,12 +52,11 @@ export function conflictsOf(
   for (const { id, objects } of point.manifest.units) {
     const own = objects.flatMap((key) => messages.get(key) ?? []);
     const members = objects.flatMap((key) => point.object(key) ?? []);
-    // Objects that have nothing to do with each other share a unit: its step restores the others.
-    if (own.length > 0 && !members.every(isPassive)) failed.set(id, own.slice(0, NAMED).join('; '));
+    // A unit of unrelated objects is not failed here, so that its step can still restore the other objects.
+    if (own.length > 0 && !members.every(isPassive))
+      failed.set(id, own.slice(0, MAX_LISTED_CONFLICTS).join('; '));
     else {
-      const place = members.find(
-        (object) => !usesNothing(object) && taken.has(object.metadata.namespace ?? ''),
-      );
+      const place = members.find((object) => !isInert(object) && taken.has(object.metadata.namespace ?? ''));
       const { namespace = '' } = place?.metadata ?? {};
       const key = taken.get(namespace);
       if (key !== undefined) held.set(id, describeHeld(key, namespace, target));
@@ -67,26 +65,26 @@ export function conflictsOf(
   return { failed, held };
 }
 
-/** Of one unit; its step names no more. */
-const NAMED = 3;
+/** The number of conflicts that the message of one step lists. */
+const MAX_LISTED_CONFLICTS = 3;
 
 const describeHeld = (key: string, namespace: string, target: string): string =>
-  `not started: ${key} in ${target} is somebody else's, and what runs in ${namespace} might use it. Restore into another namespace with namespaces in spec.replication.transforms; or, if it may be used as it is, leave it out with spec.leaveOut of another DRExecution`;
+  `not started: ${key} in ${target} belongs to another owner, and workloads restored in ${namespace} might use it. Restore into another namespace with namespaces in spec.replication.transforms or, if it is safe to use, list it in spec.leaveOut of another DRExecution`;
 
 const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
-/** How custom kinds say how many Pods their operator is to run. */
-const COUNTS: readonly string[] = ['replicas', 'instances', 'members'];
+/** The spec fields in which custom resources commonly set their number of Pods. */
+const REPLICA_FIELDS: readonly string[] = ['replicas', 'instances', 'members'];
 
-/** Whether others can be served by it: a Service, and whatever runs Pods. */
+/** Whether the object can serve clients: a Service, or anything that runs Pods. */
 export function isAtWork(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   const kind = kindOf(object);
   if (kind === 'Service' || WORKLOADS.has(kind) || podTemplatesOf(object).length > 0) return true;
-  return COUNTS.some((field) => numberAt(object, 'spec', field) !== undefined);
+  return REPLICA_FIELDS.some((field) => numberAt(object, 'spec', field) !== undefined);
 }
 
-/** Kinds that do nothing by themselves, nor anything to what is there. */
-const STILL: ReadonlySet<string> = new Set([
+/** Kinds that neither run anything nor affect existing objects. */
+const INERT_KINDS: ReadonlySet<string> = new Set([
   'ConfigMap',
   'Namespace',
   'PersistentVolumeClaim',
@@ -96,4 +94,4 @@ const STILL: ReadonlySet<string> = new Set([
   'ServiceAccount',
 ]);
 
-const usesNothing = (object: KubeObject): boolean => STILL.has(kindOf(object));
+const isInert = (object: KubeObject): boolean => INERT_KINDS.has(kindOf(object));

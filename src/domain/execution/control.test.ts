@@ -10,7 +10,7 @@ const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
 const done: Observation = { kind: 'done', message: 'ready' };
 const failed: Observation = { kind: 'failed', message: 'no image' };
 
-/** The web needs the database, and the name leads to all. */
+/** `web` depends on `db`, and the DNS record depends on all units. */
 function planned(): readonly StepStatus[] {
   const found = planSteps(manifestOf({ units: ['db', 'web', 'mail'], edges: [['web', 'db']] }), [
     'shop.test',
@@ -40,7 +40,7 @@ const withFailedDb = (): readonly StepStatus[] =>
   pass(prepared(), {}, { 'restore/db': failed, 'restore/mail': done });
 
 describe('an execution', () => {
-  it('that is paused begins no step, goes on with those that have begun, and goes on when it is resumed', () => {
+  it('that is paused finishes running steps but starts no new ones until it is resumed', () => {
     const paused = pass(prepared(), { paused: true }, { 'restore/db': done });
 
     expect(phases(paused)).toBe(
@@ -58,7 +58,7 @@ describe('an execution', () => {
     expect(outcomeOf(cancelled)).toEqual({ kind: 'cancelled' });
   });
 
-  it('goes on without a step that a person leaves out, with the reason', () => {
+  it('continues without a step that the user skips, and records the comment', () => {
     const without = pass(withFailedDb(), { skip: [{ step: 'restore/db', comment: 'it has its own copy' }] });
 
     expect(without.find(({ id }) => id === 'restore/db')).toMatchObject({
@@ -69,7 +69,7 @@ describe('an execution', () => {
     expect(phases(pass(without, { isRetry: true }))).toContain('db Skipped');
   });
 
-  it('tries failed steps again, and those that waited for them, after a new look at what is in the way', () => {
+  it('retries failed steps and their dependants after checking for conflicts again', () => {
     expect(phases(withFailedDb())).toBe(
       'prepare Succeeded, db Failed, web Skipped, mail Succeeded, dns/shop.test Skipped, report Skipped',
     );
@@ -81,7 +81,7 @@ describe('an execution', () => {
     expect(phases(pass(again, {}, { prepare: done }))).toContain('db Running');
   });
 
-  it('moves no name before that is asked for', () => {
+  it('does not switch DNS before the cutover is approved', () => {
     const ready = { 'restore/db': done, 'restore/mail': done };
     const held = pass(
       pass(prepared(), { isHoldingNames: true }, ready),
@@ -93,7 +93,7 @@ describe('an execution', () => {
     expect(phases(pass(held))).toContain('dns/shop.test Running');
   });
 
-  it('does not leave out what has to be done first', () => {
+  it('does not allow the prepare step to be skipped', () => {
     expect(phases(pass(planned(), { skip: [{ step: 'prepare', comment: 'no' }] }))).toContain(
       'prepare Running',
     );

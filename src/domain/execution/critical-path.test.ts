@@ -7,7 +7,7 @@ import { criticalPath, describePath, MOST_CRITICAL } from './critical-path.ts';
 import { planSteps } from './plan.ts';
 import { STEP_KINDS } from './step-kinds.ts';
 
-/** The journal as it is when each step begins with the end of what it needs, and takes as long as told. */
+/** Builds a journal in which each step starts when its dependencies end, and takes the given time. */
 function ran(planned: readonly StepStatus[], tookOf: (id: string) => number): readonly StepStatus[] {
   const ends = new Map<string, number>();
   const endOf = (step: StepStatus): number => {
@@ -25,7 +25,7 @@ function ran(planned: readonly StepStatus[], tookOf: (id: string) => number): re
   }));
 }
 
-/** Until all is there and every name leads to it. */
+/** Returns the time until all units are ready and all DNS records are switched. */
 const wholeOf = (steps: readonly StepStatus[]): number =>
   Math.max(
     ...steps
@@ -45,7 +45,7 @@ const plans = fc.integer({ min: 1, max: 9 }).chain((size) => {
   });
 });
 
-test('the path is connected, adds up to the whole, and nothing outside of it could have shortened that', () => {
+test('the path is connected, sums to the total, and no other step could shorten the total', () => {
   const property = fc.property(plans, ({ units, edges, hostnames, durations }) => {
     const planned = planSteps(manifestOf({ units, edges }), hostnames);
     if (planned.kind !== 'planned') throw new Error(planned.message);
@@ -67,7 +67,7 @@ test('the path is connected, adds up to the whole, and nothing outside of it cou
   fc.assert(property, { seed: 20260301, numRuns: 300 });
 });
 
-test('checks, clean-up and the report keep nobody waiting, and what never began took no time', () => {
+test('checks, cleanup, the report and steps that never started are not on the path', () => {
   const at = (second: number) => toRfc3339(instant(second * 1000));
   const steps: readonly StepStatus[] = [
     { id: 'prepare', kind: 'Prepare', phase: 'Succeeded', startedAt: at(0), finishedAt: at(1) },
@@ -92,7 +92,7 @@ test('checks, clean-up and the report keep nobody waiting, and what never began 
   expect(criticalPath([])).toEqual([]);
 });
 
-test('clocks that were set back do not lead in a circle', () => {
+test('a clock that was set back does not cause a cycle', () => {
   const [early, late] = [toRfc3339(instant(0)), toRfc3339(instant(5000))];
   const one = { kind: 'Restore', phase: 'Succeeded', startedAt: late, finishedAt: early } as const;
   const path = criticalPath([
@@ -106,7 +106,7 @@ test('clocks that were set back do not lead in a circle', () => {
   ]);
 });
 
-test('of a path that is too long to list, the steps that took longest are told in their order', () => {
+test('a path that is too long is reduced to its slowest steps, in order', () => {
   const path = Array.from({ length: MOST_CRITICAL + 1 }, (_, index) => ({
     id: `restore/${index}`,
     took: millis(index === 5 ? 0 : 1000),

@@ -1,7 +1,6 @@
 /**
- * The steps that decided how long an execution took: each began when the one
- * before it had ended, so to be faster one of these has to be. By the critical
- * path method, on what has happened instead of on estimates. Pure.
+ * Finds the steps that determined the duration of an execution. Each one started when its predecessor ended, so only
+ * speeding up one of them shortens the execution. This is the critical path method on recorded times. Pure.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { elapsed, formatDuration, type Millis, millis } from '../time.ts';
@@ -13,14 +12,17 @@ export interface CriticalStep {
   readonly took: Millis;
 }
 
-/** What an execution is for ends with one of these; what comes after it keeps nobody waiting. */
+/** The recovery is complete when the last of these steps ends. Later steps do not delay it. */
 const GOALS: ReadonlySet<StepKind> = new Set(['Restore', 'DNS']);
 
 interface Timed extends StepSpan {
   readonly step: StepStatus;
 }
 
-/** First to last; empty when nothing was restored. Steps without times, as those of an earlier execution, took none. */
+/**
+ * Returns the path in order, or nothing if no unit was restored. Steps without timestamps, such as those that an
+ * earlier execution completed, count as taking no time.
+ */
 export function criticalPath(steps: readonly StepStatus[]): readonly CriticalStep[] {
   const times = new Map(steps.flatMap((step) => timed(step)));
   const path: CriticalStep[] = [];
@@ -28,7 +30,7 @@ export function criticalPath(steps: readonly StepStatus[]): readonly CriticalSte
   for (let at = lastOf(ends); at !== undefined; ) {
     const { step, from, to } = at;
     path.unshift({ id: step.id, took: millis(Math.max(0, elapsed(from, to))) });
-    // What was waited for is done with: clocks that were set back must not lead in a circle.
+    // Remove visited steps, so that a clock that was set back cannot cause a cycle.
     times.delete(step.id);
     at = lastOf(STEP_KINDS[step.kind].needs(step, steps).flatMap(({ id }) => times.get(id) ?? []));
   }
@@ -42,14 +44,14 @@ function timed(step: StepStatus): readonly (readonly [string, Timed])[] {
 
 const lastOf = (all: readonly Timed[]): Timed | undefined =>
   all.reduce<Timed | undefined>(
-    (last, one) => (last === undefined || one.to > last.to ? one : last),
+    (last, candidate) => (last === undefined || candidate.to > last.to ? candidate : last),
     undefined,
   );
 
-/** Of the schema: the steps that a report lists. */
+/** The schema's limit on the steps in a report's critical path. */
 export const MOST_CRITICAL = 64;
 
-/** For people; of a longer path those that took longest. */
+/** Formats the path for the report. If it is too long, only the slowest steps are kept. */
 export function describePath(path: readonly CriticalStep[]): { id: string; took: string }[] {
   const longest = new Set(path.toSorted((a, b) => b.took - a.took).slice(0, MOST_CRITICAL));
   return path.filter((step) => longest.has(step)).map(({ id, took }) => ({ id, took: formatDuration(took) }));

@@ -19,14 +19,14 @@ const restored: StepStatus = { id: 'restore/web', kind: 'Restore', phase: 'Succe
 const status = (
   phase: DRExecutionStatus['phase'],
   startedAt: string,
-  its: Partial<DRExecutionStatus> = {},
+  overrides: Partial<DRExecutionStatus> = {},
 ) => ({
   spec: {},
-  status: { phase, startedAt, plan, steps: [restored], ...its },
+  status: { phase, startedAt, plan, steps: [restored], ...overrides },
 });
 const [FIRST, SECOND] = ['2026-01-01T00:01:00Z', '2026-01-01T00:09:00Z'];
 
-describe('an execution goes on from', () => {
+describe('an execution resumes from', () => {
   const whole = status('Succeeded', SECOND);
   const rows: readonly (readonly [string, Parameters<typeof unfinishedOf>[0], string | undefined])[] = [
     ['the last one that failed after it had restored something', [status('Failed', FIRST)], FIRST],
@@ -48,7 +48,7 @@ describe('an execution goes on from', () => {
   });
 });
 
-describe('the point of the first', () => {
+describe('the recovery point of the earlier execution', () => {
   const point = { name: 'point-1', capturedAt: '2026-01-01T00:00:00Z', verifiedAt: FIRST, digest: '' };
   const unfinished = { plan, steps: [], startedAt: FIRST };
 
@@ -56,14 +56,14 @@ describe('the point of the first', () => {
     expect(pointToGoOnWith(unfinished, [point])).toBe('point-1');
   });
 
-  it('is not when the source has been captured since, so has served on', () => {
+  it('is not reused when the source has been captured since', () => {
     expect(
       pointToGoOnWith(unfinished, [point, { ...point, name: 'point-2', capturedAt: SECOND }]),
     ).toBeUndefined();
   });
 });
 
-describe('what ends by itself', () => {
+describe('a run-once unit', () => {
   const job = (spec = {}) => aWorkload('Job', 'shop/migrate', {}, spec);
   const step = { id: 'restore/Job.batch/shop/migrate', kind: 'Restore' } as const;
   const gaveUp: StepStatus = {
@@ -73,16 +73,16 @@ describe('what ends by itself', () => {
     message: 'gave up after 5m: running',
   };
   const rows: readonly (readonly [string, KubeObject, StepStatus, string | undefined])[] = [
-    ['and has ended is not run again', job(), { ...step, phase: 'Succeeded' }, 'ended'],
+    ['that has finished is not run again', job(), { ...step, phase: 'Succeeded' }, 'ended'],
+    ['that had started and has a TTL is only checked', job({ ttlSecondsAfterFinished: 9 }), gaveUp, 'begun'],
+    ['that had started and has no TTL is applied again', job(), gaveUp, undefined],
+    ['that has failed is run again', job(), { ...gaveUp, message: 'back-off limit' }, undefined],
     [
-      'and had begun is looked at, when it removes itself',
-      job({ ttlSecondsAfterFinished: 9 }),
-      gaveUp,
-      'begun',
+      'is never a long-running workload',
+      aWorkload('Deployment', 'shop/web'),
+      { ...step, phase: 'Succeeded' },
+      undefined,
     ],
-    ['and had begun is looked at where it is, when it does not', job(), gaveUp, undefined],
-    ['and has failed is run again', job(), { ...gaveUp, message: 'back-off limit' }, undefined],
-    ['is not what runs on', aWorkload('Deployment', 'shop/web'), { ...step, phase: 'Succeeded' }, undefined],
   ];
   it.each(rows)('%s', (_what, object, before, expected) => {
     const found = ranBefore({ plan, steps: [before], startedAt: FIRST }, () => object);

@@ -1,7 +1,6 @@
 /**
- * What an execution goes on from: the last one of its scenario that has restored
- * something and left something to do. It restores the same point, and only what
- * is missing. Pure.
+ * Finds the execution to resume from: the scenario's last one that restored something but did not finish.
+ * The new execution uses the same recovery point and restores only what is missing. Pure.
  */
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -28,7 +27,7 @@ interface Other {
   readonly status: DRExecutionStatus;
 }
 
-/** @returns undefined when there was none, or when nothing is left to do */
+/** @returns undefined if there is no earlier execution, or it left nothing to do */
 export function unfinishedOf(
   executions: readonly Other[],
   scenarioUid: string | undefined,
@@ -36,21 +35,22 @@ export function unfinishedOf(
 ): Unfinished | undefined {
   const begun = executions.flatMap(({ spec, status }) => {
     const { plan, steps = [], startedAt, phase } = status;
-    const isIt = plan?.scenarioUid === scenarioUid && plan?.recoveryRegion === recoveryRegion;
+    const isSameTarget = plan?.scenarioUid === scenarioUid && plan?.recoveryRegion === recoveryRegion;
     const hasRestored = steps.some(({ kind, attempts }) => kind === 'Restore' && attempts !== undefined);
-    if (plan === undefined || startedAt === undefined || !isIt || !isMove(plan) || !hasRestored) return [];
-    // A planned move leaves nothing to go on from: it has gone back, or is protected where it went.
-    const isWhole =
+    if (plan === undefined || startedAt === undefined || !isSameTarget || !isMove(plan) || !hasRestored)
+      return [];
+    // A planned move is never resumed: it was either rolled back, or the scenario is protected in the new region.
+    const isComplete =
       plan.move?.planned === true || (phase === 'Succeeded' && (spec.leaveOut ?? []).length === 0);
-    return [{ isWhole, unfinished: { plan, steps, startedAt } }];
+    return [{ isWhole: isComplete, unfinished: { plan, steps, startedAt } }];
   });
   const last = begun.toSorted((a, b) => a.unfinished.startedAt.localeCompare(b.unfinished.startedAt)).at(-1);
   return last?.isWhole === false ? last.unfinished : undefined;
 }
 
 /**
- * The name of the point to go on with; undefined when the source was captured
- * since: then it has served on, and an old attempt is no reason to lose what came after.
+ * Returns the recovery point to resume with, or undefined if the source has been captured since. In that case the
+ * source kept serving, and resuming the old attempt would lose the newer data.
  */
 export function pointToGoOnWith(
   { plan, startedAt }: Unfinished,
@@ -62,8 +62,8 @@ export function pointToGoOnWith(
 }
 
 /**
- * By unit id, of the same point in the same place: what must not run twice. Of what was still at work only that
- * counts which removes itself in the end, since its absence tells that it has come to it; the rest is there to be looked at.
+ * Returns the run-once units that must not run again, by unit ID, for the same point and region. An unfinished Job
+ * counts only if it has a TTL, because its absence then means that it finished. Other Jobs still exist to be checked.
  */
 export function ranBefore(
   { steps }: Unfinished,
@@ -75,8 +75,8 @@ export function ranBefore(
       const object = objectOf(unit);
       if (step.kind !== 'Restore' || !endsByItself(object)) return [];
       if (step.phase === 'Succeeded') return [[unit, 'ended']];
-      const vanishes = at(object, 'spec', 'ttlSecondsAfterFinished') !== undefined;
-      return vanishes && step.appliedAt !== undefined && hasGivenUp(step) ? [[unit, 'begun']] : [];
+      const hasTtl = at(object, 'spec', 'ttlSecondsAfterFinished') !== undefined;
+      return hasTtl && step.appliedAt !== undefined && hasGivenUp(step) ? [[unit, 'begun']] : [];
     }),
   );
 }

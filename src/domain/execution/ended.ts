@@ -1,4 +1,4 @@
-/** Whether an execution is over, however it went. Pure. */
+/** Determines whether an execution has ended, whatever its result. Pure. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 const ENDED: ReadonlySet<string | undefined> = new Set(['Succeeded', 'Failed', 'Refused']);

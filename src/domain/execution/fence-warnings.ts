@@ -1,4 +1,4 @@
-/** What the report of a move says of the region that was left. Pure. */
+/** Builds the report warnings about the region that a move has left. Pure. */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { ExecutionPlan } from './plan-kind.ts';
 
@@ -11,19 +11,19 @@ export function fenceWarnings(
   if (plan.move?.closable !== true || steps.some(({ phase }) => phase !== 'Succeeded'))
     return [unfencedWarning(plan, sourceVerdict)];
   return [
-    `${plan.sourceRegion} is closed as soon as it answers; until then it serves whoever still reaches it. The condition Fenced and status.divergence of the DRScenario say for how long, and what it wrote.`,
+    `${plan.sourceRegion} will be fenced as soon as it is reachable. Until then it may still serve clients. The DRScenario's Fenced condition and status.divergence show the overlap and the unreplicated changes.`,
   ];
 }
 
-/** In which danger an open source leaves users depends on how it was last seen. */
+/** The risk from an unfenced source depends on its last verdict. */
 function unfencedWarning({ sourceRegion, recoveryRegion }: ExecutionPlan, sourceVerdict = 'Unknown'): string {
   const both = `workloads may be active in ${sourceRegion} and ${recoveryRegion} at once`;
-  const growing = `What ${sourceRegion} still takes is lost, more with every moment`;
+  const growing = `new writes to ${sourceRegion} are not being replicated and will be lost`;
   if (sourceVerdict === 'Failed') {
-    return `${sourceRegion} was judged Failed and has NOT been fenced: when it returns, ${both}. Scale them down there before it serves again.`;
+    return `${sourceRegion} was marked Failed and has NOT been fenced: when it returns, ${both}. Scale down the workloads in ${sourceRegion} before it serves traffic again.`;
   }
   if (sourceVerdict === 'Healthy' || sourceVerdict === 'Degraded') {
-    return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}. ${growing}: stop them there now.`;
+    return `${sourceRegion} was still ${sourceVerdict} and has NOT been fenced: ${both}, and ${growing}. Stop the workloads in ${sourceRegion} now.`;
   }
-  return `It is not known whether ${sourceRegion} still serves (${sourceVerdict}), and it has NOT been fenced: ${both}. ${growing}, if it does: check, and stop them there.`;
+  return `${sourceRegion} may still be serving traffic (${sourceVerdict}) and has NOT been fenced: ${both}. If so, ${growing}. Check ${sourceRegion} and stop the workloads there.`;
 }

@@ -19,11 +19,11 @@ describe('a planned journal', () => {
     expect(fitsPlanned(stepsOf(1600, 20))).toBe(true);
   });
 
-  test('has none for as many whose names are as long as can be', () => {
+  test('has no room for 1,600 steps with very long names', () => {
     expect(fitsPlanned(stepsOf(1600, 500))).toBe(false);
   });
 
-  test('has none for steps that all wait for all before them', () => {
+  test('has no room for steps that each depend on all earlier ones', () => {
     const steps = stepsOf(1000, 20).map((step, index, all) => ({
       ...step,
       needs: all.slice(0, index).map(({ id }) => id),
@@ -34,13 +34,13 @@ describe('a planned journal', () => {
 });
 
 describe('a journal that is written', () => {
-  test('says all it has to say while there is room', () => {
+  test('keeps its full messages while they fit', () => {
     const status = { steps: stepsOf(3, 20, { message: 'm'.repeat(1024) }) };
 
     expect(withinSize(status)).toBe(status);
   });
 
-  test('is written whatever its steps have to say, all of them shorter then', () => {
+  test('always fits, because its messages are truncated', () => {
     const message = 'é'.repeat(1024);
     const status = { steps: stepsOf(1600, 20, { message, notes: Array.from({ length: 8 }, () => message) }) };
 

@@ -1,54 +1,53 @@
 /**
- * How large the status of an execution may become: it is one object, and etcd
- * takes none above 1.5 MiB (`--max-request-bytes`, its default). A plan whose
- * journal would outgrow that must not start, and what steps have to say must
- * never make the journal of a plan that did unwritable. Pure.
+ * Keeps the status of an execution within etcd's default object limit of 1.5 MiB (`--max-request-bytes`). A plan
+ * whose journal would exceed it must not start, and step messages must never make the journal of a running execution
+ * unwritable. Pure.
  */
 import { cut } from '../../api/fitted.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 
-/** Of etcd's 1,572,864; the rest is for metadata, and for what the API server and its storage add. */
-const LARGEST_STATUS = 1_450_000;
-/** What of it the steps may take when planned: the frozen plan, the report and the conditions come on top. */
-const LARGEST_PLAN = 1_200_000;
-/** Characters that each step can say in a journal that was planned. Most say `ready`. */
-const PLANNED_MESSAGE = 100;
+/** etcd allows 1,572,864 bytes. The rest is reserved for metadata and the API server's storage overhead. */
+const MAX_STATUS_BYTES = 1_450_000;
+/** The share for the steps at planning time. The frozen plan, the report and the conditions need the rest. */
+const MAX_PLAN_BYTES = 1_200_000;
+/** The number of characters budgeted for each step's message. Most messages are just `ready`. */
+const MESSAGE_BUDGET = 100;
 
-/** Whether there is room for all that will be written of these steps, with a short message each. */
+/** Whether the journal will still fit once every step has finished with a short message. */
 export function fitsPlanned(steps: readonly StepStatus[]): boolean {
   const time = '2026-01-01T00:00:00.000Z';
   const ended = { attempts: 99, startedAt: time, appliedAt: time, finishedAt: time };
-  const message = 'm'.repeat(PLANNED_MESSAGE);
+  const message = 'm'.repeat(MESSAGE_BUDGET);
   const grown = steps.map((step): StepStatus => ({ ...step, ...ended, message, phase: 'Succeeded' }));
-  return bytesOf(grown) + ownershipOf(grown) <= LARGEST_PLAN;
+  return bytesOf(grown) + managedFieldsBytes(grown) <= MAX_PLAN_BYTES;
 }
 
-/** What steps may say at most, tried one after the other. */
-const SHORTER = [512, PLANNED_MESSAGE, 20];
+/** The message length limits, tried in order until the status fits. */
+const TRUNCATION_LIMITS = [512, MESSAGE_BUDGET, 20];
 
-/** The status, with what its steps say cut as far as the whole needs to be written. */
+/** Truncates the step messages as far as is needed for the status to be writable. */
 export function withinSize(status: DRExecutionStatus): DRExecutionStatus {
   if (isWritable(status)) return status;
-  const shorter = SHORTER.map((limit) => ({
+  const shorter = TRUNCATION_LIMITS.map((limit) => ({
     ...status,
-    steps: status.steps?.map((step) => saying(step, limit)),
+    steps: status.steps?.map((step) => truncateStep(step, limit)),
   }));
   return shorter.find(isWritable) ?? shorter.at(-1) ?? status;
 }
 
 const isWritable = (status: DRExecutionStatus): boolean =>
-  bytesOf(status) + ownershipOf(status.steps ?? []) <= LARGEST_STATUS;
+  bytesOf(status) + managedFieldsBytes(status.steps ?? []) <= MAX_STATUS_BYTES;
 
-function saying({ notes, ...step }: StepStatus, limit: number): StepStatus {
-  const said = step.message === undefined ? {} : { message: cut(step.message, limit) };
-  const noted = notes === undefined ? {} : { notes: notes.slice(0, 1).map((note) => cut(note, limit)) };
-  return { ...step, ...said, ...noted };
+function truncateStep({ notes, ...step }: StepStatus, limit: number): StepStatus {
+  const withMessage = step.message === undefined ? {} : { message: cut(step.message, limit) };
+  const withNotes = notes === undefined ? {} : { notes: notes.slice(0, 1).map((note) => cut(note, limit)) };
+  return { ...step, ...withMessage, ...withNotes };
 }
 
 const bytesOf = (value: object): number => Buffer.byteLength(JSON.stringify(value));
 
-/** Of `metadata.managedFields`: under the definition of an older release, it notes who owns each field of each step. */
-const ownershipOf = (steps: readonly StepStatus[]): number =>
+/** Estimates `metadata.managedFields`, which lists every field of every step under an older release's CRD. */
+const managedFieldsBytes = (steps: readonly StepStatus[]): number =>
   steps.reduce(
     (sum, step) =>
       sum +

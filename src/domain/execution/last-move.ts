@@ -1,4 +1,4 @@
-/** Where the executions of a scenario have brought its workload. */
+/** Finds the region to which the scenario's executions last moved the application. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Placement } from '../../api/v1alpha1/placement.ts';
 import { isMove } from './plan-kind.ts';
@@ -6,15 +6,15 @@ import { isServing } from './serving.ts';
 
 export interface Move {
   readonly region: string;
-  /** Whether all of it came up there; else what users ask for did. */
+  /** Whether the whole application was recovered. Otherwise only the parts that serve traffic were. */
   readonly isWhole: boolean;
 }
 
 /**
- * By the last one that has brought it up somewhere; undefined when none has.
- * @param executions of one scenario name
- * @param scenarioUid one of another scenario of that name moved another workload
- * @param placement undefined when all were planned without epochs, by an earlier release
+ * Returns the last move that left the application serving, if any.
+ * @param executions the executions with one scenario name
+ * @param scenarioUid excludes executions of an earlier scenario with the same name
+ * @param placement undefined if all executions were planned by a release without epochs
  */
 export function lastMove(
   executions: readonly { readonly status: DRExecutionStatus }[],

@@ -34,9 +34,9 @@ const point = {
 };
 const moved = (key: string) => key.replace('/shop/', '/shop-dr/');
 
-describe('of a point that exists is left out', () => {
+describe('a restore from an existing point omits', () => {
   const rows: readonly (readonly [string, LeavingOut, readonly string[]])[] = [
-    ['nothing that nobody leaves out', {}, []],
+    ['nothing by default', {}, []],
     [
       'the single object that the scenario excludes',
       { exclude: ['Deployment/shop/report'] },
@@ -44,12 +44,12 @@ describe('of a point that exists is left out', () => {
     ],
     ['every object of an excluded kind', { excludeKinds: ['Service'] }, ['Service/shop/report']],
     [
-      'what is named as it is in the recovery region',
+      'an object that is listed by its name in the recovery region',
       { exclude: ['Service/shop-dr/report'] },
       ['Service/shop/report'],
     ],
     [
-      'all of the unit of a workload that one execution leaves out',
+      'the whole unit of a workload in leaveOut',
       { leaveOut: ['Deployment.apps/shop/report'] },
       ['Deployment.apps/shop/report', 'Service/shop/report'],
     ],
@@ -59,7 +59,7 @@ describe('of a point that exists is left out', () => {
       ['ConfigMap/shop/loose-1'],
     ],
     [
-      'everything in a namespace that one execution leaves out',
+      'everything in a namespace in leaveOut',
       { leaveOut: ['Namespace/shop'] },
       [...byKey.keys()].filter((key) => key.includes('shop')),
     ],
@@ -69,12 +69,12 @@ describe('of a point that exists is left out', () => {
   });
 });
 
-it('knows what one execution names that is not in the point', () => {
+it('finds the names that are not in the point', () => {
   const named = ['Service/shop/report', 'Service/shop-dr/report', 'Service/shop/reports'];
   expect(strangersIn(named, point, moved)).toEqual(['Service/shop/reports']);
 });
 
-describe('of a restore of chosen objects comes back', () => {
+describe('a Restore of selected objects restores', () => {
   const keys = [...byKey.keys()];
   const restored = (named: readonly string[], leaving: LeavingOut = {}) => {
     const left = keysLeftOut(needing, { ...leaving, objects: [...named] }, moved);
@@ -93,12 +93,12 @@ describe('of a restore of chosen objects comes back', () => {
       ['Namespace/shop', 'ConfigMap/shop/loose-2'],
     ],
     [
-      'a workload with its unit and what it needs',
+      'a workload with its unit and its dependencies',
       ['Deployment/shop-dr/report'],
       ['Namespace/shop', 'Deployment.apps/shop/report', 'Service/shop/report', 'ConfigMap/shop/loose-1'],
     ],
     [
-      'what serves the object that is needed',
+      'the whole unit of a dependency',
       ['ConfigMap/blog/texts'],
       keys.filter((key) => key !== 'ConfigMap/shop/loose-2'),
     ],
@@ -107,7 +107,7 @@ describe('of a restore of chosen objects comes back', () => {
     expect(restored(named)).toEqual(expected);
   });
 
-  it('nothing that the scenario excludes, but what is named itself', () => {
+  it('nothing that the scenario excludes, unless it is named explicitly', () => {
     const exclude = ['Service/shop/report', 'ConfigMap/shop/loose-1'];
     expect(restored(['Deployment/shop/report', 'ConfigMap/shop/loose-1'], { exclude })).toEqual([
       'Namespace/shop',

@@ -1,8 +1,7 @@
 /**
- * What of a recovery point people do not want restored: what the scenario
- * excludes by now, whether the point was made before that or not, what one
- * execution leaves out, and all that it has not chosen. After the loss of a region
- * there is no newer point, and leaving something out has to help all the same. Pure.
+ * Determines which objects of a recovery point are not restored: those that the scenario currently excludes, those
+ * in the execution's `leaveOut`, and those outside its `objects`. Exclusions also apply to older points, because no
+ * newer point can be captured after a region is lost. Pure.
  */
 import { type KubeObject, type ObjectRef, parseRefKey } from '../../api/object.ts';
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
@@ -14,9 +13,9 @@ import { type Resources } from '../graph/select.ts';
 import type { PointManifest } from '../protection/point.ts';
 
 export interface LeavingOut extends Pick<Resources, 'exclude' | 'excludeKinds'> {
-  /** Of one execution: a workload goes with all of its unit, a namespace with everything in it. */
+  /** From the execution. A workload includes its whole unit, and a namespace includes everything in it. */
   readonly leaveOut?: DRExecutionSpec['leaveOut'];
-  /** Of one execution: only these, with what goes with them and what they need. Default: everything. */
+  /** From the execution. Only these, their units and their dependencies are restored. Default: everything. */
   readonly objects?: DRExecutionSpec['objects'];
 }
 
@@ -26,8 +25,8 @@ export interface PointObjects {
 }
 
 /**
- * @param renamed the key in the recovery region: what is in the way is told by that one
- * @returns keys as in the source
+ * @param renamed maps a key to the recovery region, because conflict messages show that form
+ * @returns the source keys
  */
 export function keysLeftOut(
   point: PointObjects,
@@ -37,17 +36,20 @@ export function keysLeftOut(
   const named = (texts: readonly string[]) => namedIn(texts, point, renamed);
   const keys = point.manifest.objects.map(({ key }) => key);
   const isExcluded = matching({ exclude, excludeKinds }, point, renamed);
-  const left = [
+  const excluded = [
     ...keys.filter(isExcluded),
-    ...named(leaveOut).flatMap((key) => [key, ...goesWith(key, point)]),
+    ...named(leaveOut).flatMap((key) => [key, ...includedWith(key, point)]),
   ];
-  if (objects === undefined) return new Set(left);
+  if (objects === undefined) return new Set(excluded);
   const chosen = named(objects);
-  const wanted = withNeeds(chosen, point);
-  return new Set([...left.filter((key) => !chosen.includes(key)), ...keys.filter((key) => !wanted.has(key))]);
+  const wanted = withDependencies(chosen, point);
+  return new Set([
+    ...excluded.filter((key) => !chosen.includes(key)),
+    ...keys.filter((key) => !wanted.has(key)),
+  ]);
 }
 
-/** Keys of the objects that are named, each as in the source or as in the recovery region. */
+/** Returns the keys of the named objects. Names may use either the source or the recovery region's form. */
 export function namedIn(
   texts: readonly string[],
   point: PointObjects,
@@ -64,12 +66,12 @@ function matching(
   point: PointObjects,
   renamed: (key: string) => string,
 ): (key: string) => boolean {
-  const isIt = exclusion(what, kindsIn(point));
-  return (key) => refsOf(key, renamed).some(isIt);
+  const matches = exclusion(what, kindsIn(point));
+  return (key) => refsOf(key, renamed).some(matches);
 }
 
-/** What is chosen, with what goes with it, and all that these need: of what serves them, the whole unit. */
-function withNeeds(chosen: readonly string[], point: PointObjects): ReadonlySet<string> {
+/** Expands the chosen objects to their units and transitive dependencies, including each dependency's whole unit. */
+function withDependencies(chosen: readonly string[], point: PointObjects): ReadonlySet<string> {
   const { objects, units, edges } = point.manifest;
   const known = new Set(objects.map(({ key }) => key));
   const needs = new Map<string, string[]>();
@@ -77,18 +79,18 @@ function withNeeds(chosen: readonly string[], point: PointObjects): ReadonlySet<
     needs.set(from, [...(needs.get(from) ?? []), to]);
   const unitOf = new Map(units.flatMap(({ id, objects: members }) => members.map((key) => [key, id])));
   const wanted = new Set<string>();
-  const open = chosen.flatMap((key) => [key, ...goesWith(key, point)]);
+  const open = chosen.flatMap((key) => [key, ...includedWith(key, point)]);
   for (let key = open.pop(); key !== undefined; key = open.pop()) {
     if (wanted.has(key) || !known.has(key)) continue;
     wanted.add(key);
-    for (const need of needs.get(key) ?? []) open.push(need, ...ofUnit(unitOf.get(need) ?? need, point));
+    for (const need of needs.get(key) ?? []) open.push(need, ...unitMembers(unitOf.get(need) ?? need, point));
     const namespace = parseRefKey(key)?.namespace;
     if (namespace !== undefined) open.push(`Namespace/${namespace}`);
   }
   return wanted;
 }
 
-/** What names nothing in the point. */
+/** Returns the names that match no object in the point. */
 export function strangersIn(
   texts: readonly string[],
   point: PointObjects,
@@ -97,28 +99,28 @@ export function strangersIn(
   return texts.filter((text) => namedIn([text], point, renamed).length === 0);
 }
 
-/** The source cannot be asked any more what it calls its kinds: the definitions in the point say it. */
+/** Resolves kind names from the CRDs in the point, because the source may no longer be reachable. */
 function kindsIn(point: PointObjects): KindLookup {
-  const isDefinition = ({ key }: { readonly key: string }) => key.startsWith('CustomResourceDefinition.');
-  const definitions = point.manifest.objects.filter(isDefinition);
-  return definedKinds(definitions.flatMap(({ key }) => point.object(key) ?? []));
+  const isCrd = ({ key }: { readonly key: string }) => key.startsWith('CustomResourceDefinition.');
+  const crds = point.manifest.objects.filter(isCrd);
+  return definedKinds(crds.flatMap(({ key }) => point.object(key) ?? []));
 }
 
 function refsOf(key: string, renamed: (key: string) => string): readonly ObjectRef[] {
-  const there = renamed(key);
-  return (there === key ? [key] : [key, there]).flatMap((text) => parseRefKey(text) ?? []);
+  const renamedKey = renamed(key);
+  return (renamedKey === key ? [key] : [key, renamedKey]).flatMap((text) => parseRefKey(text) ?? []);
 }
 
-function goesWith(key: string, point: PointObjects): readonly string[] {
+function includedWith(key: string, point: PointObjects): readonly string[] {
   const ref = parseRefKey(key);
-  if (ref?.kind !== 'Namespace' || ref.group !== '') return ofUnit(key, point);
+  if (ref?.kind !== 'Namespace' || ref.group !== '') return unitMembers(key, point);
   return point.manifest.objects
     .map((each) => each.key)
     .filter((each) => parseRefKey(each)?.namespace === ref.name);
 }
 
-/** Objects that have nothing to do with each other share a unit too: of those only the one that is named goes. */
-function ofUnit(key: string, point: PointObjects): readonly string[] {
+/** Returns the unit of a workload. Unrelated objects can share a unit too, but do not include each other. */
+function unitMembers(key: string, point: PointObjects): readonly string[] {
   const main = point.object(key);
   if (main === undefined || isPassive(main)) return [];
   return point.manifest.units.find(({ id }) => id === key)?.objects ?? [];

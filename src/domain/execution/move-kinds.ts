@@ -1,4 +1,4 @@
-/** The kinds of execution that bring an application to its other region. */
+/** The kinds of execution that move an application to its other region. */
 import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
 
 type Kind = DRExecutionSpec['kind'];
@@ -7,5 +7,5 @@ export const MOVES: readonly Kind[] = ['Failover', 'Switchover', 'Failback'];
 
 export const moves = (kind: Kind): boolean => MOVES.includes(kind);
 
-/** Without loss: the region that is left is closed first, and copied once more. */
+/** A planned move loses no data, because the source is fenced before a final capture. */
 export const isPlannedMove = (kind: Kind): boolean => kind === 'Switchover' || kind === 'Failback';

@@ -61,7 +61,7 @@ const to = (hostname: string, recovery: DnsRecordSpec['recovery']): DnsRecordSpe
 });
 const address = { addresses: ['198.51.100.1'] };
 
-describe('a name waits', () => {
+describe('a DNS record waits', () => {
   const rows: readonly (readonly [string, DnsRecordSpec, readonly string[] | undefined])[] = [
     [
       'for the workload behind its Service',
@@ -73,9 +73,9 @@ describe('a name waits', () => {
       to('a.test', { service: { namespace: 'shop', name: 'both' } }),
       ['blue', 'green', 'both'],
     ],
-    ['for the route with it, when its target is an address', to('shop.example.com', address), ['web']],
+    ['for its route, when its target is an address', to('shop.example.com', address), ['web']],
     [
-      'for the route with it, when its Service is that of a controller elsewhere',
+      'for its route, when its Service belongs to an external ingress controller',
       to('report.example.com', { service: { namespace: 'ingress', name: 'nginx' } }),
       ['report'],
     ],
@@ -93,7 +93,7 @@ describe('a name waits', () => {
   });
 });
 
-it('a name with an address of its own may move before anything is restored, one of a Service cannot', () => {
+it('a record with a static address can switch before the restore, but a Service record cannot', () => {
   const ofService = to('a.test', { service: { namespace: 'shop', name: 'web' } });
   const found = nameNeeds([to('shop.example.com', address), ofService], point, 'BeforeRestore');
 
@@ -101,6 +101,6 @@ it('a name with an address of its own may move before anything is restored, one 
   expect(found.units.get('a.test')).toEqual([idOf('web')]);
 });
 
-it('no name waits for what ends by itself', () => {
+it('no record waits for run-once units', () => {
   expect([...nameNeeds([], point).aside]).toEqual([idOf('migrate')]);
 });

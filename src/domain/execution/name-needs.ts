@@ -1,9 +1,7 @@
 /**
- * What has to be ready before a DNS name moves: that which its target leads to,
- * whatever becomes of the rest. A target that is a Service leads to the workloads
- * behind it; one of plain addresses, or a Service of a shared ingress controller,
- * leads where the routes for that host name lead. Where nothing tells, the name
- * waits for all that has to go on running. Pure.
+ * Determines which units must be ready before each DNS record is switched. A Service target depends on the workloads
+ * behind it. An address target, or the Service of a shared ingress controller, depends on the backends of the routes
+ * for that hostname. If the backends are unknown, the record waits for all long-running units. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { DnsRecordSpec, DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -14,16 +12,16 @@ import { hostnamesRoutedBy, routesOf } from '../graph/routed-hostnames.ts';
 import { worldOf } from '../graph/world.ts';
 import type { PointManifest } from '../protection/point.ts';
 
-/** As it is to be in the recovery region. */
+/** The recovery point, transformed for the recovery region. */
 export interface PlannedPoint {
   readonly manifest: Pick<PointManifest, 'units' | 'edges'>;
   object(key: string): KubeObject | undefined;
 }
 
 export interface NameNeeds {
-  /** By hostname: ids of units. A name that is missing here waits for all units but those that are aside. */
+  /** The unit IDs by hostname. A hostname without an entry waits for all units except those in `aside`. */
   readonly units: ReadonlyMap<string, readonly string[]>;
-  /** Units that end by themselves, such as Jobs: what needs them waits for them, and nothing else does. */
+  /** Units that run to completion, such as Jobs. Only their dependants wait for them. */
   readonly aside: ReadonlySet<string>;
 }
 
@@ -38,8 +36,8 @@ export function nameNeeds(
     ({ hostname, recovery: { service } }): readonly (readonly [string, readonly string[]])[] => {
       if (moment === 'BeforeRestore' && service === undefined) return [[hostname, []]];
       const target = service === undefined ? [] : [`Service/${service.namespace}/${service.name}`];
-      const ends = [...target, ...routesTo(hostname, point, index)];
-      const behind = unitsBehind(ends, index);
+      const entryPoints = [...target, ...routesTo(hostname, point, index)];
+      const behind = unitsBehind(entryPoints, index);
       return behind === undefined ? [] : [[hostname, behind]];
     },
   );
@@ -49,7 +47,7 @@ export function nameNeeds(
 
 const RUN_ONCE: ReadonlySet<string> = new Set(runOnceKinds.flatMap(({ kinds }) => kinds));
 
-/** A Pod without an owner may end, and is mostly meant to run on. */
+/** A bare Pod can complete, but is usually meant to keep running. */
 export const endsByItself = (object: KubeObject | undefined): boolean =>
   object !== undefined && object.kind !== 'Pod' && RUN_ONCE.has(kindOf(object));
 
@@ -57,10 +55,10 @@ interface PointIndex {
   readonly objects: ReadonlyMap<string, KubeObject>;
   /** Unit ids by the keys of their objects. */
   readonly unitOf: ReadonlyMap<string, string>;
-  /** Those that run Pods. */
+  /** The units that run Pods. */
   readonly running: ReadonlySet<string | undefined>;
   readonly needs: ReadonlyMap<string, readonly string[]>;
-  /** Units of the workloads behind the Services of a unit: a Service waits for none of them itself. */
+  /** Returns the workload units behind a unit's Services. The graph has no edges from a Service to them. */
   readonly behind: (unit: string) => readonly string[];
 }
 
@@ -86,15 +84,17 @@ function indexPoint(point: PlannedPoint): PointIndex {
   return { objects, unitOf, running, needs, behind };
 }
 
-/** With those that take any name and hang on one that has it: a Gateway names the host for its routes. */
+/** Includes routes without a hostname that attach to a Gateway with this one, because they inherit it. */
 function routesTo(hostname: string, { manifest }: PlannedPoint, { objects }: PointIndex): readonly string[] {
   const namesOf = (key: string): readonly string[] => {
     const object = objects.get(key);
     return object === undefined ? [] : hostnamesRoutedBy(object);
   };
-  const isMeant = (name: string) =>
+  const matchesHostname = (name: string) =>
     name === hostname || (name.startsWith('*.') && hostname.endsWith(name.slice(1)));
-  const routes = new Set(routesOf(hostname, objects.values()).filter((key) => namesOf(key).some(isMeant)));
+  const routes = new Set(
+    routesOf(hostname, objects.values()).filter((key) => namesOf(key).some(matchesHostname)),
+  );
   const attached = manifest.edges.flatMap(({ because }) =>
     because.flatMap(({ from, to }) => (routes.has(to) && namesOf(from).includes('*') ? [from] : [])),
   );
@@ -102,16 +102,16 @@ function routesTo(hostname: string, { manifest }: PlannedPoint, { objects }: Poi
 }
 
 /**
- * All units that are led to, without those that others of them wait for anyway: a journal has room for few.
- * @returns undefined when no Pods are among them: then it is not known who answers
+ * Returns the backend units. Units that another of them depends on are omitted to keep the journal small.
+ * @returns undefined if none of them runs Pods, which means that the backend is unknown
  */
 function unitsBehind(
-  ends: readonly string[],
+  entryPoints: readonly string[],
   { unitOf, running, needs, behind }: PointIndex,
 ): readonly string[] | undefined {
-  const found = new Set(ends.flatMap((key) => unitOf.get(key) ?? []));
+  const found = new Set(entryPoints.flatMap((key) => unitOf.get(key) ?? []));
   const needed = new Set<string>();
-  // A Set grows while it is walked.
+  // Iteration also visits the units that the loop adds.
   for (const unit of found) {
     for (const need of needs.get(unit) ?? []) {
       found.add(need);

@@ -8,7 +8,7 @@ const MIB = 2 ** 20;
 test.each([
   [[24, 900, 23, 25, 22], '24ms'],
   [[0.4], 'under 1ms'],
-])('of answers after %j ms the median is told, which one slow answer does not change', (took, latency) => {
+])('the latency of %j ms is the median, which ignores outliers', (took, latency) => {
   expect(latencyTo('eu-north', took.map(millis), at)).toEqual([
     {
       from: 'the operator',
@@ -19,7 +19,7 @@ test.each([
   ]);
 });
 
-test('of a region that did not answer nothing is told', () => {
+test('an unreachable region has no measurement', () => {
   expect(latencyTo('eu-west', [], at)).toEqual([]);
 });
 

@@ -1,11 +1,11 @@
-/** What was measured of the network, as a report tells it: only what says something, with its two ends. Pure. */
+/** Formats network measurements for the report, and drops those that are not meaningful. Pure. */
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import { formatDuration, type Instant, type Millis, toRfc3339, toSeconds } from '../time.ts';
 
 const OPERATOR = 'the operator';
 const MIB = 2 ** 20;
 
-/** @param samples each the time from a request to its answer; none when the region did not answer */
+/** @param samples round-trip times; empty if the region was unreachable */
 export function latencyTo(region: string, samples: readonly Millis[], at: Instant): readonly NetworkFigure[] {
   const median = samples.toSorted((a, b) => a - b)[Math.floor(samples.length / 2)];
   if (median === undefined) return [];
@@ -14,14 +14,14 @@ export function latencyTo(region: string, samples: readonly Millis[], at: Instan
 }
 
 interface Transfer {
-  /** The place, for people. */
+  /** The location, as shown in the report. */
   readonly from: string;
   readonly bytes: number;
   readonly took: Millis;
   readonly at: Instant;
 }
 
-/** Of a small transfer nothing: what it took was the answer's way, not its size. */
+/** Small transfers are ignored, because latency dominates their duration. */
 export function bandwidthOf({ from, bytes, took, at }: Transfer): readonly NetworkFigure[] {
   if (bytes <= MIB || took <= 0) return [];
   const rate = bytes / MIB / toSeconds(took);

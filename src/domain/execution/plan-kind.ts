@@ -1,12 +1,12 @@
-/** What a plan is for, by the regions that it names. Pure. */
+/** Classifies a plan by the regions that it names. Pure. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 export type ExecutionPlan = NonNullable<DRExecutionStatus['plan']>;
 
-/** Whether the application is brought to another region. */
+/** Whether the plan moves the application to another region. */
 export const isMove = ({ sourceRegion, recoveryRegion, drill }: ExecutionPlan): boolean =>
   sourceRegion !== recoveryRegion && drill === undefined;
 
-/** Whether objects are put back where the application runs. */
+/** Whether the plan restores objects into the region where the application runs. */
 export const isPutBack = ({ sourceRegion, recoveryRegion }: ExecutionPlan): boolean =>
   sourceRegion === recoveryRegion;

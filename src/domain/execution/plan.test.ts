@@ -4,7 +4,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { planSteps } from './plan.ts';
 
 describe('planSteps', () => {
-  test('makes a step per unit and per name, between prepare and report', () => {
+  test('plans a step per unit and per DNS record, between prepare and report', () => {
     const result = planSteps(manifestOf({ units: ['db', 'web'], edges: [['web', 'db']] }), ['shop.test']);
     expect(result.kind === 'planned' && result.steps).toEqual([
       { id: 'prepare', kind: 'Prepare', phase: 'Pending' },
@@ -26,7 +26,7 @@ describe('planSteps', () => {
     );
   });
 
-  test('refuses units that wait for one another, and names them', () => {
+  test('refuses a dependency cycle, and names its units', () => {
     const edges = [
       ['a', 'b'],
       ['b', 'a'],
@@ -35,11 +35,11 @@ describe('planSteps', () => {
     expect(result).toMatchObject({
       kind: 'unplannable',
       object: 'a',
-      message: 'units wait for one another: a, b: choose another recovery point',
+      message: 'dependency cycle between units a, b: choose another recovery point',
     });
   });
 
-  test('refuses an order that speaks of units the point does not hold', () => {
+  test('refuses an edge to a unit that is not in the point', () => {
     const result = planSteps(manifestOf({ units: ['a'], edges: [['a', 'ghost']] }), []);
     expect(result).toMatchObject({ kind: 'unplannable', message: expect.stringContaining('ghost') });
   });
@@ -49,9 +49,7 @@ describe('planSteps', () => {
     expect(planSteps(manifestOf({ units }), [])).toMatchObject({
       kind: 'unplannable',
       object: 'spec.resources',
-      message: expect.stringContaining(
-        '2049 steps, more than the 2048 that one can hold: split the scenario',
-      ),
+      message: expect.stringContaining('2049 steps, more than the limit of 2048: split the scenario'),
     });
     expect(planSteps(manifestOf({ units: units.slice(1) }), [])).toMatchObject({ kind: 'planned' });
   });

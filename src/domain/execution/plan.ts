@@ -1,8 +1,7 @@
 /**
- * From a recovery point to the steps of an execution. Decides only what there
- * is to do and what must come first; when a step starts is the reducer's
- * business. The same point and records always give the same steps with the
- * same ids, so a plan made again after a crash is the plan made before.
+ * Turns a recovery point into the steps of an execution and their dependencies. The reducer decides when each step
+ * starts. The same point and DNS records always produce the same steps and IDs, so replanning after a crash gives
+ * the same plan.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, toRfc3339 } from '../time.ts';
@@ -10,13 +9,13 @@ import { fitsPlanned } from './journal-size.ts';
 import type { NameNeeds } from './name-needs.ts';
 import { CLEANUP, checkStepId, dnsStepId, PREPARE, REPORT, restoreStepId, subjectOf } from './step-kinds.ts';
 
-/** Sizes the schema of DRExecution's status allows; a plan beyond them cannot be recorded, so it must not start. */
+/** The limits of the DRExecution status schema. A larger plan cannot be recorded, so it must not start. */
 export const MAX_STEPS = 2048;
 const MAX_ID_LENGTH = 600;
 
-/** Why a point has no plan, and what a person can do. */
+/** Why a recovery point cannot be planned, and the remedy. */
 export interface PlanProblem {
-  /** The unit it is about, or the field of the scenario's spec. */
+  /** The affected unit, or the field of the scenario's spec. */
   readonly object: string;
   readonly cause: string;
   readonly remedy: string;
@@ -26,33 +25,32 @@ export type PlanResult =
   | { readonly kind: 'planned'; readonly steps: readonly StepStatus[] }
   | ({ readonly kind: 'unplannable'; readonly message: string } & PlanProblem);
 
-/** What became of a unit that ends by itself: it has done its work, or was still at it when nobody waited any more. */
+/** The state of a run-once unit: finished, or still running when its step timed out. */
 export type Ran = 'ended' | 'begun';
 
-/** What is to be planned: of a point, or of the source as it would be captured. */
+/** The units of a recovery point, or of a preview of the source. */
 export interface PlanInput {
   /** For messages: `recovery point dr-shop-20260301120000`. */
   readonly name: string;
   readonly units: readonly { readonly id: string; readonly objects: readonly string[] }[];
   readonly edges: readonly { readonly from: string; readonly to: string }[];
-  /** What an earlier execution has run, by unit id. Default: nothing. */
+  /** The units that an earlier execution has run, by ID. */
   readonly ran?: ReadonlyMap<string, Ran>;
-  /** Of a test, names of its checks. Default: it is none, and nothing is removed in the end. */
+  /** The check names of a DR test. If absent, the plan has no check or cleanup steps. */
   readonly checks?: readonly string[];
 }
 
 /**
- * `prepare`, one `restore/<unit>` per unit of the point, one `dns/<hostname>`
- * per record, of a test one `check/<name>` per check and `cleanup`, `report`; all Pending. Steps name what they need. A name of which
- * it is not known where it leads waits for all units that are not aside, and
- * `report` for everything, by their kind, since a list of all steps in each
- * would outgrow the status of a large execution.
- * @param names what the names wait for. Default: each for everything
+ * Plans these steps, all Pending: `prepare`, `restore/<unit>` per unit, `dns/<hostname>` per record, for a DR test
+ * `check/<name>` per check and `cleanup`, and finally `report`. Steps list their dependencies in `needs`. Those of
+ * `report`, and of a DNS record with an unknown backend, follow from the step's kind instead, because listing every
+ * step would exceed the status size of a large execution.
+ * The third parameter lists the units that each record waits for. By default that is all units.
  */
 export function planSteps(
   input: PlanInput,
   hostnames: readonly string[],
-  { units, aside }: NameNeeds = ANY,
+  { units, aside }: NameNeeds = NO_DNS_DEPENDENCIES,
   now: Instant = instant(0),
 ): PlanResult {
   const needs = new Map(input.units.map((unit) => [unit.id, new Set<string>()]));
@@ -61,7 +59,7 @@ export function planSteps(
     if (known === undefined || !needs.has(to)) {
       return unplannable({
         object: from,
-        cause: `${input.name} orders ${from} after ${to}, but does not hold both`,
+        cause: `${input.name} orders ${from} after ${to}, but does not contain both`,
         remedy: 'choose another recovery point',
       });
     }
@@ -90,8 +88,8 @@ export function planSteps(
     { id: REPORT, kind: 'Report', phase: 'Pending' },
   ];
   const precise = stepsWith(units);
-  // That names wait for more than they need is better than no failover.
-  const steps = units.size === 0 || fitsPlanned(precise) ? precise : stepsWith(ANY.units);
+  // If the precise dependencies do not fit, making DNS wait for all units is better than refusing the failover.
+  const steps = units.size === 0 || fitsPlanned(precise) ? precise : stepsWith(NO_DNS_DEPENDENCIES.units);
   const problem = sizeProblem(steps) ?? cycleProblem(steps);
   return problem === undefined ? { kind: 'planned', steps } : unplannable(problem);
 }
@@ -101,14 +99,14 @@ const testSteps = (checks: readonly string[]): readonly StepStatus[] => [
   { id: CLEANUP, kind: 'Cleanup', phase: 'Pending' },
 ];
 
-/** One that has ended is not begun again, also when its time to live has removed it; one that had begun is looked at. */
+/** A finished unit is not run again, even if its TTL has deleted it. A started unit is only checked. */
 function stateAfter(ran: Ran | undefined, now: Instant): Partial<StepStatus> {
   if (ran === undefined) return {};
-  const message = 'was run by an earlier execution, and is not run again';
+  const message = 'already run by an earlier execution; not run again';
   return ran === 'ended' ? { phase: 'Succeeded', message } : { appliedAt: toRfc3339(now), message };
 }
 
-const ANY: NameNeeds = { units: new Map(), aside: new Set() };
+const NO_DNS_DEPENDENCIES: NameNeeds = { units: new Map(), aside: new Set() };
 
 const stepsFor = (units: Iterable<string>): string[] => [
   PREPARE,
@@ -127,21 +125,21 @@ function sizeProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
     remedy: 'split the scenario into several, by namespaces or labels',
   };
   if (steps.length > MAX_STEPS) {
-    const cause = `an execution would have ${steps.length} steps, more than the ${MAX_STEPS} that one can hold`;
+    const cause = `an execution would have ${steps.length} steps, more than the limit of ${MAX_STEPS}`;
     return { ...about, cause };
   }
   const long = steps.find((step) => step.id.length > MAX_ID_LENGTH);
   if (long !== undefined) {
     const object = subjectOf(long);
-    const remedy = 'give it a shorter name, or leave it out with resources.exclude';
-    return { object, cause: 'its name is too long for a step of an execution', remedy };
+    const remedy = 'give it a shorter name, or exclude it with resources.exclude';
+    return { object, cause: 'its name is too long for a step ID', remedy };
   }
   if (fitsPlanned(steps)) return undefined;
-  const cause = `the record of an execution with ${steps.length} steps and what each waits for would be larger than the 1.5 MiB that an object can be`;
+  const cause = `a DRExecution with ${steps.length} steps and their dependencies would exceed the object size limit of 1.5 MiB`;
   return { ...about, cause };
 }
 
-/** Units that wait for one another would never start. Kahn's algorithm: whatever is left over is in or behind a cycle. */
+/** Detects dependency cycles with Kahn's algorithm. Any remaining step is in a cycle or depends on one. */
 function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   const open = new Map(steps.map((step) => [step.id, (step.needs ?? []).length]));
   const dependants = new Map<string, string[]>();
@@ -158,6 +156,6 @@ function cycleProblem(steps: readonly StepStatus[]): PlanProblem | undefined {
   }
   if (open.size === 0) return undefined;
   const units = steps.filter(({ id }) => open.has(id)).map(subjectOf);
-  const cause = `units wait for one another: ${units.slice(0, 5).join(', ')}`;
+  const cause = `dependency cycle between units ${units.slice(0, 5).join(', ')}`;
   return { object: units[0] ?? '', cause, remedy: 'choose another recovery point' };
 }

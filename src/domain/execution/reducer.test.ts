@@ -53,7 +53,7 @@ describe('an execution', () => {
     expect(phases(pass(prepared, { 'restore/a': done }))).toMatchObject({ 'restore/c': 'Running' });
   });
 
-  test('goes on with independent units when one fails, and skips what needs the failed one', () => {
+  test('continues with independent units when one fails, and skips its dependants', () => {
     const prepared = pass(pass(planned(['a', 'b', 'c'], [['c', 'a']], ['shop.test'])), { prepare: done });
     const steps = pass(prepared, { 'restore/a': { kind: 'failed', message: 'no' }, 'restore/b': done });
     expect(phases(steps)).toEqual({
@@ -70,14 +70,14 @@ describe('an execution', () => {
     expect(steps.find(({ id }) => id === 'restore/c')?.message).toContain('restore/a, which failed');
   });
 
-  test('switches names only when every unit is ready', () => {
+  test('switches DNS only when every unit is ready', () => {
     const prepared = pass(pass(planned(['a', 'b'], [], ['shop.test'])), { prepare: done });
     const half = pass(prepared, { 'restore/a': done });
     expect(phases(half)['dns/shop.test']).toBe('Pending');
     expect(phases(pass(half, { 'restore/b': done }))['dns/shop.test']).toBe('Running');
   });
 
-  test('moves a name when that is ready which it leads to, whatever becomes of the rest', () => {
+  test('switches a DNS record when its backend is ready, regardless of the other units', () => {
     const names = { units: new Map([['shop.test', ['web']]]), aside: new Set(['job']) };
     const manifest = manifestOf({ units: ['web', 'other', 'job'] });
     const plan = planSteps(manifest, ['shop.test', 'any.test'], names);
@@ -88,7 +88,7 @@ describe('an execution', () => {
     expect(phases(pass(half, { 'restore/other': done }))).toMatchObject({ 'dns/any.test': 'Running' });
   });
 
-  test('begins nothing that prepare has found to conflict, and goes on with all else', () => {
+  test('does not start conflicting units, and continues with the rest', () => {
     const conflicts = { failed: new Map([['db', 'taken']]), held: new Map([['web', 'not started: taken']]) };
     const begun = pass(planned(['db', 'web', 'api', 'blog'], [['api', 'web']], ['shop.test']));
     const steps = pass(begun, { prepare: { ...done, conflicts } });
@@ -104,17 +104,19 @@ describe('an execution', () => {
     expect(steps.find(({ id }) => id === 'restore/db')).toMatchObject({ message: 'taken' });
   });
 
-  test('fails a step whose time is up, showing what stood in its way', () => {
+  test('fails a step that times out, and shows the last error', () => {
     const prepared = pass(pass(planned(['a'], [])), { prepare: done });
     const blocked: Observation = { kind: 'blocked', message: 'quota exceeded' };
     const tried = pass(prepared, { 'restore/a': blocked });
     const steps = pass(tried, { 'restore/a': blocked }, { 'restore/a': minutes(5) });
     const step = steps.find(({ id }) => id === 'restore/a');
     expect(step).toMatchObject({ phase: 'Failed', attempts: 2 });
-    expect(step?.message).toBe('gave up after 5m: quota exceeded; failover.stepTimeout can give it longer');
+    expect(step?.message).toBe(
+      'timed out after 5m: quota exceeded; increase failover.stepTimeout to allow more time',
+    );
   });
 
-  test('gives up on no step that was not looked at in the pass, for it may be done by now', () => {
+  test('does not time out a step that was not checked in the pass', () => {
     const prepared = pass(pass(planned(['a', 'b'], [])), { prepare: done });
     const applied = pass(prepared, { 'restore/b': { kind: 'applied', message: 'progressing' } });
     const ages = { 'restore/a': minutes(6), 'restore/b': minutes(6) };
@@ -126,7 +128,7 @@ describe('an execution', () => {
     });
   });
 
-  test('counts attempts until a unit is applied, and looks at it from then on', () => {
+  test('counts attempts only until a unit is applied', () => {
     let steps = pass(pass(planned(['a'], [])), { prepare: done });
     steps = pass(steps, { 'restore/a': { kind: 'blocked', message: 'quota' } });
     steps = pass(steps, { 'restore/a': { kind: 'applied', message: 'progressing' } });
@@ -136,7 +138,7 @@ describe('an execution', () => {
     ]);
   });
 
-  test('keeps what could not be kept of its objects while it waits for them, and counts what is too much', () => {
+  test("keeps a step's notes while it waits, and truncates a long list", () => {
     const prepared = pass(pass(planned(['a'], [])), { prepare: done });
     const notes = Array.from(
       { length: 20 },
@@ -289,7 +291,7 @@ describe('for any graph, any obstacles and any crashes', () => {
     );
   });
 
-  test('a step that never gets on ends when its time is up', () => {
+  test('a stuck step ends at its timeout', () => {
     fc.assert(
       fc.property(
         dag,
@@ -308,7 +310,7 @@ describe('for any graph, any obstacles and any crashes', () => {
   });
 });
 
-describe('a test', () => {
+describe('a DR test', () => {
   const test1 = () => {
     const result = planSteps(
       { name: 'p', units: manifestOf({ units: ['a'] }).units, edges: [], checks: ['it answers'] },
@@ -318,7 +320,7 @@ describe('a test', () => {
     return result.steps;
   };
 
-  test('is removed after its checks, and reported at last', () => {
+  test('is cleaned up after its checks, and reported last', () => {
     const restored = pass(pass(pass(test1()), { prepare: done }), { 'restore/a': done });
     expect(phases(restored)).toMatchObject({ 'check/it answers': 'Running', cleanup: 'Pending' });
     const checked = pass(restored, { 'check/it answers': done });
@@ -326,7 +328,7 @@ describe('a test', () => {
     expect(phases(pass(checked, { cleanup: done }))).toMatchObject({ report: 'Running' });
   });
 
-  test.each(['prepare', 'restore/a', 'check/it answers'])('is removed also when %s fails', (failing) => {
+  test.each(['prepare', 'restore/a', 'check/it answers'])('is cleaned up even when %s fails', (failing) => {
     let steps = pass(test1());
     for (const id of ['prepare', 'restore/a', 'check/it answers'])
       steps = pass(steps, { [id]: id === failing ? { kind: 'failed', message: 'no' } : done });

@@ -1,20 +1,19 @@
 /**
- * The state machine of an execution: the journal (status.steps), what was
- * observed of its running steps, and how long they have been tried, to the
- * next journal. Pure.
+ * The state machine of an execution. It computes the next journal (`status.steps`) from the current one, the
+ * observations of its running steps, and how long they have been running. Pure.
  *
  *   Pending ──needs met──► Running ──done────────► Succeeded
- *      │                     │  ▲ └─blocked/waiting─┘ (until its time is up)
- *      │                     └──failed, time up───► Failed
+ *      │                     │  ▲ └─blocked/waiting─┘ (until the timeout)
+ *      │                     └──failed, timed out─► Failed
  *      └──a need failed or was skipped────────────► Skipped
  *
- * Crash safety rests on one rule that the controller keeps: an effect is run
- * only for a step that the *published* journal says is Running. So after a
- * crash at any instant the journal names every step that may have had an
- * effect, and running those again is harmless because effects are idempotent.
+ * Crash safety depends on one rule in the controller: a step runs only if the *published* journal marks it Running.
+ * After a crash, the journal therefore lists every step that may have had an effect. Running those steps again is
+ * safe because they are idempotent.
  */
 import { cut } from '../../api/fitted.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { firstFew, firstLines } from '../first-few.ts';
 import { stepReason } from '../stored-text.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
 import type { Conflicts } from './conflicts.ts';
@@ -23,29 +22,29 @@ import { type ExecutionPlan } from './plan-kind.ts';
 import { heeded, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
 
-/** What looking at, or acting for, one running step showed. */
+/** The result of running or checking one step. */
 export type Observation =
-  /** Finished: applied and ready, or answered by DNS. Of the prepare step: what it has found in the way of units. */
+  /** The step is complete. The prepare step also returns the conflicts that it found. */
   | {
       readonly kind: 'done';
       readonly message: string;
       readonly notes?: readonly string[];
       readonly conflicts?: Conflicts;
-      /** Of the last copy: what the execution goes on by. */
+      /** For the final capture: the plan and steps that replace the current ones. */
       readonly replanned?: { readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] };
     }
-  /** Carried out completely just now; what remains is waiting until it shows. */
+  /** The step has just been applied, and has yet to take effect. */
   | { readonly kind: 'applied'; readonly message: string; readonly notes?: readonly string[] }
-  /** Carried out before and does not show yet, or what is needed to try it is not there yet. */
+  /** The step was applied earlier and has not taken effect yet, or a precondition is still missing. */
   | {
       readonly kind: 'waiting';
       readonly message: string;
       /** Volume data is being restored, which does not count against the step's timeout. */
       readonly isProgressing?: true;
     }
-  /** Could not be carried out this time; worth another attempt. */
+  /** The attempt failed and should be retried. */
   | { readonly kind: 'blocked'; readonly message: string }
-  /** Waiting will not help. */
+  /** The step failed permanently. */
   | { readonly kind: 'failed'; readonly message: string };
 
 export interface Limits {
@@ -53,32 +52,31 @@ export interface Limits {
   readonly step: Millis;
   /** For one DNS step. */
   readonly dns: Millis;
-  /** For one check; each has an own limit as well, which is no longer. */
+  /** For one check. Each check also has its own timeout, which is never longer. */
   readonly check: Millis;
 }
 
 export interface Pass {
-  /** By step id. Of running steps only; a step that was not looked at has none. */
+  /** By step ID, for the running steps that were run or checked in this pass. */
   readonly observations: ReadonlyMap<string, Observation>;
   /**
-   * By step id, for how long a step has been tried, on the monotonic clock of
-   * the process that asks: many may be running and wait for a place to be begun,
-   * and that is not their own time. Never computed from the journal's timestamps:
-   * those may be another machine's, and a clock that jumps must not fail a step.
+   * How long each step has been running, by step ID, on this process's monotonic clock. Time spent waiting for a
+   * concurrency slot is excluded. The journal's timestamps are never used: they may come from another machine, and
+   * a clock jump must not fail a step.
    */
   readonly ages: ReadonlyMap<string, Millis>;
   readonly limits: Limits;
-  /** What people ask of it. Default: nothing. */
+  /** The user's requests, if any. */
   readonly request?: Request;
   /** Written into the journal; never compared. */
   readonly now: Instant;
 }
 
-/** Kubernetes refuses longer ones; and the status of an execution with many steps must stay writable. */
+/** The schema's limit. It also keeps the status of an execution with many steps writable. */
 const MAX_MESSAGE = 1024;
 const MAX_NOTES = 8;
 
-/** One pass: outcomes in, dependants of failed steps skipped, steps whose needs are met marked Running. */
+/** Records the observations, skips the dependants of failed steps, and starts steps whose dependencies are met. */
 export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepStatus[] {
   const recorded = steps.map((step) => (step.phase === 'Running' ? record(step, pass) : step));
   const prepared = pass.observations.get(PREPARE);
@@ -87,13 +85,13 @@ export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepS
   const { now } = pass;
   const request = heeded(open, pass.request ?? {});
   const settled = skip(obey(open, request, now), now);
-  // What was cancelled is also cleaned up while it is paused.
+  // A cancelled execution is cleaned up even while it is paused.
   return request.paused === true && request.cancelled !== true
     ? settled
     : start(withRollback(settled, now), request, now);
 }
 
-/** In the same write as the end of the prepare step: no unit that conflicts is ever begun. */
+/** Applied in the same write that ends the prepare step, so that a conflicting unit never starts. */
 function withConflicts(
   steps: readonly StepStatus[],
   { failed, held }: Conflicts,
@@ -111,21 +109,20 @@ function withConflicts(
 
 function record(step: StepStatus, pass: Pass): StepStatus {
   const observation = pass.observations.get(step.id);
-  // Nobody has looked since: it may be done by now.
+  // Do not time out a step that was not checked in this pass, because it may have finished.
   if (observation === undefined) return step;
   const moment = toRfc3339(pass.now);
-  const seen = observe(step, observation, moment);
-  if (seen.phase !== 'Running') return { ...seen, finishedAt: moment };
+  const updated = observe(step, observation, moment);
+  if (updated.phase !== 'Running') return { ...updated, finishedAt: moment };
   const { limit: of, limitField: field } = STEP_KINDS[step.kind];
   const limit = pass.limits[of];
-  if ((pass.ages.get(step.id) ?? 0) < limit) return seen;
+  if ((pass.ages.get(step.id) ?? 0) < limit) return updated;
   const message = clip(
-    `gave up after ${formatDuration(limit)}: ${observation.message}; ${field} can give it longer`,
+    `timed out after ${formatDuration(limit)}: ${observation.message}; increase ${field} to allow more time`,
   );
-  return { ...seen, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
+  return { ...updated, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
 }
 
-/** Whether a step failed only because its time was up. */
 export const hasGivenUp = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
 
 function observe(step: StepStatus, observation: Observation, moment: string): StepStatus {
@@ -133,9 +130,9 @@ function observe(step: StepStatus, observation: Observation, moment: string): St
   const tried = step.appliedAt === undefined ? { attempts: (step.attempts ?? 0) + 1 } : {};
   switch (observation.kind) {
     case 'done':
-      return { ...step, ...tried, ...noted(observation.notes), message, phase: 'Succeeded' };
+      return { ...step, ...tried, ...withNotes(observation.notes), message, phase: 'Succeeded' };
     case 'applied':
-      return { ...step, ...tried, ...noted(observation.notes), message, appliedAt: moment };
+      return { ...step, ...tried, ...withNotes(observation.notes), message, appliedAt: moment };
     case 'blocked':
       return { ...step, ...tried, message };
     case 'waiting':
@@ -146,20 +143,20 @@ function observe(step: StepStatus, observation: Observation, moment: string): St
   return { ...step, ...tried, message, phase: 'Failed' };
 }
 
-/** They outlast the messages of waiting. */
-function noted(notes: readonly string[] = []): { notes?: string[] } {
+/** Unlike the message, notes are kept when later observations arrive. */
+function withNotes(notes: readonly string[] = []): { notes?: string[] } {
   if (notes.length === 0) return {};
-  const more = notes.length > MAX_NOTES ? [`and ${notes.length - MAX_NOTES + 1} more`] : [];
-  return { notes: [...notes.slice(0, MAX_NOTES - more.length), ...more].map(clip) };
+  const kept = notes.length > MAX_NOTES ? firstLines(notes, MAX_NOTES - 1) : notes;
+  return { notes: kept.map(clip) };
 }
 
 const clip = (message: string): string => cut(message, MAX_MESSAGE);
 
-/** Steps are not necessarily listed in their order, so skipping goes on until nothing more follows from it. */
+/** Skips the dependants of failed steps. Steps are not sorted by dependency, so it repeats until nothing changes. */
 function skip(steps: readonly StepStatus[], now: Instant): readonly StepStatus[] {
   let current = steps;
   for (;;) {
-    const lost = lostSteps(current);
+    const lost = unsuccessfulSteps(current);
     const next = current.map((step) => {
       const mayBeSkipped = step.phase === 'Pending' && !isInevitable(step);
       const cause = mayBeSkipped ? needsOf(step, lost).at(0) : undefined;
@@ -170,7 +167,7 @@ function skip(steps: readonly StepStatus[], now: Instant): readonly StepStatus[]
   }
 }
 
-const lostSteps = (steps: readonly StepStatus[]): readonly StepStatus[] =>
+const unsuccessfulSteps = (steps: readonly StepStatus[]): readonly StepStatus[] =>
   steps.filter((step) => step.phase === 'Failed' || (step.phase === 'Skipped' && !isWaived(step)));
 
 const skipped = (step: StepStatus, cause: StepStatus, now: Instant): StepStatus => ({
@@ -178,7 +175,7 @@ const skipped = (step: StepStatus, cause: StepStatus, now: Instant): StepStatus 
   phase: 'Skipped',
   finishedAt: toRfc3339(now),
   reason: 'DependencyNotMet',
-  message: `not started: it needs ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
+  message: `not started: depends on ${cause.id}, which ${cause.phase === 'Failed' ? 'failed' : 'was skipped'}`,
 });
 
 function start(
@@ -202,18 +199,18 @@ const needsOf = (step: StepStatus, candidates: readonly StepStatus[]): readonly 
 
 const isInevitable = ({ kind }: StepStatus): boolean => STEP_KINDS[kind].isInevitable === true;
 
-/** Those that something is to be done for, now that the journal saying so is published. */
+/** Returns the steps that the controller may act on, given the published journal. */
 export const runningSteps = (steps: readonly StepStatus[]): readonly StepStatus[] =>
   steps.filter(({ phase }) => phase === 'Running');
 
-/** How often a step that was carried out is looked at. */
-const LOOK_EVERY = 500;
-const LONGEST_PAUSE = 10_000;
+/** How often an applied step is checked, in milliseconds. */
+const POLL_INTERVAL = 500;
+const MAX_BACKOFF = 10_000;
 
-/** Time between attempts: doubles from half a second to ten, so that a full or restarting cluster is not hammered. */
+/** The delay between attempts doubles from 0.5s to 10s, to spare an overloaded or restarting cluster. */
 export function pauseBefore({ appliedAt, attempts = 0 }: Pick<StepStatus, 'appliedAt' | 'attempts'>): Millis {
   const failures = appliedAt === undefined ? attempts : 0;
-  return millis(Math.min(LOOK_EVERY * 2 ** Math.max(0, failures - 1), LONGEST_PAUSE));
+  return millis(Math.min(POLL_INTERVAL * 2 ** Math.max(0, failures - 1), MAX_BACKOFF));
 }
 
 export type Outcome =
@@ -232,10 +229,9 @@ export function outcomeOf(steps: readonly StepStatus[]): Outcome {
   const skippedCount = steps.filter(
     (step) => step.phase === 'Skipped' && step.kind !== 'Report' && !isWaived(step),
   ).length;
-  const named = failed.slice(0, 5).map((step) => `${step.id} (${step.message ?? 'no message'})`);
-  const more = failed.length > named.length ? ` and ${failed.length - named.length} more` : '';
+  const failures = failed.map((step) => `${step.id} (${step.message ?? 'no message'})`);
   const message =
     `${failed.length} of ${steps.length} steps failed and ${skippedCount} were not started because of them: ` +
-    `${named.join('; ')}${more}`;
+    firstFew(failures, 5, '; ');
   return { kind: 'failed', message };
 }

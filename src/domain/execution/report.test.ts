@@ -42,7 +42,7 @@ const facts = {
 };
 
 describe('reportOf', () => {
-  test('counts loss and time from the verdict, to the last name that answers', () => {
+  test('counts the loss up to the verdict, and the time from the verdict to the last DNS step', () => {
     expect(reportOf(facts)).toMatchObject({
       achievedRpoMillis: 41_000,
       achievedRtoMillis: 12_000,
@@ -57,7 +57,7 @@ describe('reportOf', () => {
     expect(reportOf({ ...facts, plan: confirmed })).toMatchObject({ achievedRpoMillis: 11_000, lost: '11s' });
   });
 
-  test('tells of the data of each claim how old it was, which may be older than the objects', () => {
+  test("reports the age of each PVC's data, which may be older than the objects", () => {
     const copied = { strategy: 'SnapshotHandle', reason: 'read' } as const;
     const volumes = [
       { claim: 'db', ...copied, instant: '2025-12-31T23:59:50Z' },
@@ -77,7 +77,7 @@ describe('reportOf', () => {
     });
   });
 
-  test('counts the claims whose data is lost too, but for those that the spec excludes', () => {
+  test('counts empty PVCs as lost, except those that the spec excludes', () => {
     const volumesWithoutData = ['PersistentVolumeClaim/shop/db', 'PersistentVolumeClaim/shop/cache'];
     const manifest = { ...manifestOf(), volumesWithoutData };
     const claims = [{ claim: 'shop/cache', strategy: 'Exclude' as const }];
@@ -86,7 +86,7 @@ describe('reportOf', () => {
     expect(reportOf({ ...facts, manifest, volumes }).lost).toBe('41s, 1 claim');
   });
 
-  test('counts from its own start when the source was not judged failed', () => {
+  test('counts from its own start when the source was not marked Failed', () => {
     const { verdictAt: _, ...byHand } = plan;
     expect(reportOf({ ...facts, plan: byHand })).toMatchObject({
       achievedRpoMillis: 45_000,
@@ -106,9 +106,9 @@ describe('reportOf', () => {
     test.each([
       ['when its failure was first seen', seen('Failed'), '40s'],
       ['when it served last, if that was later', seen('Failed', '2026-01-01T00:00:42Z'), '42s'],
-      ['and says that it grows while the source serves', seen('Healthy'), 'over 1m, growing'],
+      ['and reports that it grows while the source serves', seen('Healthy'), 'over 1m, growing'],
       [
-        'and says that it grows while the source may serve',
+        'and reports that it grows while the source may serve',
         seen('Unreachable', '2026-01-01T00:00:20Z'),
         'over 20s, growing',
       ],
@@ -122,7 +122,7 @@ describe('reportOf', () => {
     });
   });
 
-  test('begins with what serves, since when and under which names', () => {
+  test('reports which hostnames are served, and since when', () => {
     const { serving } = reportOf({
       ...facts,
       steps: [...steps, { ...step('restore/a', 'Restore', ''), phase: 'Failed' }],
@@ -130,7 +130,7 @@ describe('reportOf', () => {
     expect(serving).toBe('shop.test is served from eu-north since 2026-01-01T00:00:53Z.');
   });
 
-  test('tells what the point warned of', () => {
+  test("includes the recovery point's warnings", () => {
     const manifest = manifestOf({ warnings: ['shop/web needs a webhook that is not protected'] });
     expect(reportOf({ ...facts, manifest }).warnings).toContain(
       'shop/web needs a webhook that is not protected',
@@ -146,22 +146,22 @@ describe('reportOf', () => {
     });
   });
 
-  test('does not say how much was lost when a clock has dated the point ahead', () => {
+  test("reports an unknown loss when the point's timestamp is in the future", () => {
     const { achievedRpoMillis, lost, warnings } = reportOf({
       ...facts,
       plan: { ...plan, pointCapturedAt: '2026-01-01T00:30:00Z' },
     });
     expect([achievedRpoMillis, lost]).toEqual([undefined, 'an unknown time']);
-    expect(warnings[0]).toContain('How much was lost is NOT known: the instant of recovery point point-1');
+    expect(warnings[0]).toContain('The data loss is unknown: the timestamp of recovery point point-1');
   });
 
-  test('says that two regions may be active when the source still served', () => {
+  test('reports that two regions may be active when the source still served', () => {
     const [warning] = reportOf({ ...facts, plan: { ...plan, sourceVerdict: 'Healthy' } }).warnings;
     expect(warning).toContain('eu-west was still Healthy and has NOT been fenced');
     expect(warning).toContain('active in eu-west and eu-north at once');
   });
 
-  test('names claims that were restored empty and objects that were left out unexpectedly', () => {
+  test('names PVCs that were restored empty and objects that were omitted unexpectedly', () => {
     const manifest = manifestOf({
       volumesWithoutData: ['PersistentVolumeClaim/shop/data-db-0'],
       leftOut: [
@@ -170,12 +170,12 @@ describe('reportOf', () => {
       ],
     });
     const warnings = reportOf({ ...facts, manifest }).warnings.join('\n');
-    expect(warnings).toContain('NOT restored; empty now: PersistentVolumeClaim/shop/data-db-0');
+    expect(warnings).toMatch(/NOT restored.*empty: PersistentVolumeClaim\/shop\/data-db-0/);
     expect(warnings).toContain('Job.batch/shop/migrate');
     expect(warnings).not.toContain('web-1');
   });
 
-  test('tells what is there and not as it was', () => {
+  test('reports objects that were restored with differences', () => {
     const notes = ['Service/shop/web: its node port is 31000 and no longer 30080'];
     const { warnings } = reportOf({
       ...facts,
@@ -184,7 +184,7 @@ describe('reportOf', () => {
     expect(warnings.join()).toContain('its node port is 31000 and no longer 30080');
   });
 
-  test('names what was not ready in the source either, and what is started otherwise than its spec says', () => {
+  test('names objects that were not ready in the source either, or that differ from their spec', () => {
     const object = { apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 0 };
     const manifest = manifestOf({
       objects: [
@@ -202,7 +202,7 @@ describe('reportOf', () => {
     expect(warnings).toContain('Deployment.apps/shop/web runs by an older template.');
   });
 
-  test('says when it could not find out what the point did not hold', () => {
+  test('warns when the omitted objects cannot be listed', () => {
     expect(reportOf({ ...facts, manifest: undefined }).warnings.at(-1)).toContain('could not be read again');
   });
 });

@@ -1,7 +1,6 @@
 /**
- * What an execution achieved, in the terms the user asked for: how much was
- * lost (RPO), how long it took (RTO), and what it did *not* do. Whatever could
- * not be prevented or copied is said here plainly rather than left to be found.
+ * Builds the report of an execution: the data loss (RPO), the recovery time (RTO), and warnings about everything
+ * that could not be replicated, restored or fenced.
  */
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
@@ -34,43 +33,43 @@ export interface ReportFacts {
   readonly steps: readonly StepStatus[];
   readonly startedAt: Instant;
   readonly now: Instant;
-  /** What was seen of the data of claims, by refKey. */
+  /** The data verification result of each PVC, by refKey. */
   readonly claims?: ReadonlyMap<string, Evidence>;
-  /** What else people should know of what was restored, one sentence each. */
+  /** Additional warnings about the restored objects, one sentence each. */
   readonly dataNotes?: readonly string[];
-  /** As the source is seen at the end. Default: as it was when the plan was made. */
+  /** The state of the source at the end. Default: its state when the plan was made. */
   readonly source?: RegionFacts | undefined;
-  /** How the scenario has data copied; what it excludes on purpose is not counted as lost. */
+  /** The scenario's volume settings. Deliberately excluded PVCs do not count as lost. */
   readonly volumes?: VolumesSpec | undefined;
   readonly network?: readonly NetworkFigure[];
 }
 
 /**
- * The loss is counted from the instant as of which the point was what the source had to the end of the source
- * (see lossOf); the time taken from the verdict (else the start) to the last unit
- * ready and the last name answering. Neither is ever negative: the moments may
- * come from two machines. The loss is not known when the point is dated well after the start.
+ * The data loss runs from when the point last matched the source until the source stopped serving (see lossOf).
+ * The recovery time runs from the verdict, or else the start, until the last unit is ready and the last DNS record
+ * is served. Both are clamped at zero, because the timestamps may come from different machines. The loss is unknown
+ * if the point's timestamp is well after the start.
  */
 export function reportOf(facts: ReportFacts): ExecutionReport {
-  const { plan, steps, startedAt, now, dataNotes = [], claims: seen = new Map() } = facts;
-  const manifest = isPutBack(plan) ? withClaims(facts.manifest, seen) : facts.manifest;
+  const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
+  const manifest = isPutBack(plan) ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) ? servingOf(steps) : undefined;
   const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
   const begunAt = verdictAt ?? startedAt;
   const { until, isGrowing } = lossOf(facts, begunAt);
   const point = { capturedAt: plan.pointCapturedAt, confirmedAt: plan.pointConfirmedAt };
   const current = currentAsOf(point) ?? until;
-  // Its last copy was made when nothing wrote any more.
+  // The final capture of a planned move is taken after all writes have stopped.
   const isLossless = plan.move?.planned === true;
   const loss = isLossless ? millis(0) : span(current, until);
   const isKnown = isLossless || !isAhead(elapsed(current, startedAt));
   const took = plan.drill === undefined ? span(begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
   const claims = claimStates(
     manifest ?? {},
-    seen,
+    verifications,
     isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
   );
-  const emptyVolumes = isPutBack(plan) ? 0 : lostClaims(facts, claims).length;
+  const emptyVolumes = isPutBack(plan) ? 0 : lostPvcs(facts, claims).length;
   const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
   return {
     ...(serving === undefined ? {} : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
@@ -88,12 +87,12 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
       0,
     ),
     warnings: [
-      ...missing(steps),
+      ...unrecoveredWarnings(steps),
       ...(isKnown ? [] : [aheadWarning(plan)]),
       ...warningsOf(facts),
-      ...(manifest === undefined ? [] : claimWarnings(manifest, claims, seen)),
-      ...dataNotes.slice(0, NAMED),
-      ...changed(steps),
+      ...(manifest === undefined ? [] : claimWarnings(manifest, claims, verifications)),
+      ...dataNotes.slice(0, MAX_LISTED),
+      ...differenceWarnings(steps),
     ],
     ...(claims.length === 0 ? {} : { claims }),
     ...measured(facts),
@@ -101,7 +100,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
 }
 
 function measured({ plan, steps, network = [] }: ReportFacts): Partial<ExecutionReport> {
-  // The isolation of a test is no part of what a failover would have taken.
+  // A failover would not spend time on the isolation of a DR test.
   const timed = plan.drill === undefined ? steps : steps.filter(({ kind }) => kind !== 'Prepare');
   const path = describePath(criticalPath(timed));
   return {
@@ -110,15 +109,15 @@ function measured({ plan, steps, network = [] }: ReportFacts): Partial<Execution
   };
 }
 
-/** Where the application runs, the other claims are as they were. */
-const withClaims = (
+/** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
+const withRestoredPvcs = (
   manifest: PointManifest | undefined,
-  seen: ReadonlyMap<string, Evidence>,
+  verifications: ReadonlyMap<string, Evidence>,
 ): PointManifest | undefined =>
   manifest && {
     ...manifest,
-    volumes: manifest.volumes?.filter(({ claim }) => seen.has(claim)),
-    volumesWithoutData: manifest.volumesWithoutData.filter((claim) => seen.has(claim)),
+    volumes: manifest.volumes?.filter(({ claim }) => verifications.has(claim)),
+    volumesWithoutData: manifest.volumesWithoutData.filter((claim) => verifications.has(claim)),
   };
 
 interface Loss {
@@ -127,12 +126,12 @@ interface Loss {
 }
 
 /**
- * What the source took until it was closed, or was last seen to serve, is lost.
- * Only a region that is judged Failed is known to take nothing any more.
+ * Writes are lost up to the time when the source was fenced or last observed serving. Only a region that is marked
+ * Failed is known to accept no more writes.
  */
 function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
   const planned = plan.lostAt === undefined ? undefined : fromRfc3339(plan.lostAt);
-  // What has changed since in the objects that are put back.
+  // For a Restore, the loss is the changes made to the restored objects since the capture.
   if (!isMove(plan) || plan.move?.planned === true) return { until: begunAt, isGrowing: false };
   const { verdict = plan.sourceVerdict, failingSince = planned, lastServed } = source ?? {};
   if (verdict === 'Failed') {
@@ -143,7 +142,7 @@ function lossOf({ plan, source, now }: ReportFacts, begunAt: Instant): Loss {
   return { until: isSeen ? now : (lastServed ?? begunAt), isGrowing: true };
 }
 
-/** Data of a claim has an instant of its own, in RFC 3339. */
+/** Each PVC's data has its own capture time, in RFC 3339. */
 const lostSince =
   ({ startedAt, until, isGrowing }: Loss & Pick<ReportFacts, 'startedAt'>) =>
   (time: string): string | undefined => {
@@ -158,7 +157,7 @@ function describeLoss(loss: Millis, isGrowing: boolean): string {
 }
 
 /** The PVCs that were restored empty although their data was to be replicated. */
-function lostClaims({ manifest, volumes }: ReportFacts, states: readonly ClaimState[]): readonly string[] {
+function lostPvcs({ manifest, volumes }: ReportFacts, states: readonly ClaimState[]): readonly string[] {
   if (manifest === undefined) return [];
   const onPurpose = new Set(
     manifest.volumes?.flatMap((volume) => (volume.onPurpose === true ? [volume.claim] : [])),
@@ -170,23 +169,23 @@ function lostClaims({ manifest, volumes }: ReportFacts, states: readonly ClaimSt
 }
 
 const aheadWarning = ({ recoveryPoint, pointCapturedAt }: ExecutionPlan): string =>
-  `How much was lost is NOT known: the instant of recovery point ${recoveryPoint}, ${pointCapturedAt}, is ahead of the clock by which it was restored. Compare what was restored with what the source had.`;
+  `The data loss is unknown: the timestamp of recovery point ${recoveryPoint}, ${pointCapturedAt}, is ahead of the operator's clock. Compare the restored data with the source.`;
 
-/** Of a run that failed, the units that are not there or not ready. */
-function missing(steps: readonly StepStatus[]): string[] {
+/** Warns about the units that were not restored or did not become ready. */
+function unrecoveredWarnings(steps: readonly StepStatus[]): string[] {
   const units = steps.filter(({ kind, phase }) => kind === 'Restore' && phase !== 'Succeeded').map(subjectOf);
   if (units.length === 0) return [];
   return [
-    `${counted(units.length, 'unit')} NOT recovered, see the steps for why: ${firstFew(units, NAMED)}.`,
+    `${counted(units.length, 'unit')} not recovered (see the steps for the cause): ${firstFew(units, MAX_LISTED)}.`,
   ];
 }
 
-/** What is there and not as it was. */
-function changed(steps: readonly StepStatus[]): string[] {
+/** Warns about objects that were restored with differences. */
+function differenceWarnings(steps: readonly StepStatus[]): string[] {
   const notes = steps.flatMap((step) => step.notes ?? []);
   if (notes.length === 0) return [];
   return [
-    `Not everything could be kept as it was, see the notes of the steps: ${notes.slice(0, 3).join('; ')}`,
+    `Some objects differ from the source (see the notes of the steps): ${notes.slice(0, 3).join('; ')}`,
   ];
 }
 
@@ -200,7 +199,7 @@ function lastOutcome(steps: readonly StepStatus[]): Instant | undefined {
   return moments.toSorted((a, b) => a - b).at(-1);
 }
 
-/** Of a test, what a failover would have taken: neither its isolation nor its checks count. */
+/** Returns the time that a failover would have taken. It excludes a DR test's isolation and checks. */
 function untilReady(steps: readonly StepStatus[]): Millis {
   const restores = steps.filter(({ kind }) => kind === 'Restore');
   const begun = restores
@@ -211,28 +210,29 @@ function untilReady(steps: readonly StepStatus[]): Millis {
   return first === undefined || last === undefined ? millis(0) : span(first, last);
 }
 
-/** Reasons for which an object was left out that its owner may not expect; the others are recreated by the cluster. */
+/** The reasons for omitting an object that may surprise its owner. The cluster recreates the other omitted objects. */
 const UNEXPECTED = new Set(['Completed', 'BeingDeleted', 'ExcludedByUser']);
-const NAMED = 20;
+const MAX_LISTED = 20;
 
 function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
   const { pointUnproven } = plan;
-  const unproven = pointUnproven === undefined ? [] : [pointUnproven];
-  if (!isMove(plan)) return unproven;
-  const warnings = [...fenceWarnings(plan, steps, source?.verdict ?? plan.sourceVerdict), ...unproven];
+  const unverified = pointUnproven === undefined ? [] : [pointUnproven];
+  if (!isMove(plan)) return unverified;
+  const warnings = [...fenceWarnings(plan, steps, source?.verdict ?? plan.sourceVerdict), ...unverified];
   if (manifest === undefined) {
-    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so what it did not hold is not listed here.`;
+    const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects omitted from it are not listed here.`;
     return [...warnings, message];
   }
   warnings.push(...asBeforeWarnings(manifest));
-  const told = manifest.warnings ?? [];
-  warnings.push(...told.slice(0, NAMED));
-  if (told.length > NAMED) warnings.push(`The recovery point has ${told.length - NAMED} more warnings.`);
+  const pointWarnings = manifest.warnings ?? [];
+  warnings.push(...pointWarnings.slice(0, MAX_LISTED));
+  if (pointWarnings.length > MAX_LISTED)
+    warnings.push(`The recovery point has ${pointWarnings.length - MAX_LISTED} more warnings.`);
   for (const reason of UNEXPECTED) {
     const keys = manifest.leftOut.filter((left) => left.reason === reason).map((left) => left.key);
     if (keys.length > 0) {
       warnings.push(
-        `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, NAMED)}.`,
+        `${counted(keys.length, 'object')} not in the recovery point (${reason}): ${firstFew(keys, MAX_LISTED)}.`,
       );
     }
   }

@@ -6,35 +6,39 @@ import { heeded, withRollback } from './rollback.ts';
 
 const NOW = instant(0);
 const failedAt = (id: string) => journalAt(id, { phase: 'Failed' });
-const secondNameFailed = (first: Partial<StepStatus>) =>
+const secondRecordFailed = (first: Partial<StepStatus>) =>
   failedAt('dns/b').map((step) => (step.id === 'dns/a' ? { ...step, ...first } : step));
-const LEFT_OUT = { phase: 'Skipped', waived: 'it hangs' } as const;
+const SKIPPED = { phase: 'Skipped', waived: 'it hangs' } as const;
 
 test.each([
   ['nothing has failed', '', journalAt('open', {})],
   ['preparing fails', '', failedAt('prepare')],
-  ['closing fails', 'reopen', failedAt('close')],
-  ['opening fails', 'withdraw reopen', failedAt('open')],
-  ['both names fail', 'withdraw reopen', secondNameFailed({ phase: 'Failed' })],
-  ['a name fails while another is under way', '', secondNameFailed({ phase: 'Running' })],
-  ['a name fails after another was announced', '', secondNameFailed({ phase: 'Failed', appliedAt: 'then' })],
-  ['a name fails and another was left out under way', '', secondNameFailed(LEFT_OUT)],
+  ['fencing fails', 'reopen', failedAt('close')],
+  ['unfencing fails', 'withdraw reopen', failedAt('open')],
+  ['both DNS steps fail', 'withdraw reopen', secondRecordFailed({ phase: 'Failed' })],
+  ['a DNS step fails while another is running', '', secondRecordFailed({ phase: 'Running' })],
   [
-    'a name fails and another was left out beforehand',
-    'withdraw reopen',
-    secondNameFailed({ ...LEFT_OUT, startedAt: undefined }),
+    'a DNS step fails after another was published',
+    '',
+    secondRecordFailed({ phase: 'Failed', appliedAt: 'then' }),
   ],
-])('when %s, the way back is [%s]', (_, ids, steps) => {
+  ['a DNS step fails and another was skipped while running', '', secondRecordFailed(SKIPPED)],
+  [
+    'a DNS step fails and another was skipped before it started',
+    'withdraw reopen',
+    secondRecordFailed({ ...SKIPPED, startedAt: undefined }),
+  ],
+])('when %s, the rollback steps are [%s]', (_, ids, steps) => {
   const added = withRollback(steps, NOW).slice(steps.length);
 
   expect(added.map(({ id }) => id).join(' ')).toBe(ids);
 });
 
 test.each([
-  ['before the names', true, journalAt('restore/db', { phase: 'Running' })],
-  ['while a name moves', false, journalAt('dns/a', { phase: 'Running' })],
-  ['after a name has moved', false, journalAt('dns/a', {})],
-  ['on the way back', false, withRollback(failedAt('open'), NOW)],
-])('that cancelling counts %s is %s', (_, counts, steps) => {
+  ['before the DNS steps', true, journalAt('restore/db', { phase: 'Running' })],
+  ['while a DNS step runs', false, journalAt('dns/a', { phase: 'Running' })],
+  ['after a DNS record is switched', false, journalAt('dns/a', {})],
+  ['during a rollback', false, withRollback(failedAt('open'), NOW)],
+])('cancelling %s takes effect: %s', (_, counts, steps) => {
   expect(heeded(steps, { cancelled: true }).cancelled ?? false).toBe(counts);
 });

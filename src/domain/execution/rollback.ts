@@ -1,4 +1,7 @@
-/** A planned move goes back when anything fails, or it is cancelled, before a name has moved; from then on only forward. Pure. */
+/**
+ * Decides when a planned move is rolled back: on any failure or cancellation before a DNS record is switched.
+ * After that it only continues forward. Pure.
+ */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
 import { isCancelled, isOpen, isWaived, type Request } from './control.ts';
@@ -8,55 +11,59 @@ type Steps = readonly StepStatus[];
 
 const has = (steps: Steps, kind: StepKind): boolean => steps.some((step) => step.kind === kind);
 
-/** Whether it may have had an effect. */
+/** Whether a step of this kind has started, and so may have had an effect. */
 export const hasBegun = (steps: Steps, kind: StepKind): boolean =>
   steps.some((step) => step.kind === kind && step.startedAt !== undefined);
 
-/** Of one that was left out after it had begun, nobody looks any more whether it has. */
-const mayHaveMoved = (name: StepStatus): boolean =>
-  name.phase === 'Succeeded' ||
-  name.appliedAt !== undefined ||
-  (isWaived(name) && name.startedAt !== undefined);
+/** A DNS step that was skipped after it started is no longer checked, so it may have switched the record. */
+const mayHaveSwitched = (dnsStep: StepStatus): boolean =>
+  dnsStep.phase === 'Succeeded' ||
+  dnsStep.appliedAt !== undefined ||
+  (isWaived(dnsStep) && dnsStep.startedAt !== undefined);
 
-/** Whether users are sent to the target: by a name, or without names because all is ready there. */
+/** Whether the target receives traffic: a DNS record is switched or, without records, all units are ready. */
 export function isCommitted(steps: Steps): boolean {
-  if (steps.some((step) => step.kind === 'DNS' && mayHaveMoved(step))) return true;
+  if (steps.some((step) => step.kind === 'DNS' && mayHaveSwitched(step))) return true;
   const needed = steps.filter(
     ({ kind, aside }) => kind === 'Open' || kind === 'DNS' || (kind === 'Restore' && !aside),
   );
   return needed.every((step) => step.phase === 'Succeeded' || isWaived(step));
 }
 
-/** A name whose step runs may have moved without the journal knowing. */
-const mayGoBack = (steps: Steps): boolean =>
+/** A running DNS step may have switched its record without the journal showing it yet. */
+const mayRollBack = (steps: Steps): boolean =>
   !isCommitted(steps) && !steps.some(({ kind, phase }) => kind === 'DNS' && phase === 'Running');
 
-/** What of a request still counts: nothing may leave both regions closed. */
+/** Drops the parts of a request that could leave both regions fenced. */
 export function heeded(steps: Steps, request: Request): Request {
   if (!has(steps, 'Close')) return request;
   if (has(steps, 'Reopen'))
     return { skip: (request.skip ?? []).filter(({ step }) => step === STEP_KINDS.Withdraw.id) };
-  return request.cancelled === true && !mayGoBack(steps)
+  return request.cancelled === true && !mayRollBack(steps)
     ? { ...request, cancelled: false, paused: false }
     : request;
 }
 
-/** The journal with its way back, when that is due. */
+/** Appends the rollback steps to the journal when a rollback is due. */
 export function withRollback(steps: Steps, now: Instant): Steps {
-  const isGivenUp = steps.some((step) => step.phase === 'Failed' || isCancelled(step));
-  if (!isGivenUp || !has(steps, 'Close') || has(steps, 'Reopen') || !mayGoBack(steps)) return steps;
-  const given = { phase: 'Skipped', finishedAt: toRfc3339(now), message: 'the move is given up' } as const;
+  const isAborted = steps.some((step) => step.phase === 'Failed' || isCancelled(step));
+  if (!isAborted || !has(steps, 'Close') || has(steps, 'Reopen') || !mayRollBack(steps)) return steps;
+  const aborted = {
+    phase: 'Skipped',
+    finishedAt: toRfc3339(now),
+    message: 'skipped because the execution is rolling back',
+  } as const;
   return [
-    ...steps.map((step) => (isOpen(step) ? { ...step, ...given } : step)),
+    ...steps.map((step) => (isOpen(step) ? { ...step, ...aborted } : step)),
     ...(hasBegun(steps, 'Open') ? [pendingStep('Withdraw')] : []),
     ...(hasBegun(steps, 'Close') ? [pendingStep('Reopen')] : []),
   ];
 }
 
-/** Where the application is after a planned move that was given up. */
+/** Describes where the application runs after an aborted planned move. */
 export function describeRollback(steps: Steps, source: string): string {
-  if (!has(steps, 'Reopen')) return `nothing was closed, and the application runs on in ${source}`;
+  if (!has(steps, 'Reopen')) return `nothing was fenced, and the application is still running in ${source}`;
   return steps.some(({ kind, phase }) => kind === 'Reopen' && phase === 'Succeeded')
-    ? `went back: ${source} is open again with all its data, and no name has moved`
-    : `could NOT go back yet: ${source} may still be closed, see the condition Fenced of the DRScenario`;
+    ? `rolled back: ${source} is unfenced with all its data, and no DNS record was switched`
+    : `the rollback is incomplete: ${source} may still be fenced. Check the DRScenario's Fenced condition`;
 }

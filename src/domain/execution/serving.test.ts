@@ -2,12 +2,17 @@ import { expect, it } from 'vitest';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { describeServing, servingOf } from './serving.ts';
 
-const step = (id: string, kind: StepStatus['kind'], phase: StepStatus['phase'], its = {}): StepStatus => ({
+const step = (
+  id: string,
+  kind: StepStatus['kind'],
+  phase: StepStatus['phase'],
+  overrides = {},
+): StepStatus => ({
   id,
   kind,
   phase,
   finishedAt: '2026-01-01T00:00:50Z',
-  ...its,
+  ...overrides,
 });
 const web = step('restore/web', 'Restore', 'Succeeded');
 const report = step('restore/report', 'Restore', 'Failed');
@@ -17,16 +22,16 @@ const stuck = step('dns/api.test', 'DNS', 'Failed');
 
 it.each([
   [
-    'names that have moved serve, whatever failed',
+    'switched DNS records are served, whatever else failed',
     [web, report, moved, stuck],
     'shop.test is served from eu-north since 2026-01-01T00:00:55Z',
   ],
-  ['nothing serves while no name has moved', [web, stuck], undefined],
-  ['without names all that runs on has to be ready', [web, report], undefined],
+  ['nothing serves while no DNS record is switched', [web, stuck], undefined],
+  ['without DNS records, all long-running units must be ready', [web, report], undefined],
   [
-    'what ends by itself does not count',
+    'run-once units do not count',
     [web, job],
-    'the application serves from eu-north since 2026-01-01T00:00:50Z',
+    'the application is served from eu-north since 2026-01-01T00:00:50Z',
   ],
 ])('%s', (_what, steps, expected) => {
   const serving = servingOf(steps);

@@ -1,28 +1,27 @@
 /**
- * What kinds of steps an execution has, one row each: how they are told apart,
- * what must come first, how long they may take and how people read of them. What
- * each does is in the row of the same name in controllers/dr-execution/steps. Pure.
+ * Defines each kind of step: its ID, dependencies, timeout and description. The implementations are in
+ * controllers/dr-execution/steps. Pure.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 export type StepKind = StepStatus['kind'];
 
 interface StepFacts {
-  /** What ids begin with; the rest says what the step is about. One without a slash is the whole id. */
+  /** The step ID or, if it ends with a slash, the prefix that precedes the step's subject. */
   readonly id: string;
-  /** For people, before what it is about. */
+  /** The activity shown in messages, before the subject. */
   readonly doing: string;
-  /** Which of the limits of an execution is its, and the field of the scenario that sets it. */
+  /** The timeout that applies. `limitField` is the scenario field that sets it. */
   readonly limit: 'step' | 'dns' | 'check';
   readonly limitField: string;
-  /** Which of `candidates` must have succeeded before it. */
+  /** Returns those `candidates` that must succeed before the step starts. */
   readonly needs: (step: StepStatus, candidates: readonly StepStatus[]) => readonly StepStatus[];
-  /** Whether it comes after what it needs, however that has ended. Default: it is skipped when some of it failed. */
+  /** Whether the step runs even if a dependency failed. Default: it is skipped. */
   readonly isInevitable?: true;
 }
 
-/** Nothing starts behind a gate that is closed. */
-const named: StepFacts['needs'] = ({ needs }, candidates) => {
+/** Returns the listed dependencies and the `open` step, because nothing can start in a fenced region. */
+const listedNeeds: StepFacts['needs'] = ({ needs }, candidates) => {
   const names = new Set(needs);
   return candidates.filter(({ id, kind }) => names.has(id) || kind === 'Open');
 };
@@ -32,35 +31,50 @@ const after =
   (_, candidates) =>
     candidates.filter(({ kind }) => kinds.includes(kind));
 
-/** Of a step that prepares or restores. */
-const OF_UNIT = { limit: 'step', limitField: 'failover.stepTimeout' } as const;
+/** The timeout that most kinds share. */
+const STEP_TIMEOUT = { limit: 'step', limitField: 'failover.stepTimeout' } as const;
 
 export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
-  Prepare: { ...OF_UNIT, id: 'prepare', doing: 'preparing', needs: () => [] },
-  Close: { ...OF_UNIT, id: 'close', doing: 'closing the region that is left', needs: after('Prepare') },
-  Capture: { ...OF_UNIT, id: 'capture', doing: 'making the last copy', needs: after('Close') },
-  Clear: { ...OF_UNIT, id: 'clear', doing: 'making way', needs: after('Prepare', 'Capture') },
+  Prepare: { ...STEP_TIMEOUT, id: 'prepare', doing: 'preparing', needs: () => [] },
+  Close: { ...STEP_TIMEOUT, id: 'close', doing: 'fencing the source region', needs: after('Prepare') },
+  Capture: { ...STEP_TIMEOUT, id: 'capture', doing: 'taking the final capture', needs: after('Close') },
+  Clear: {
+    ...STEP_TIMEOUT,
+    id: 'clear',
+    doing: 'clearing leftover objects',
+    needs: after('Prepare', 'Capture'),
+  },
   Open: {
-    ...OF_UNIT,
+    ...STEP_TIMEOUT,
     id: 'open',
-    doing: 'opening the region that takes over',
+    doing: 'unfencing the target region',
     needs: after('Capture', 'Clear'),
   },
-  Withdraw: { ...OF_UNIT, id: 'withdraw', doing: 'going back: closing the other region', needs: () => [] },
-  Reopen: { ...OF_UNIT, id: 'reopen', doing: 'going back: opening', needs: after('Withdraw') },
-  Restore: { ...OF_UNIT, id: 'restore/', doing: 'restoring', needs: named },
+  Withdraw: {
+    ...STEP_TIMEOUT,
+    id: 'withdraw',
+    doing: 'rolling back: fencing the target region',
+    needs: () => [],
+  },
+  Reopen: {
+    ...STEP_TIMEOUT,
+    id: 'reopen',
+    doing: 'rolling back: unfencing the source region',
+    needs: after('Withdraw'),
+  },
+  Restore: { ...STEP_TIMEOUT, id: 'restore/', doing: 'restoring', needs: listedNeeds },
   DNS: {
     id: 'dns/',
     doing: 'switching',
     limit: 'dns',
     limitField: 'dns.timeout',
-    // Where it is not known what the name leads to, it waits for all that goes on running.
+    // A record with an unknown backend waits for all long-running units.
     needs: (step, candidates) =>
       step.needs === undefined
         ? candidates.filter(
             ({ kind, aside }) => kind === 'Prepare' || kind === 'Open' || (kind === 'Restore' && !aside),
           )
-        : named(step, candidates),
+        : listedNeeds(step, candidates),
   },
   Check: {
     id: 'check/',
@@ -70,21 +84,21 @@ export const STEP_KINDS: Readonly<Record<StepKind, StepFacts>> = {
     needs: after('Prepare', 'Restore'),
   },
   Cleanup: {
-    ...OF_UNIT,
+    ...STEP_TIMEOUT,
     id: 'cleanup',
-    doing: 'removing the test',
+    doing: 'cleaning up the DR test',
     needs: (_, candidates) => candidates.filter(({ kind }) => kind !== 'Cleanup' && kind !== 'Report'),
     isInevitable: true,
   },
   Report: {
-    ...OF_UNIT,
+    ...STEP_TIMEOUT,
     id: 'report',
     doing: 'reporting',
     needs: ({ id }, candidates) => candidates.filter((other) => other.id !== id),
   },
 };
 
-/** Of a kind that an execution has once. */
+/** Creates the step for a kind that occurs once per execution. */
 export const pendingStep = (kind: StepKind): StepStatus => ({
   id: STEP_KINDS[kind].id,
   kind,

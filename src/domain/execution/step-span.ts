@@ -1,4 +1,4 @@
-/** When a step was at work. Pure. */
+/** The time interval during which a step ran. Pure. */
 import { fromRfc3339, type Instant } from '../time.ts';
 
 export interface StepSpan {
@@ -11,7 +11,7 @@ interface Dated {
   readonly finishedAt?: string | undefined;
 }
 
-/** Undefined for one that never began, or has not ended. */
+/** Returns undefined if the step has not started or not finished. */
 export function spanOf({ startedAt = '', finishedAt = '' }: Dated): StepSpan | undefined {
   const [from, to] = [fromRfc3339(startedAt), fromRfc3339(finishedAt)];
   return from === undefined || to === undefined ? undefined : { from, to };

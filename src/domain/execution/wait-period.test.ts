@@ -15,14 +15,18 @@ const plan = {
 };
 const earlier: DRExecutionStatus = { phase: 'Succeeded', plan, finishedAt: '2026-01-01T01:00:00Z' };
 
-describe('the move that quiet time counts from', () => {
+describe('the move that starts the wait period', () => {
   it.each<[string, DRExecutionStatus, string]>([
     ['is the one that ended last', {}, 'later'],
     ['may have failed', { phase: 'Failed' }, 'later'],
-    ['is none that was refused', { phase: 'Refused', plan: undefined }, 'earlier'],
-    ['is none that still runs', { phase: 'Running' }, 'earlier'],
-    ['is no restore in place', { plan: { ...plan, recoveryRegion: 'eu-west' } }, 'earlier'],
-    ['is none of a former scenario of that name', { plan: { ...plan, scenarioUid: 'uid-0' } }, 'earlier'],
+    ['is never one that was refused', { phase: 'Refused', plan: undefined }, 'earlier'],
+    ['is never one that still runs', { phase: 'Running' }, 'earlier'],
+    ['is never a restore in place', { plan: { ...plan, recoveryRegion: 'eu-west' } }, 'earlier'],
+    [
+      'is never one of a former scenario of that name',
+      { plan: { ...plan, scenarioUid: 'uid-0' } },
+      'earlier',
+    ],
   ])('%s', (_what, changes, expected) => {
     const executions = [
       { name: 'later', status: { ...earlier, finishedAt: '2026-01-01T02:00:00Z', ...changes } },

@@ -1,4 +1,4 @@
-/** The quiet time after a move: regions that fail by turns must not throw an application back and forth. Pure. */
+/** The cooldown after a move. It stops alternating region failures from moving an application back and forth. Pure. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, laterBy, parseDuration, toRfc3339 } from '../time.ts';
@@ -6,15 +6,15 @@ import { hasEnded } from './ended.ts';
 import { isMove } from './plan-kind.ts';
 
 export interface EndedMove {
-  /** Of its execution. */
+  /** The name of the execution. */
   readonly name: string;
   readonly endedAt: Instant;
 }
 
 /**
- * Whatever came of it: one that failed has touched the other region too.
- * @param executions of one scenario name
- * @param scenarioUid one of another scenario of that name moved another workload
+ * Returns the move that ended last. Failed moves count, because they have also changed the other region.
+ * @param executions the executions with one scenario name
+ * @param scenarioUid excludes executions of an earlier scenario with the same name
  */
 export function lastEndedMove(
   executions: readonly { readonly name: string; readonly status: DRExecutionStatus }[],
@@ -31,7 +31,7 @@ export function lastEndedMove(
     .at(-1);
 }
 
-/** @returns why no failover starts by itself yet, in words that stay the same while it lasts; undefined when one may */
+/** @returns why automatic failover is still suspended, in a message that is stable over time; otherwise undefined */
 export function tooSoonAfter(
   move: EndedMove | undefined,
   { failover: { waitPeriod = '' } }: Pick<DRScenarioSpec, 'failover'>,
@@ -40,5 +40,5 @@ export function tooSoonAfter(
   const period = parseDuration(waitPeriod);
   if (move === undefined || period === undefined || now >= move.endedAt + period) return undefined;
   const until = toRfc3339(laterBy(move.endedAt, period));
-  return `no failover starts by itself until ${until}, which is failover.waitPeriod (${waitPeriod}) after the last move, DRExecution ${move.name}: create a DRExecution by hand to move it sooner`;
+  return `automatic failover is suspended until ${until}, which is failover.waitPeriod (${waitPeriod}) after DRExecution ${move.name} ended. To fail over sooner, create a DRExecution manually`;
 }

@@ -1,4 +1,4 @@
-/** What people are told of the way back of a planned move, which rollback.ts decides. Pure. */
+/** Reads the rollback state of a planned move from its status, for display. rollback.ts makes the decisions. Pure. */
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { findCondition } from '../conditions.ts';
@@ -9,27 +9,27 @@ const ROLLED_BACK: DRExecutionReason = 'RolledBack';
 export const isGoingBack = ({ steps = [] }: DRExecutionStatus): boolean =>
   steps.some(({ kind }) => kind === 'Reopen');
 
-/** It has ended before a name had moved. */
+/** Whether the move was aborted before a DNS record was switched. */
 export const wasGivenUp = ({ conditions = [] }: DRExecutionStatus): boolean =>
   findCondition(conditions, 'Complete')?.reason === ROLLED_BACK;
 
-/** It was given up, and the region that it was to leave is open: the way back can fail too. */
+/** Whether the move was aborted and the source region is unfenced. The rollback itself can fail. */
 export const wentBack = (status: DRExecutionStatus): boolean =>
   wasGivenUp(status) &&
   (status.steps ?? []).every(({ kind, phase }) => kind !== 'Reopen' || phase === 'Succeeded');
 
-/** Why it is too late to cancel an execution; undefined when it is not. */
+/** Returns why it is too late to cancel the execution, or undefined if it can be cancelled. */
 export function tooLateToCancel(status: DRExecutionStatus): string | undefined {
   const { plan, steps = [] } = status;
   if (plan?.move?.planned !== true) return undefined;
-  if (isGoingBack(status)) return `it is going back to ${plan.sourceRegion} already`;
+  if (isGoingBack(status)) return `it is already rolling back to ${plan.sourceRegion}`;
   return isCommitted(steps)
-    ? `users are sent to ${plan.recoveryRegion} already, so it only goes forward`
+    ? `${plan.recoveryRegion} already receives traffic, so it can no longer roll back`
     : undefined;
 }
 
-/** Completes "it …". */
+/** Describes the effect of cancelling, to complete the sentence "it …". */
 export const whenCancelled = ({ plan }: DRExecutionStatus): string =>
   plan?.move?.planned === true
-    ? `goes back to ${plan.sourceRegion}, unless a name has begun to move`
+    ? `rolls back to ${plan.sourceRegion}, unless the DNS cutover has started`
     : 'ends';

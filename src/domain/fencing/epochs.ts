@@ -1,17 +1,17 @@
 /**
- * What the steps of a move write into gates, and which writes a gate takes. Each epoch names one
- * active region, and a gate never goes back: so a late write of a deposed operator changes nothing. Pure.
+ * Defines the placements that a move writes into fences, and which writes a fence accepts. Each epoch has one active
+ * region, and a fence never returns to an older epoch, so a late write from a former leader has no effect. Pure.
  */
 import type { MovePlan, Placement } from '../../api/v1alpha1/placement.ts';
 
 export const isOpenIn = ({ active }: Placement, region: string): boolean => active.region === region;
 
-export const mayReplace = (gate: Placement | undefined, wanted: Placement): boolean =>
-  gate === undefined ||
-  wanted.epoch > gate.epoch ||
-  (wanted.epoch === gate.epoch && isOpenIn(gate, wanted.active.region));
+export const mayReplace = (current: Placement | undefined, wanted: Placement): boolean =>
+  current === undefined ||
+  wanted.epoch > current.epoch ||
+  (wanted.epoch === current.epoch && isOpenIn(current, wanted.active.region));
 
-/** A move has three epochs: while its target makes way, when that takes over, and to go back. */
+/** A move uses three epochs: one to clear the target, one for the takeover, and one for a rollback. */
 const STAGES = { before: -1, over: 0, back: 1 } as const;
 export type Stage = keyof typeof STAGES;
 
@@ -29,6 +29,6 @@ export function placementAt(
   return { epoch: epoch + STAGES[stage], state: 'Moving', execution, startedAt, ...sides };
 }
 
-/** One whose stages all come after those of the moves, placements and gates that are known. */
+/** Returns an epoch whose stages all come after those of the known moves, placements and fences. */
 export const nextEpoch = (known: readonly ({ readonly epoch?: number | undefined } | undefined)[]): number =>
-  Math.max(0, ...known.map((one) => one?.epoch ?? 0)) + Object.keys(STAGES).length;
+  Math.max(0, ...known.map((entry) => entry?.epoch ?? 0)) + Object.keys(STAGES).length;

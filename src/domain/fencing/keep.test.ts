@@ -4,49 +4,56 @@ import { decideClosing, type KeepFacts, mayOpen, type Sight } from './keep.ts';
 
 const home = { region: 'home', namespaces: [] };
 const away = { ...home, region: 'away' };
-const said: Placement = { epoch: 6, state: 'Whole', startedAt: '', active: away, left: home };
-const placement = { ...said, execution: 'move' };
-const NO_GATE: Sight = { gate: undefined, denied: undefined };
-const DENIED = { ...NO_GATE, denied: 'it may only read' };
+const manual: Placement = { epoch: 6, state: 'Whole', startedAt: '', active: away, left: home };
+const placement = { ...manual, execution: 'move' };
+const NO_FENCE: Sight = { gate: undefined, denied: undefined };
+const DENIED = { ...NO_FENCE, denied: 'it may only read' };
 const forHome = (epoch: number): Sight => ({
-  ...NO_GATE,
+  ...NO_FENCE,
   gate: { ...placement, epoch, active: home, left: away },
 });
-const seeing = (sights: Record<string, Sight>) => ({ sights: new Map(Object.entries(sights)) });
+const seeing = (sights: Record<string, Sight>): Partial<KeepFacts> => ({
+  sights: new Map(Object.entries(sights)),
+});
 const facts: KeepFacts = {
   placement,
-  ...seeing({ home: NO_GATE, away: NO_GATE }),
+  sights: new Map(Object.entries({ home: NO_FENCE, away: NO_FENCE })),
   failed: [],
   named: ['away'],
   runsOnlyInLeft: false,
 };
-const STILL_CLOSED = seeing({ home: NO_GATE, away: forHome(3) });
-const HOME_SILENT = seeing({ away: forHome(3) });
+const STILL_FENCED = seeing({ home: NO_FENCE, away: forHome(3) });
+const PRIMARY_UNREACHABLE = seeing({ away: forHome(3) });
 
 test.each<[string, string, Partial<KeepFacts>]>([
-  ['answers', 'close', {}],
-  ['does not answer', 'unreachable', HOME_SILENT],
-  ['may only be read', 'denied', seeing({ home: DENIED })],
-  ['still has a name', 'doubt', { named: ['home', 'away'] }],
-  ['is all that has not failed', 'doubt', { failed: ['away'] }],
+  ['is reachable', 'close', {}],
+  ['is unreachable', 'unreachable', PRIMARY_UNREACHABLE],
+  ['is read-only', 'denied', seeing({ home: DENIED })],
+  ['still has a DNS record', 'doubt', { named: ['home', 'away'] }],
+  ['is the only one that has not failed', 'doubt', { failed: ['away'] }],
   ['alone has Pods', 'doubt', { runsOnlyInLeft: true }],
-  ['has lost its gate', 'doubt', { placement: { ...placement, closedAt: 'then' } }],
-  ['was opened by a later move', 'doubt', seeing({ home: forHome(9) })],
-  ['alone has Pods since the other is closed', 'close', { ...STILL_CLOSED, runsOnlyInLeft: true }],
-  ['a person has decided against', 'close', { placement: said, named: ['home'] }],
-])('of a region that was left and %s, the decision is: %s', (_, kind, changes) => {
+  ['has lost its fence', 'doubt', { placement: { ...placement, closedAt: 'then' } }],
+  ['was unfenced by a later move', 'doubt', seeing({ home: forHome(9) })],
+  ['alone has Pods because the other is fenced', 'close', { ...STILL_FENCED, runsOnlyInLeft: true }],
+  ['was deactivated by an administrator', 'close', { placement: manual, named: ['home'] }],
+])('when the previous region %s, the decision is: %s', (_, kind, changes) => {
   expect(decideClosing({ ...facts, ...changes }, home).kind).toBe(kind);
 });
 
 test.each<[string, boolean, Partial<KeepFacts>, boolean]>([
-  ['the other is empty', true, STILL_CLOSED, true],
-  ['the other still has Pods', false, STILL_CLOSED, false],
-  ['the other is Failed, but answers', false, { ...STILL_CLOSED, failed: ['home'] }, false],
-  ['the other is only silent', false, HOME_SILENT, false],
-  ['the other is silent and Failed', true, { ...HOME_SILENT, failed: ['home'] }, false],
-  ['the other is silent and a person has decided', true, { ...HOME_SILENT, placement: said }, false],
-  ['it was never closed', true, {}, false],
-  ['it may only be read', false, seeing({ away: DENIED }), true],
-])('that the active region may be opened when %s is %s', (_, may, changes, isLeftEmpty) => {
+  ['the other is empty', true, STILL_FENCED, true],
+  ['the other still has Pods', false, STILL_FENCED, false],
+  ['the other is Failed, but reachable', false, { ...STILL_FENCED, failed: ['home'] }, false],
+  ['the other is only unreachable', false, PRIMARY_UNREACHABLE, false],
+  ['the other is unreachable and Failed', true, { ...PRIMARY_UNREACHABLE, failed: ['home'] }, false],
+  [
+    'the other is unreachable and an administrator has decided',
+    true,
+    { ...PRIMARY_UNREACHABLE, placement: manual },
+    false,
+  ],
+  ['it was never fenced', true, {}, false],
+  ['it is read-only', false, seeing({ away: DENIED }), true],
+])('when %s, the active region may be unfenced: %s', (_, may, changes, isLeftEmpty) => {
   expect(mayOpen({ ...facts, ...changes }, isLeftEmpty)).toBe(may);
 });

@@ -1,26 +1,26 @@
 /**
- * Between executions: whether the region that was left is closed, and the active one opened.
- * Closing the one that users are served from would be an outage, so in doubt a person decides. Pure.
+ * Decides, between executions, whether to fence the previous region and unfence the active one. Fencing the region
+ * that serves traffic would cause an outage, so any doubt is left to an administrator. Pure.
  */
 import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
 import { isOpenIn } from './epochs.ts';
 
-/** What a region has answered. */
+/** The fence state that was read from a region. */
 export interface Sight {
   readonly gate: Placement | undefined;
-  /** Why Antipode may not write gates there; undefined when it may. */
+  /** Why Antipode may not write fences in the region. Undefined if it may. */
   readonly denied: string | undefined;
 }
 
 export interface KeepFacts {
   readonly placement: Placement;
-  /** By region, of those that answer. */
+  /** By region, for the reachable regions only. */
   readonly sights: ReadonlyMap<string, Sight>;
-  /** Regions that are judged Failed. */
+  /** The regions that are marked Failed. */
   readonly failed: readonly string[];
-  /** Regions that its names answer with. */
+  /** The regions that the scenario's DNS records point to. */
   readonly named: readonly string[];
-  /** Whether it has Pods in the region that it left, and none where it is to run. */
+  /** Whether the application has Pods in the previous region and none in the active one. */
   readonly runsOnlyInLeft: boolean;
 }
 
@@ -29,48 +29,48 @@ export type Closing =
   | { readonly kind: 'unreachable' }
   | { readonly kind: 'denied' | 'doubt'; readonly why: string };
 
-export const isClosed = (sight: Sight | undefined, region: string): boolean =>
-  sight?.gate !== undefined && !isOpenIn(sight.gate, region);
+export const isClosed = (observation: Sight | undefined, region: string): boolean =>
+  observation?.gate !== undefined && !isOpenIn(observation.gate, region);
 
 export function decideClosing(facts: KeepFacts, { region, tooMany }: Side): Closing {
   const { placement, sights } = facts;
-  const sight = sights.get(region);
-  if (sight === undefined) return { kind: 'unreachable' };
-  if (sight.denied !== undefined) return { kind: 'denied', why: sight.denied };
+  const observation = sights.get(region);
+  if (observation === undefined) return { kind: 'unreachable' };
+  if (observation.denied !== undefined) return { kind: 'denied', why: observation.denied };
   if (tooMany === true) return { kind: 'denied', why: TOO_MANY };
-  const { gate } = sight;
+  const { gate } = observation;
   const later = gate !== undefined && gate.epoch > placement.epoch ? gate : undefined;
-  if (isClosed(sight, region)) return { kind: 'close', gate: later ?? placement };
+  if (isClosed(observation, region)) return { kind: 'close', gate: later ?? placement };
   const why = later
-    ? `DRExecution ${later.execution} has opened it, and did not succeed`
-    : doubtOf(facts, region);
+    ? `DRExecution ${later.execution} unfenced it and did not succeed`
+    : reasonForDoubt(facts, region);
   return why === undefined ? { kind: 'close', gate: placement } : { kind: 'doubt', why };
 }
 
 export const TOO_MANY =
-  'the scenario has more workloads, custom resources and claims than a gate can name: split it into several';
+  'the scenario has more workloads, custom resources and PVCs than a fence can list: split it into several scenarios';
 
-function doubtOf(
+function reasonForDoubt(
   { placement, sights, failed, named, runsOnlyInLeft }: KeepFacts,
   left: string,
 ): string | undefined {
   const { region: active } = placement.active;
-  if (placement.closedAt !== undefined) return 'somebody has removed its gate';
-  // A person has decided; or a move is being undone, and nothing opens before this is closed.
+  if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
+  // Either an administrator chose the placement, or a rollback cannot unfence until this region is fenced.
   if (placement.execution === undefined || isClosed(sights.get(active), active)) return undefined;
-  if (named.includes(left)) return 'names answer with it';
+  if (named.includes(left)) return 'DNS records still point to it';
   if (failed.includes(active)) return `${active} is Failed`;
   return runsOnlyInLeft ? `the application runs there, and not in ${active}` : undefined;
 }
 
 /**
- * Closed before open: but a region that is lost cannot be waited for.
- * @param isLeftEmpty whether the region that was left is closed, and its Pods were seen ended
+ * The previous region must be fenced before the active one is unfenced, unless the previous region is lost.
+ * @param isLeftEmpty whether the previous region is fenced and its Pods have terminated
  */
 export function mayOpen({ placement, sights, failed }: KeepFacts, isLeftEmpty: boolean): boolean {
   const { active, left, execution } = placement;
-  const sight = sights.get(active.region);
-  if (sight === undefined || sight.denied !== undefined) return false;
-  if (left === undefined || isLeftEmpty || !isClosed(sight, active.region)) return true;
+  const observation = sights.get(active.region);
+  if (observation === undefined || observation.denied !== undefined) return false;
+  if (left === undefined || isLeftEmpty || !isClosed(observation, active.region)) return true;
   return !sights.has(left.region) && (failed.includes(left.region) || execution === undefined);
 }

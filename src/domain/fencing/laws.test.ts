@@ -1,4 +1,4 @@
-/** The laws, and their exceptions, are stated in testing/explore.ts. */
+/** Model-checks the fencing invariants, which test/support/fencing/explore.ts states with their exceptions. */
 import { expect, test } from 'vitest';
 import { explore } from '../../../test/support/fencing/explore.ts';
 import type { Rules } from '../../../test/support/fencing/world.ts';
@@ -6,7 +6,7 @@ import { reduce } from '../execution/reducer.ts';
 import { mayReplace } from './epochs.ts';
 import { mayOpen } from './keep.ts';
 
-/** Each is about three seconds of computing, or less. */
+/** Each case needs up to about three seconds of CPU time. */
 const ON_A_BUSY_MACHINE = 300_000;
 const REAL: Rules = { mayReplace, mayOpen, reduce };
 
@@ -15,7 +15,7 @@ test.each([
   { moves: 2, mishaps: 2, names: 1, among: 'the write of reopen to away is delayed' },
   { moves: 3, mishaps: 1, names: 1, among: 'a failover to home begins' },
 ])(
-  'no history of $moves moves with $mishaps mishaps and $names names breaks a law',
+  'no history of $moves moves with $mishaps faults and $names DNS records violates an invariant',
   ({ among, ...size }) => {
     const { broken, happened, states } = explore(size, REAL);
 
@@ -37,26 +37,26 @@ const forgetful: Rules['reduce'] = (steps, pass) => {
 };
 
 test.each<[string, string, Partial<Rules>, string]>([
-  ['gates took every write', 'oneActive', { mayReplace: () => true }, 'the delayed write arrives'],
+  ['fences accepted every write', 'oneActive', { mayReplace: () => true }, 'the delayed write arrives'],
   [
-    'the keeper did not wait for Pods to end',
+    'the fence reconciler did not wait for Pods to end',
     'oneActive',
     { mayOpen: () => true },
-    'the keeper closes, and Pods take their time',
+    'the fence reconciler fences, and Pods are slow to terminate',
   ],
   [
-    'a name were given up without a look at it',
+    'a DNS step failed without checking its record',
     'namesServed',
     { reduce: forgetful },
     'dns/1 has its effect, and the operator dies',
   ],
-])('if %s, the law %s would be broken', (_, law, rules, turn) => {
+])('if %s, the invariant %s would be violated', (_, law, rules, turn) => {
   const { broken } = explore({ moves: 1, mishaps: 2, names: 1 }, { ...REAL, ...rules });
 
   expect(broken).toEqual({ law, by: expect.arrayContaining([turn]) });
 });
 
-test('if the keeper never opened a region, there would be states without a way out', () => {
+test('if the fence reconciler never unfenced a region, some states could not recover', () => {
   const { broken } = explore({ moves: 1, mishaps: 1, names: 0 }, { ...REAL, mayOpen: () => false });
 
   expect(broken?.law).toBe('wayOut');

@@ -6,28 +6,28 @@ const web = (image: string, more = {}) => ({ name: 'web', image, ...more });
 
 test.for([
   {
-    what: 'what a transform set is as at home',
+    what: 'a value that a transform set is reverted',
     home: { replicas: 3 },
     base: { replicas: 1 },
     away: { replicas: 1 },
     fields: { replicas: 3 },
   },
   {
-    what: 'what a transform removed comes back',
+    what: 'a field that a transform removed is restored',
     home: { a: 1, b: 1 },
     base: { b: 1 },
     away: { b: 2 },
     fields: { a: 1, b: 2 },
   },
   {
-    what: 'what people removed stays away',
+    what: 'a field that a user removed stays removed',
     home: { a: 1, b: 1 },
     base: { a: 2, b: 1 },
     away: { a: 2 },
     fields: { a: 1 },
   },
   {
-    what: 'a label of people stays, beside one of a transform',
+    what: 'the label of a user is kept while that of a transform is removed',
     home: {},
     base: { labels: { dr: 'yes' } },
     away: { labels: { dr: 'yes', team: 'a' } },
@@ -41,7 +41,7 @@ test.for([
     fields: { list: [{ name: 'new' }, web('v2', { cpu: 4 })] },
   },
   {
-    what: 'what both changed is as at home, and listed',
+    what: 'a value that both changed is reverted and listed as a conflict',
     home: { db: 'west' },
     base: { db: 'north' },
     away: { db: 'north-2' },
@@ -49,7 +49,7 @@ test.for([
     conflicts: ['db'],
   },
   {
-    what: "nothing is left of a transform's container that the server has completed",
+    what: "a transform's container is removed even after the server has defaulted its fields",
     home: { list: [web('v1')] },
     base: { list: [web('v1'), { name: 'proxy' }] },
     away: { list: [web('v1'), { name: 'proxy', pull: 'Always' }] },
@@ -60,7 +60,7 @@ test.for([
   expect(merge(versions)).toEqual({ fields, conflicts });
 });
 
-test('when only one side has changed anything, the other has no say', () => {
+test('there are no conflicts when only one side has changes', () => {
   const fields = fc.dictionary(
     fc.constantFrom('a', 'labels', 'name', 'toString'),
     fc.jsonValue({ maxDepth: 3 }),

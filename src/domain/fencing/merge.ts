@@ -1,22 +1,22 @@
 /**
- * The way back of what transforms have changed: a three-way merge of one object. What differs
- * between `home` and `base` a transform did, what differs between `base` and `away` people did. Pure.
+ * Reverts transforms on failback with a three-way merge of one object. Differences between `home` and `base` come
+ * from transforms. Differences between `base` and `away` come from users. Pure.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, isFields } from '../../api/fields.ts';
 
 export interface Versions<T = unknown> {
-  /** As it left. */
+  /** The object as it was captured in the primary region. */
   readonly home: T;
-  /** As it was restored. */
+  /** The object as it was restored in the recovery region. */
   readonly base: T;
-  /** As it is now. */
+  /** The object as it is now in the recovery region. */
   readonly away: T;
 }
 
 export interface Merged {
   readonly fields: Fields;
-  /** Paths that both have changed. They are as at home, since their value is one of the region. */
+  /** Paths that both a transform and a user changed. They are region-specific, so they keep the primary's value. */
   readonly conflicts: readonly string[];
 }
 
@@ -25,15 +25,15 @@ export function merge(versions: Versions<Fields>): Merged {
   return { fields: mergeFields(versions, '', conflicts), conflicts };
 }
 
-/** Maps whose entries have nothing to do with each other. Of anything else that a transform has added, a part makes no sense. */
-const LOOSE = /(^|\.)(labels|annotations|data|nodeSelector)$/;
-/** What tells items of a list apart, in Kubernetes' own kinds. */
+/** Maps with independent entries. Any other value that a transform added is only meaningful as a whole. */
+const INDEPENDENT_MAPS = /(^|\.)(labels|annotations|data|nodeSelector)$/;
+/** The fields that identify list items in built-in Kubernetes kinds. */
 const LIST_KEYS = ['name', 'mountPath', 'key', 'port', 'containerPort', 'host', 'path'];
 
 function mergeValues({ home, base, away }: Versions, path: string, conflicts: string[]): unknown {
   if (isDeepStrictEqual(home, base)) return away;
   if (isDeepStrictEqual(base, away) || isDeepStrictEqual(home, away)) return home;
-  const none = LOOSE.test(path) ? {} : undefined;
+  const none = INDEPENDENT_MAPS.test(path) ? {} : undefined;
   const [ours, before] = [home ?? none, base ?? none];
   if (isFields(ours) && isFields(before) && isFields(away))
     return mergeFields({ home: ours, base: before, away }, path, conflicts);
@@ -56,7 +56,7 @@ const own = (fields: Fields, name: string): unknown =>
 const below = (path: string, name: string): string =>
   path === '' || name.startsWith('[') ? `${path}${name}` : `${path}.${name}`;
 
-/** Lists as maps by their keys; undefined when they are no lists, or have no key. */
+/** Converts the lists to maps by key. Returns undefined if they are not lists or have no unique key. */
 function keyed(lists: Versions): Versions<Fields> | undefined {
   for (const key of LIST_KEYS) {
     const [home, base, away] = [lists.home, lists.base, lists.away].map((list) => byKey(list, key));

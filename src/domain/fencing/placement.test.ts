@@ -13,45 +13,49 @@ const failedAt = (move: MovePlan, id: string, end: Partial<End> = {}) =>
   executed(move, journalAt(id, { phase: 'Failed' }), { phase: 'Failed', ...end });
 const succeeded = executed(failover, journalAt('report', {}), { phase: 'Succeeded' });
 const LOST = { serves: true, isSourceLost: true };
-const told = (one: Placement | undefined) =>
-  one === undefined
+const summarize = (placement: Placement | undefined) =>
+  placement === undefined
     ? 'as before'
-    : `${one.state} ${one.active.region}@${one.epoch}, closing ${one.left?.region ?? 'nothing'}`;
+    : `${placement.state} ${placement.active.region}@${placement.epoch}, fencing ${placement.left?.region ?? 'nothing'}`;
 
 test.each([
   ['a move that still runs', 'as before', failedAt(planned, 'open', { phase: 'Running' })],
-  ['a move that closed nothing', 'as before', failedAt(planned, 'prepare')],
-  ['a move that opened nothing', 'Whole home@4, closing nothing', failedAt(planned, 'capture')],
+  ['a move that fenced nothing', 'as before', failedAt(planned, 'prepare')],
+  ['a move that unfenced nothing', 'Whole home@4, fencing nothing', failedAt(planned, 'capture')],
   [
-    'a return that opened nothing',
-    'Whole home@4, closing away',
+    'a return that unfenced nothing',
+    'Whole home@4, fencing away',
     failedAt({ ...planned, returns: true }, 'capture'),
   ],
-  ['a move that may have opened', 'Whole home@4, closing away', failedAt(planned, 'open')],
-  ['a move of one name of two', 'Whole away@3, closing home', failedAt(planned, 'dns/b')],
-  ['a failover', 'Whole away@3, closing home', succeeded],
+  ['a move that may have unfenced the target', 'Whole home@4, fencing away', failedAt(planned, 'open')],
+  ['a move that switched one of two DNS records', 'Whole away@3, fencing home', failedAt(planned, 'dns/b')],
+  ['a failover', 'Whole away@3, fencing home', succeeded],
   ['a failover that serves nothing', 'as before', failedAt(failover, 'restore/db')],
   [
-    'half a failover from a living region',
-    'Partial away@3, closing nothing',
+    'a partial failover from a healthy region',
+    'Partial away@3, fencing nothing',
     failedAt(failover, 'report', { serves: true }),
   ],
-  ['half a failover from a lost region', 'Partial away@3, closing home', failedAt(failover, 'report', LOST)],
   [
-    'a failover that left a name behind',
-    'Partial away@3, closing nothing',
+    'a partial failover from a lost region',
+    'Partial away@3, fencing home',
+    failedAt(failover, 'report', LOST),
+  ],
+  [
+    'a failover that did not switch a DNS record',
+    'Partial away@3, fencing nothing',
     failedAt(failover, 'dns/b', LOST),
   ],
 ])('with %s the application is %s', (_, where, execution) => {
-  expect(told(placementBy(execution))).toBe(where);
+  expect(summarize(placementBy(execution))).toBe(where);
 });
 
 test.each([
-  ['home@4', 'Whole home@4, closing away'],
-  ['away@4', 'Whole away@4, closing home'],
+  ['home@4', 'Whole home@4, fencing away'],
+  ['away@4', 'Whole away@4, fencing home'],
   ['home@3', 'as before'],
   ['moon@4', 'as before'],
   ['home', 'as before'],
-])('when a person says %s after a move of epoch 3, it is %s', (said, where) => {
-  expect(told(placementSaid(said, [placementBy(succeeded)]))).toBe(where);
+])('when an administrator sets %s after a move of epoch 3, it is %s', (request, where) => {
+  expect(summarize(placementSaid(request, [placementBy(succeeded)]))).toBe(where);
 });

@@ -1,4 +1,4 @@
-/** Where an application runs after its executions have ended, or a person has decided. Pure. */
+/** Computes where an application runs, from its ended executions or an administrator's decision. Pure. */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { Departure, Placement } from '../../api/v1alpha1/placement.ts';
 import { hasEnded } from '../execution/ended.ts';
@@ -14,11 +14,11 @@ export interface Executed {
   readonly status: DRExecutionStatus;
 }
 
-/** Of the highest epoch; among equals the first. */
+/** Returns the first placement with the highest epoch. */
 export const newestOf = (placements: readonly (Placement | undefined)[]): Placement | undefined =>
-  placements.filter((one) => one !== undefined).toSorted((a, b) => b.epoch - a.epoch)[0];
+  placements.filter((placement) => placement !== undefined).toSorted((a, b) => b.epoch - a.epoch)[0];
 
-/** @param known what the scenario's status says, which outlives executions */
+/** @param known the placement in the scenario's status, which outlives executions */
 export function placementAfter(
   known: Placement | undefined,
   executions: readonly Executed[],
@@ -28,7 +28,7 @@ export function placementAfter(
   return newestOf([known, ...own.map(placementBy)]);
 }
 
-/** Undefined while it runs, and when the application is where it was and nothing of it was closed. */
+/** Returns undefined while the execution runs, or if it neither moved nor fenced the application. */
 export function placementBy(execution: Executed): Placement | undefined {
   const { plan, steps = [], phase } = execution.status;
   const reached = aimOf(execution);
@@ -48,7 +48,7 @@ export function placementBy(execution: Executed): Placement | undefined {
   }
   if (move.planned === true || phase === 'Succeeded') return reached;
   if (!isServing(execution.status)) return undefined;
-  // A source that was not lost still serves what did not come up.
+  // A source that has not failed still serves the parts that were not recovered.
   const { left, ...partial } = reached;
   const isLeft =
     plan.sourceVerdict === 'Failed' &&
@@ -56,7 +56,7 @@ export function placementBy(execution: Executed): Placement | undefined {
   return { ...partial, state: 'Partial', ...(isLeft ? { left } : {}), ...direction };
 }
 
-/** Where a move was to bring it. */
+/** Returns the placement that a move was meant to reach. */
 export function aimOf(execution: Executed): Placement | undefined {
   const { plan, startedAt } = execution.status;
   if (plan?.move === undefined || startedAt === undefined) return undefined;
@@ -79,16 +79,17 @@ function departureOf({ spec, status: { steps = [] } }: Executed, plan: Execution
 }
 
 /**
- * What a person's `<region>@<epoch>` makes of the newest move; undefined when it is of earlier days, or names neither of its regions.
- * @param known of status, gates and executions, however those ended
+ * Applies an administrator's `<region>@<epoch>` to the newest move. Returns undefined if the epoch is outdated or the
+ * region is not part of that move.
+ * @param known the placements from the status, the fences and all executions, whatever their result
  */
 export function placementSaid(
-  said: string | undefined,
+  request: string | undefined,
   known: readonly (Placement | undefined)[],
 ): Placement | undefined {
-  const [, region = '', digits] = /^(.+)@(\d{1,9})$/.exec(said?.trim() ?? '') ?? [];
+  const [, region = '', digits] = /^(.+)@(\d{1,9})$/.exec(request?.trim() ?? '') ?? [];
   const epoch = Number(digits ?? 0);
-  const last = newestOf(known.filter((one) => one?.left !== undefined));
+  const last = newestOf(known.filter((placement) => placement?.left !== undefined));
   if (last?.left === undefined || epoch <= (newestOf(known)?.epoch ?? 0)) return undefined;
   const { execution: _by, closedAt: _at, reversed, ...kept } = last;
   const direction = reversed?.away === region ? { reversed } : {};

@@ -43,11 +43,11 @@ const specOf = (
     },
   });
 
-test('a spec that is turned round is what a person would have written for the other direction', () => {
+test('a reversed spec equals the spec that a user would write for the other direction', () => {
   expect(reversedSpec(specOf('west', 'north'), [])).toEqual(specOf('north', 'west'));
 });
 
-test('patches, and names of which two became one, are left to the merge', () => {
+test('patches and many-to-one mappings are left to the merge', () => {
   const storageClasses = [
     { from: 'a', to: 'one' },
     { from: 'b', to: 'one' },
@@ -62,7 +62,7 @@ test('patches, and names of which two became one, are left to the merge', () => 
   ]);
 });
 
-test('a spec whose regions somebody has exchanged by hand is not turned again', () => {
+test('a spec whose regions were swapped manually is not reversed again', () => {
   const reversed = { home: 'west', away: 'north', strangers: [] };
   expect(oriented(specOf('north', 'west'), { reversed })).toEqual(specOf('north', 'west'));
 });

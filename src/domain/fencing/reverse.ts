@@ -1,7 +1,7 @@
 /**
- * A scenario's spec as it holds while the application runs in its recovery region: regions and
- * addresses exchanged, and everything called as it is called there. So nobody edits the spec
- * after a move, and nothing that copies or restores knows of directions. Pure.
+ * Derives the spec that applies while the application runs in its recovery region: regions and addresses are
+ * swapped, and names are mapped to that region. Users therefore need not edit the spec after a move, and the capture
+ * and restore code is unaware of the direction. Pure.
  */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -10,7 +10,7 @@ import { renaming } from '../renaming.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
 
-/** Undefined too when somebody has given the spec other regions since. */
+/** Returns undefined if replication is not reversed, or the spec's regions have been changed since. */
 export function reversalOf({ source, recovery }: DRScenarioSpec, placement: Direction): Reversed | undefined {
   const { reversed } = placement ?? {};
   return reversed?.home === source.region && reversed.away === recovery.region ? reversed : undefined;
@@ -21,17 +21,17 @@ export function oriented(spec: DRScenarioSpec, placement: Direction): DRScenario
   return reversal === undefined ? spec : reversedSpec(spec, reversal.strangers);
 }
 
-/** The accepted spec, in the direction in which protection flows. */
+/** Returns the accepted spec in the current direction of replication. */
 export const specInForce = ({ acceptedSpec, placement }: DRScenarioStatus): DRScenarioSpec | undefined =>
   acceptedSpec && oriented(acceptedSpec, placement);
 
-/** Expressions of the user stay as they are written. */
+/** User-defined expressions are not rewritten. */
 export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[]): DRScenarioSpec {
   const { resources, dependencies, replication, dns, verification } = spec;
-  const there = renaming(spec);
-  const named = (text: string) => text.replace(/^[^/]+(?=\/)/, there);
-  const key = (text: string) => text.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, there);
-  const exclude = [...(resources.exclude ?? []).map(key), ...strangers];
+  const mapNamespace = renaming(spec);
+  const mapName = (text: string) => text.replace(/^[^/]+(?=\/)/, mapNamespace);
+  const mapKey = (text: string) => text.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, mapNamespace);
+  const exclude = [...(resources.exclude ?? []).map(mapKey), ...strangers];
   const { snapshotClass: _, recoverySnapshotClass, mover, ...volumes } = replication.volumes;
   return {
     ...spec,
@@ -39,41 +39,44 @@ export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[])
     recovery: spec.source,
     resources: {
       ...resources,
-      namespaces: resources.namespaces.map(there),
+      namespaces: resources.namespaces.map(mapNamespace),
       ...(exclude.length > 0 && { exclude }),
     },
     dependencies: {
       ...dependencies,
-      edges: dependencies.edges.map(({ before, after }) => ({ before: key(before), after: key(after) })),
+      edges: dependencies.edges.map(({ before, after }) => ({
+        before: mapKey(before),
+        after: mapKey(after),
+      })),
     },
     replication: {
       ...replication,
       transforms: replication.transforms.flatMap(inverse).toReversed(),
-      hooks: replication.hooks.map((hook) => ({ ...hook, namespace: there(hook.namespace) })),
+      hooks: replication.hooks.map((hook) => ({ ...hook, namespace: mapNamespace(hook.namespace) })),
       volumes: {
         ...volumes,
         ...(recoverySnapshotClass !== undefined && { snapshotClass: recoverySnapshotClass }),
-        ...(mover && { mover: { ...mover, allowLiveCopy: (mover.allowLiveCopy ?? []).map(named) } }),
-        claims: volumes.claims.map((one) => ({ ...one, claim: named(one.claim) })),
+        ...(mover && { mover: { ...mover, allowLiveCopy: (mover.allowLiveCopy ?? []).map(mapName) } }),
+        claims: volumes.claims.map((entry) => ({ ...entry, claim: mapName(entry.claim) })),
       },
     },
     dns: {
       ...dns,
-      records: dns.records.map((one) => ({ ...one, source: one.recovery, recovery: one.source })),
+      records: dns.records.map((entry) => ({ ...entry, source: entry.recovery, recovery: entry.source })),
     },
     verification: {
       ...verification,
       checks: verification.checks.map(({ http, exec, job, ...check }) => ({
         ...check,
-        ...(http && { http: { ...http, service: named(http.service) } }),
-        ...(exec && { exec: { ...exec, namespace: there(exec.namespace) } }),
-        ...(job && { job: { fromCronJob: named(job.fromCronJob) } }),
+        ...(http && { http: { ...http, service: mapName(http.service) } }),
+        ...(exec && { exec: { ...exec, namespace: mapNamespace(exec.namespace) } }),
+        ...(job && { job: { fromCronJob: mapName(job.fromCronJob) } }),
       })),
     },
   };
 }
 
-/** What is not one to one, and patches, come back by a merge (merge.ts). */
+/** Inverts the one-to-one mappings. Patches and other mappings are reverted by the merge in merge.ts. */
 function inverse({
   name,
   match,
@@ -84,11 +87,11 @@ function inverse({
   namespaces,
 }: TransformSpec): readonly TransformSpec[] {
   const mappings = {
-    ...(storageClasses && { storageClasses: backwards(storageClasses) }),
-    ...(ingressClasses && { ingressClasses: backwards(ingressClasses) }),
-    ...(images && { images: backwards(images) }),
-    ...(nodeLabels && { nodeLabels: backwards(nodeLabels) }),
-    ...(namespaces && { namespaces: backwards(namespaces) }),
+    ...(storageClasses && { storageClasses: invertPairs(storageClasses) }),
+    ...(ingressClasses && { ingressClasses: invertPairs(ingressClasses) }),
+    ...(images && { images: invertPairs(images) }),
+    ...(nodeLabels && { nodeLabels: invertPairs(nodeLabels) }),
+    ...(namespaces && { namespaces: invertPairs(namespaces) }),
   };
   const kept = Object.entries(mappings).filter(([, pairs]) => pairs.length > 0);
   return kept.length === 0
@@ -96,7 +99,9 @@ function inverse({
     : [{ name, ...(match !== undefined && { match }), ...Object.fromEntries(kept) }];
 }
 
-function backwards<Pair extends { key?: string; from: string; to: string }>(pairs: readonly Pair[]): Pair[] {
+function invertPairs<Pair extends { key?: string; from: string; to: string }>(
+  pairs: readonly Pair[],
+): Pair[] {
   return pairs
     .filter((pair) =>
       pairs.every((other) => other === pair || other.to !== pair.to || other.key !== pair.key),

@@ -24,7 +24,7 @@ const podOf = (kind: string, name: string, labels = {}) => ({
   },
 });
 
-test('what supports the application from another namespace is no member', () => {
+test('a dependency in another namespace is not a member', () => {
   expect(members).toEqual(['Deployment/shop/web', 'CronJob/shop/mail', 'Cluster/shop/db']);
 });
 
@@ -40,12 +40,12 @@ test.for([
   expect(belongsTo(sideOf('eu-west', ['shop'], members))(podOf(kind, name))).toBe(isOwn);
 });
 
-test("of a whole namespace every Pod is the scenario's, but those that copy data", () => {
+test('when a whole namespace is selected, every Pod except the movers belongs to the scenario', () => {
   const pods = [podOf('Job', 'new'), podOf('Job', 'mover', { [MOVER_LABEL.name]: MOVER_LABEL.value })];
   expect(pods.map(belongsTo(sideOf('eu-west', ['shop'], undefined)))).toEqual([true, false]);
 });
 
-test('more members than a gate can name are said to be so, not cut off', () => {
+test('too many members for a fence are flagged instead of truncated', () => {
   const many = Array.from({ length: MAX_MEMBERS + 1 }, (_, index) => `Pod/shop/${index}`);
   expect(sideOf('eu-west', ['shop'], many)).toMatchObject({ tooMany: true });
 });

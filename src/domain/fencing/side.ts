@@ -1,14 +1,14 @@
-/** Which Pods of a region are a scenario's own. The gate (gates/policy.ts) says the same in CEL. Pure. */
+/** Decides which Pods in a region belong to a scenario. src/fencing/policy.ts has the same logic in CEL. Pure. */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { MAX_MEMBERS, type Side } from '../../api/v1alpha1/placement.ts';
 import { isCustom, kindName } from '../graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../graph/pod-template.ts';
 
-/** What VolSync makes to copy data is let in: the last copy and the way back need it. */
+/** VolSync's movers are exempt from the fence, because the final capture and reverse replication need them. */
 export const MOVER_LABEL = { name: 'app.kubernetes.io/created-by', value: 'volsync' } as const;
 
-/** Whether all that is in its namespaces, now or later, is the scenario's. */
+/** Whether the scenario selects every current and future object in its namespaces. */
 export const selectsAll = ({
   labelSelector,
   includeKinds = [],
@@ -17,7 +17,7 @@ export const selectsAll = ({
 }: DRScenarioSpec['resources']): boolean =>
   labelSelector === undefined && includeKinds.length + excludeKinds.length + exclude.length === 0;
 
-/** What may own Pods, and claims. What supports the application from other namespaces serves others too. */
+/** Lists the PVCs and potential Pod owners. Dependencies in other namespaces are shared, so they are excluded. */
 export function membersOf(
   objects: readonly { readonly key: string }[],
   namespaces: readonly string[],
@@ -32,7 +32,7 @@ export function membersOf(
   });
 }
 
-/** @param members undefined: all */
+/** @param members undefined means every object in the namespaces */
 export function sideOf(
   region: string,
   namespaces: readonly string[],
@@ -46,27 +46,28 @@ export function sideOf(
     : { ...side, members: distinct };
 }
 
-/** Of a Pod, a claim, or what makes Pods: whether it is a member, or made by one. */
+/** Returns a predicate for whether a Pod, PVC or workload is a member of the side, or is owned by one. */
 export function belongsTo({ namespaces, members }: Side): (object: KubeObject) => boolean {
   const known = members && new Set(members);
   return ({ kind, metadata: { namespace = '', name, labels = {}, ownerReferences = [] } }) => {
     if (!namespaces.includes(namespace) || labels[MOVER_LABEL.name] === MOVER_LABEL.value) return false;
     if (known === undefined) return true;
-    const has = (itsKind: string, itsName: string) => known.has(`${itsKind}/${namespace}/${itsName}`);
-    const isOfMember = (owner: { readonly kind: string; readonly name: string }) =>
+    const has = (memberKind: string, memberName: string) =>
+      known.has(`${memberKind}/${namespace}/${memberName}`);
+    const isMemberOwner = (owner: { readonly kind: string; readonly name: string }) =>
       has(owner.kind, owner.name) ||
       GENERATED.some(({ made, by, suffix }) => {
         const end = new RegExp(suffix);
         return owner.kind === made && end.test(owner.name) && has(by, owner.name.replace(end, ''));
       });
-    return has(kind, name) || ownerReferences.some(isOfMember);
+    return has(kind, name) || ownerReferences.some(isMemberOwner);
   };
 }
 
-/** Of the letters that Kubernetes makes names of. */
+/** Matches the alphabet that Kubernetes uses for generated names. */
 const HASH = '-[bcdfghjklmnpqrstvwxz2456789]{5,10}$';
 
-/** Owners of Pods that no point has. Admission sees a Pod alone, so their makers are known by their names. */
+/** Pod owners that no recovery point contains. Admission sees only the Pod, so their parents are matched by name. */
 export const GENERATED = [
   { made: 'ReplicaSet', by: 'Deployment', suffix: HASH },
   { made: 'ReplicaSet', by: 'Rollout', suffix: HASH },

@@ -19,28 +19,28 @@ const claim = (phase: string) => plain('PersistentVolumeClaim', { storageClassNa
 const balancer = (...ingress: readonly object[]) =>
   plain('Service', { type: 'LoadBalancer' }, { loadBalancer: { ingress } });
 const job = (status: object) => plain('Job', {}, status);
-const AS = 'ready, is as in the source:';
+const AS = 'ready, matches its state in the source:';
 
-/** What it is about, the object in the source, the same after a restore, and the verdict in words. */
+/** Each row has a title, the source object, the restored object and the expected readiness. */
 const rows: readonly (readonly [string, KubeObject, KubeObject, string])[] = [
-  ['all were there, and are', deployment(3), deployment(3), 'ready'],
+  ['all replicas before, all now', deployment(3), deployment(3), 'ready'],
   [
-    'all were there, and one is missing',
+    'all replicas before, one missing now',
     deployment(3),
     deployment(2),
     'progressing: 2 of 3 replicas available',
   ],
-  ['two were there, and are', deployment(2), deployment(2), `${AS} 2 of 3 replicas available`],
-  ['two were there, and all are now', deployment(2), deployment(3), 'ready'],
-  ['two were there, and one is', deployment(2), deployment(1), 'progressing: 1 of 3 replicas available'],
+  ['two replicas before, two now', deployment(2), deployment(2), `${AS} 2 of 3 replicas available`],
+  ['two replicas before, all now', deployment(2), deployment(3), 'ready'],
+  ['two replicas before, one now', deployment(2), deployment(1), 'progressing: 1 of 3 replicas available'],
   [
-    'two were there, and the status is of an older spec',
+    'two replicas before, and a stale status now',
     deployment(2),
     deployment(2, { observedGeneration: 1 }),
     'progressing: its controller has not seen it yet',
   ],
   [
-    'none was there',
+    'no replicas before',
     deployment(0),
     deployment(0, { observedGeneration: 0 }),
     `${AS} 0 of 3 replicas available`,
@@ -52,13 +52,13 @@ const rows: readonly (readonly [string, KubeObject, KubeObject, string])[] = [
     'progressing: 0 of 3 replicas available',
   ],
   [
-    'a claim that never was bound',
+    'a PVC that never was bound',
     claim('Pending'),
     claim('Pending'),
     `${AS} waiting for a volume of class fast`,
   ],
   [
-    'a claim that was bound',
+    'a PVC that was bound',
     claim('Bound'),
     claim('Pending'),
     'progressing: waiting for a volume of class fast',
@@ -76,7 +76,7 @@ const rows: readonly (readonly [string, KubeObject, KubeObject, string])[] = [
     `${AS} no such issuer`,
   ],
   [
-    'an APIService that nothing answered for',
+    'an APIService without endpoints',
     plain(
       'APIService',
       {},

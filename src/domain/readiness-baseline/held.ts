@@ -1,7 +1,6 @@
 /**
- * Holds a restored object against how it stood in the source: as good as it was
- * is good. What was broken before is not waited for, and what had two of three
- * replicas is there with two.
+ * Compares a restored object with its readiness baseline. Matching the source is good enough: an object that was
+ * already broken is not waited for, and a workload that had two of three replicas is ready with two.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { replicasOf } from '../graph/readiness/replicas.ts';
@@ -11,27 +10,27 @@ import type { Stood } from './stood.ts';
 
 export interface Held {
   readonly state: Readiness;
-  /** What is to be told, after its name, of one that is as good as it was and no better. */
+  /** Shown after the name of an object that only matches its baseline. */
   readonly remark?: string;
 }
 
 /**
- * @param state by the rules of readiness
- * @param stood undefined: it was ready, or that is not known
- * @param object as it is now; undefined when it is not there
+ * @param baseline undefined if the object was ready in the source, or its state is unknown
+ * @param state the result of the readiness rules
+ * @param object the live object, or undefined if it does not exist
  */
 export function heldAgainst(
-  stood: Stood | undefined,
+  baseline: Stood | undefined,
   state: Readiness,
   object: KubeObject | undefined,
 ): Held {
-  if (stood === undefined || object === undefined || state.kind === 'ready') return { state };
-  return isAsGood(stood, object)
-    ? { state: ready, remark: `is as in the source: ${stood.message}` }
+  if (baseline === undefined || object === undefined || state.kind === 'ready') return { state };
+  return meetsBaseline(baseline, object)
+    ? { state: ready, remark: `matches its state in the source: ${baseline.message}` }
     : { state };
 }
 
-function isAsGood({ available = 0 }: Stood, object: KubeObject): boolean {
+function meetsBaseline({ available = 0 }: Stood, object: KubeObject): boolean {
   if (available === 0) return true;
   const now = replicasOf(object);
   return (

@@ -33,7 +33,7 @@ const statefulSet = (currentReplicas: number, updatedReplicas: number, currentRe
 const paused = { paused: true };
 const revisions = [revision('web:1', 1), revision('web:2', 2)];
 
-/** What is the case, the workload, what knows its templates, and the image that is started: undefined for that of a plain copy. */
+/** Each row has a title, the workload, its revisions and the expected image (undefined for a plain copy). */
 const rows: readonly (readonly [string, KubeObject, readonly KubeObject[], string | undefined])[] = [
   ['all Pods have the newest template', deployment(3), [set('web:1', 1, 0), set('web:2', 2, 3)], undefined],
   ['the newest template never came up', deployment(3), [set('web:1', 1, 3), set('web:2', 2, 0)], 'web:1'],
@@ -67,7 +67,7 @@ it.each(rows)('%s', (_, workload, made, image) => {
   expect(imageOf(ranBy(workload, made)?.template)).toBe(image);
 });
 
-it('takes no more of a quota than it had, so that others find their room again', () => {
+it('keeps the replica count that a quota allowed, so that other workloads still fit', () => {
   const refused = (message: string) => [condition('ReplicaFailure', 'True', { message })];
   const short = (available: number, message: string) =>
     live(
@@ -81,7 +81,7 @@ it('takes no more of a quota than it had, so that others find their room again',
   expect(ranBy(short(1, 'denied by a webhook'), [set('web:2', 2, 1)])).toBeUndefined();
 });
 
-it('the template is as a user writes it, without what controllers add', () => {
+it('removes the fields that controllers add to the template', () => {
   const plain = {
     metadata: { labels: { app: 'web' } },
     spec: { containers: [{ name: 'web', image: 'web:1' }] },
@@ -91,9 +91,9 @@ it('the template is as a user writes it, without what controllers add', () => {
   expect(ranBy(statefulSet(2, 1), revisions)?.template).toEqual(plain);
 });
 
-it('says of a paused Deployment that it is not paused any more', () => {
+it('notes that a paused Deployment is restored unpaused', () => {
   expect(ranBy(deployment(3, paused), [set('web:2', 2, 3)])?.note).toMatch(/^is not paused/);
   expect(ranBy(deployment(3, paused), [set('web:1', 1, 3)])?.note).toMatch(
-    /^runs by the Pod template .* is not paused/,
+    /^uses the Pod template .* is not paused/,
   );
 });

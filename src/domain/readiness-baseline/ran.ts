@@ -1,9 +1,8 @@
 /**
- * By which Pod template a workload ran in the source, where a copy of it would
- * start another one or none: in the middle of a rollout that may never end (a wrong
- * image, a canary), and while it is paused. The cluster that is lost knows it by
- * ReplicaSets and ControllerRevisions, which are not copied. And how many replicas
- * a quota let it have: a copy would take the room of those that ran beside it.
+ * Finds the Pod template that a workload actually ran in the source, when a plain copy would start a different one
+ * or none: during a rollout that may never finish (a bad image, a canary), or while it is paused. That information
+ * is in ReplicaSets and ControllerRevisions, which are not replicated. It also records a replica count that a quota
+ * limited, because a copy at full scale would use up the quota of other workloads.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { at, type Fields, fieldsAt, numberAt } from '../../api/fields.ts';
@@ -13,26 +12,26 @@ import { type Replicas, replicasOf } from '../graph/readiness/replicas.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 
 export interface Ran {
-  /** As in `spec.template`. */
+  /** The value for `spec.template`. */
   readonly template: Fields;
-  /** As in `spec.replicas`, where it had fewer for want of quota. */
+  /** The value for `spec.replicas`, if a quota limited the workload. */
   readonly replicas?: number | undefined;
-  /** What is done after a restore instead of what the object says, to be told after its name. */
+  /** Explains how the restored workload differs from its spec. It is shown after the object's name. */
   readonly note: string;
 }
 
 /**
- * The template of most Pods; of as many, the older one, which has proved itself for longer.
- * @param made ReplicaSets and ControllerRevisions that the workload controls
- * @returns undefined when a copy starts what runs here, or nothing does
+ * Chooses the template that most Pods run. A tie goes to the older one, which has worked for longer.
+ * @param owned the ReplicaSets and ControllerRevisions that the workload controls
+ * @returns undefined if a plain copy starts the same Pods, or nothing is running
  */
-export function ranBy(workload: KubeObject, made: readonly KubeObject[]): Ran | undefined {
-  const ran = startedBy(workload, made);
+export function ranBy(workload: KubeObject, owned: readonly KubeObject[]): Ran | undefined {
+  const ran = startedBy(workload, owned);
   const replicas = replicasOf(workload);
   const template = ran?.template ?? fieldsAt(workload, 'spec', 'template');
   if (replicas === undefined || template === undefined || !isShortOfQuota(workload, replicas)) return ran;
   const { available, wanted } = replicas;
-  const note = `has the ${available} of ${wanted} replicas that a quota let it have in the source, to take no room from others: scale it when there is room`;
+  const note = `is restored with the ${available} of ${wanted} replicas that a quota allowed in the source: scale it up when quota is available`;
   return { template, replicas: available, note: ran === undefined ? note : `${note}; it ${ran.note}` };
 }
 
@@ -41,46 +40,48 @@ const isShortOfQuota = (workload: KubeObject, { available, wanted }: Replicas): 
   conditionOf(workload, 'ReplicaFailure')?.status === 'True' &&
   conditionOf(workload, 'ReplicaFailure')?.message?.includes('exceeded quota') === true;
 
-function startedBy(workload: KubeObject, made: readonly KubeObject[]): Ran | undefined {
+function startedBy(workload: KubeObject, owned: readonly KubeObject[]): Ran | undefined {
   const newest = fieldsAt(workload, 'spec', 'template');
   if (newest === undefined) return undefined;
-  const most = templateOfMost(workload, made);
+  const most = templateOfMost(workload, owned);
   const isPaused = ROLLED_OUT.includes(kindOf(workload)) && at(workload, 'spec', 'paused') === true;
-  if (most !== undefined && !isDeepStrictEqual(most, bare(newest)))
+  if (most !== undefined && !isDeepStrictEqual(most, withoutControllerFields(newest)))
     return {
       template: most,
-      note: `${OLDER}${isPaused ? `, and ${RESUMED}` : ''}: apply the newest again to go on with it`,
+      note: `${OLDER_TEMPLATE_NOTE}${isPaused ? `, and ${UNPAUSED_NOTE}` : ''}: apply the newest template again to resume the rollout`,
     };
   const serves = most !== undefined || (replicasOf(workload)?.available ?? 0) > 0;
-  return isPaused && serves ? { template: newest, note: RESUMED } : undefined;
+  return isPaused && serves ? { template: newest, note: UNPAUSED_NOTE } : undefined;
 }
 
-/** What keeps a ReplicaSet for each template, and starts no Pods by a new one while it is paused. */
+/** The kinds that keep a ReplicaSet per template, and do not start Pods from a new one while paused. */
 const ROLLED_OUT: readonly string[] = ['Deployment.apps', 'Rollout.argoproj.io'];
 
-const OLDER =
-  'runs by the Pod template that most of its Pods had in the source, not by its newest, which had not taken over there';
-const RESUMED = 'is not paused as it was there, since a paused one would start no Pods';
+const OLDER_TEMPLATE_NOTE =
+  'uses the Pod template that most of its Pods ran in the source, because its rollout was incomplete';
+const UNPAUSED_NOTE = 'is not paused as it was in the source, because it would otherwise start no Pods';
 
-/** Undefined when no Pod is available, or that is not known. */
-function templateOfMost(workload: KubeObject, made: readonly KubeObject[]): Fields | undefined {
-  if (kindOf(workload) === 'StatefulSet.apps') return templateOfRevision(workload, made);
+/** Returns undefined if no Pod is available, or availability is unknown. */
+function templateOfMost(workload: KubeObject, owned: readonly KubeObject[]): Fields | undefined {
+  if (kindOf(workload) === 'StatefulSet.apps') return templateOfRevision(workload, owned);
   if (!ROLLED_OUT.includes(kindOf(workload))) return undefined;
-  const [busiest] = made.toSorted((a, b) => availableIn(b) - availableIn(a) || revisionOf(a) - revisionOf(b));
+  const [busiest] = owned.toSorted(
+    (a, b) => availableIn(b) - availableIn(a) || revisionOf(a) - revisionOf(b),
+  );
   if (busiest === undefined || availableIn(busiest) === 0) return undefined;
   const template = fieldsAt(busiest, 'spec', 'template');
-  return template && bare(template);
+  return template && withoutControllerFields(template);
 }
 
-function templateOfRevision(set: KubeObject, made: readonly KubeObject[]): Fields | undefined {
+function templateOfRevision(set: KubeObject, owned: readonly KubeObject[]): Fields | undefined {
   const { currentRevision, updateRevision } = fieldsAt(set, 'status') ?? {};
   const countOf = (field: string) => numberAt(set, 'status', field) ?? 0;
   const isOlder =
     currentRevision !== updateRevision && countOf('currentReplicas') >= countOf('updatedReplicas');
   if (!isOlder || countOf('availableReplicas') === 0) return undefined;
-  const revision = made.find(({ metadata }) => metadata.name === currentRevision);
+  const revision = owned.find(({ metadata }) => metadata.name === currentRevision);
   const template = fieldsAt(revision, 'data', 'spec', 'template');
-  return template && bare(template);
+  return template && withoutControllerFields(template);
 }
 
 const availableIn = (set: KubeObject): number => numberAt(set, 'status', 'availableReplicas') ?? 0;
@@ -92,8 +93,8 @@ const revisionOf = ({ metadata }: KubeObject): number =>
       0,
   );
 
-/** Without what the controllers add: a label with the hash, and how a revision is to be merged. */
-function bare(template: Fields): Fields {
+/** Removes what controllers add to a template: the hash label, the creation timestamp and the patch directive. */
+function withoutControllerFields(template: Fields): Fields {
   const { $patch: _patch, ...own } = template;
   const { creationTimestamp: _created, ...metadata } = fieldsAt(template, 'metadata') ?? {};
   const {

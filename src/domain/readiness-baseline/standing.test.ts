@@ -7,26 +7,22 @@ const hour = (hours: number): Instant =>
   instant((fromRfc3339('2026-01-01T00:00:00Z') ?? 0) + hours * 3_600_000);
 const of3 = (available: number): Stood => ({ message: `${available} of 3 replicas available`, available });
 
-/** Hour, whether the region was Healthy then, and how the object stood: undefined for ready. */
-type Look = readonly [at: number, isHealthy: boolean, stood: Stood | undefined];
+/** The hour, whether the region was Healthy, and the object's state (undefined if ready). */
+type Sample = readonly [at: number, isHealthy: boolean, stood: Stood | undefined];
 
-const after = (looks: readonly Look[]): Standing | undefined =>
-  looks.reduce<Standing | undefined>(
+const after = (samples: readonly Sample[]): Standing | undefined =>
+  samples.reduce<Standing | undefined>(
     (before, [at, isHealthy, stood]) =>
       standingAfter({ stood, shown: [] }, before, { isHealthy, at: hour(at) }),
     undefined,
   );
 
 describe('standingAfter', () => {
-  const rows: readonly (readonly [string, readonly Look[], Stood | undefined])[] = [
-    ['what never was ready stands so from the first look', [[0, true, of3(0)]], of3(0)],
+  const rows: readonly (readonly [string, readonly Sample[], Stood | undefined])[] = [
+    ['the first observation is the baseline of an object that was never ready', [[0, true, of3(0)]], of3(0)],
+    ['an unready object in an unhealthy region has no baseline', [[0, false, of3(0)]], undefined],
     [
-      'what was not ready while the region was not Healthy is not known, and so was ready',
-      [[0, false, of3(0)]],
-      undefined,
-    ],
-    [
-      'the first look at a Healthy region counts, whatever was seen before',
+      'the first observation in a Healthy region sets the baseline',
       [
         [0, false, of3(0)],
         [1, true, of3(0)],
@@ -34,7 +30,7 @@ describe('standingAfter', () => {
       of3(0),
     ],
     [
-      'what got ready later was ready',
+      'becoming ready raises the baseline to ready',
       [
         [0, true, of3(0)],
         [1, true, undefined],
@@ -42,7 +38,7 @@ describe('standingAfter', () => {
       undefined,
     ],
     [
-      'what got better later was so good',
+      'an improvement raises the baseline',
       [
         [0, true, of3(0)],
         [1, true, of3(2)],
@@ -58,7 +54,7 @@ describe('standingAfter', () => {
       undefined,
     ],
     [
-      'what failed an hour ago was ready',
+      'a failure an hour ago does not lower the baseline',
       [
         [0, true, undefined],
         [1, true, of3(0)],
@@ -67,7 +63,7 @@ describe('standingAfter', () => {
       undefined,
     ],
     [
-      'what lost a replica an hour ago had it',
+      'a replica lost an hour ago does not lower the baseline',
       [
         [0, true, of3(2)],
         [1, true, of3(1)],
@@ -76,7 +72,7 @@ describe('standingAfter', () => {
       of3(2),
     ],
     [
-      'what has failed for a day is as it is now',
+      'a failure that lasts a day lowers the baseline',
       [
         [0, true, undefined],
         [1, true, of3(1)],
@@ -85,7 +81,7 @@ describe('standingAfter', () => {
       of3(0),
     ],
     [
-      'what failed and was ready again has its day from anew',
+      'becoming ready again restarts the day',
       [
         [0, true, undefined],
         [1, true, of3(0)],
@@ -96,7 +92,7 @@ describe('standingAfter', () => {
       undefined,
     ],
     [
-      'an outage is no day in which the region was Healthy',
+      'an outage does not count towards the day',
       [
         [0, true, undefined],
         [1, true, of3(0)],
@@ -107,11 +103,11 @@ describe('standingAfter', () => {
     ],
   ];
 
-  it.each(rows)('%s', (_, looks, expected) => {
-    expect(after(looks)?.stood).toEqual(expected);
+  it.each(rows)('%s', (_, samples, expected) => {
+    expect(after(samples)?.stood).toEqual(expected);
   });
 
-  it('keeps the words of the first of equal looks, so that a point that says the same is the same', () => {
+  it('keeps the first message for equal states, so that the recovery point does not change', () => {
     const again = { ...of3(1), message: '1 of 3 replicas available: back-off 5m' };
 
     expect(
@@ -122,17 +118,17 @@ describe('standingAfter', () => {
     ).toEqual(of3(1));
   });
 
-  it('keeps the signs of readiness that an object has shown, while it stands worse', () => {
-    const look = { isHealthy: false, at: hour(1) };
+  it('keeps earlier readiness signals while the object is worse than its baseline', () => {
+    const check = { isHealthy: false, at: hour(1) };
     const before = { stood: undefined, shown: ['Ready'] };
 
-    expect(standingAfter({ stood: { message: 'electing' }, shown: ['Synced'] }, before, look)?.shown).toEqual(
-      ['Ready', 'Synced'],
-    );
+    expect(
+      standingAfter({ stood: { message: 'electing' }, shown: ['Synced'] }, before, check)?.shown,
+    ).toEqual(['Ready', 'Synced']);
   });
 });
 
-it('an object is due for another look when it has been worse for a day', () => {
+it('an object is evaluated again after it has been worse for a day', () => {
   const standing = { worseSince: '2026-01-01T00:00:00Z' };
 
   expect(hasLasted(standing, hour(23))).toBe(false);

@@ -1,45 +1,44 @@
 /**
- * A point records how an object stood: its best state of the last day, since the
- * newest point may have been taken in the middle of the outage. A better state
- * always counts; a worse one only from a region that is Healthy, and only when it
- * has lasted for a day. What is not known was ready.
+ * Maintains each object's readiness baseline: its best state during the last day, because the newest recovery point
+ * may have been captured during the outage. An improvement always counts. A regression counts only in a Healthy
+ * region, and only after it has lasted a day. An object without a baseline is assumed to have been ready.
  */
 import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../time.ts';
 import type { Ran } from './ran.ts';
 import type { Stood } from './stood.ts';
 
-/** These fields of a point's object tell of it. */
+/** The baseline fields of an object in a recovery point's manifest. */
 export interface Standing {
-  /** This is how it stood at its best; absent when that was ready, or is not known. */
+  /** The object's best state. Absent if it was ready, or is unknown. */
   readonly stood?: Stood | undefined;
-  /** It has been worse than that since then, in RFC 3339. */
+  /** Since when the object has been worse than its baseline, in RFC 3339. */
   readonly worseSince?: string | undefined;
-  /** It has shown these signs of readiness (graph/readiness/signs.ts). */
+  /** The readiness signals that the object has reported (graph/readiness/signs.ts). */
   readonly shown?: readonly string[] | undefined;
-  /** It ran by this Pod template, where that is not what a copy starts. */
+  /** The Pod template that the object ran, if a plain copy would start a different one. */
   readonly ran?: Ran | undefined;
 }
 
 export interface Look {
-  /** The region was healthy, as far as is known. */
+  /** Whether the region was healthy, as far as is known. */
   readonly isHealthy: boolean;
-  /** The time is by the clock of this operator, as every time here. */
+  /** The time on this operator's clock, like every time in this module. */
   readonly at: Instant;
 }
 
-/** What lasts longer is how the object is, and not what has happened to it. */
+/** A regression that lasts this long is treated as the object's normal state, not as an incident. */
 export const LASTING: Millis = minutes(24 * 60);
 
 export interface Seen {
-  /** It is undefined when the object was ready. */
+  /** Undefined if the object was ready. */
   readonly stood: Stood | undefined;
   readonly shown: readonly string[];
   readonly ran?: Ran | undefined;
 }
 
 /**
- * @param before undefined when nothing is known of the object yet
- * @returns undefined when nothing is to be known of it now either
+ * @param before undefined if the object has no baseline yet
+ * @returns undefined if it still has none
  */
 export function standingAfter(
   { stood, shown, ran }: Seen,
@@ -49,14 +48,14 @@ export function standingAfter(
   const now: Standing = { stood, shown, ran };
   if (before === undefined) return stood === undefined || isHealthy ? now : undefined;
   if (stood === undefined || rank(stood) > rank(before.stood)) return now;
-  // Where nothing runs any more, or the region is failing, what ran is known from before.
-  const isTelling = isHealthy && stood.available !== 0;
+  // If nothing is running or the region is failing, keep the previously recorded template.
+  const isRepresentative = isHealthy && stood.available !== 0;
   const known: Standing = {
     stood: before.stood,
     shown: union(before.shown, shown),
-    ran: isTelling ? ran : before.ran,
+    ran: isRepresentative ? ran : before.ran,
   };
-  // Its words stay as well: two points that say the same are one.
+  // Keep the earlier message too, so that an unchanged state does not produce a new recovery point.
   if (rank(stood) === rank(before.stood) || !isHealthy) return known;
   const since = fromRfc3339(before.worseSince ?? '') ?? at;
   return elapsed(since, at) < LASTING ? { ...known, worseSince: toRfc3339(since) } : now;
@@ -66,11 +65,11 @@ const union = (before: readonly string[] = [], now: readonly string[]): readonly
   ...new Set([...before, ...now]),
 ];
 
-/** More is better. */
+/** A higher rank is a better state. */
 const rank = (stood: Stood | undefined): number =>
   stood === undefined ? Number.POSITIVE_INFINITY : (stood.available ?? 0);
 
-/** Tells whether an object that has not changed is to be looked at again, as what is worse has lasted. */
+/** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */
 export function hasLasted({ worseSince }: Standing, now: Instant): boolean {
   const since = worseSince === undefined ? undefined : fromRfc3339(worseSince);
   return since !== undefined && elapsed(since, now) >= LASTING;

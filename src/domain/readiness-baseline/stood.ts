@@ -1,6 +1,6 @@
 /**
- * This file says how an object stands in the source when it is not ready. It uses the
- * rules that decide after a restore, so that both can be compared.
+ * Records the state of an object that is not ready in the source. It uses the same readiness rules as a restore, so
+ * that the two states are comparable.
  */
 import { numberAt } from '../../api/fields.ts';
 import { cut } from '../../api/fitted.ts';
@@ -12,16 +12,16 @@ import type { ReadinessContext } from '../graph/types.ts';
 import { readinessByRules } from '../graph/user-rules/readiness.ts';
 
 export interface Stood {
-  /** It lacked this, as a verdict of readiness says it. */
+  /** The readiness message that explains why the object was not ready. */
   readonly message: string;
-  /** So many replicas were available, where the object counts them. */
+  /** The number of available replicas, for kinds that have replicas. */
   readonly available?: number | undefined;
 }
 
-/** This is enough for the sentence of a controller; there may be one for every object of a point. */
+/** Long enough for a controller's message, and short enough to store one for every object in a point. */
 const MAX_MESSAGE = 256;
 
-/** @returns undefined when it is ready, or has not had the chance yet: a Job that runs */
+/** @returns undefined if the object is ready, or is a Job that is still running */
 export function stoodOf(object: KubeObject, context: ReadinessContext): Stood | undefined {
   const state = readinessOf(object, context);
   if (state.kind === 'ready' || isRunning(object)) return undefined;
@@ -29,11 +29,11 @@ export function stoodOf(object: KubeObject, context: ReadinessContext): Stood | 
   const replicas = replicasOf(object);
   if (replicas === undefined || readinessByRules(context.rules, object) !== undefined) return stood;
   const { available, wanted } = replicas;
-  // In the middle of a rollout all may serve, though not all by the newest template.
+  // During a rollout all replicas may be available, even though some run an older template.
   return available < wanted ? { ...stood, available } : undefined;
 }
 
-/** What comes after a Job builds on its effects, so one that was at work is waited for. */
+/** A Job's dependants rely on its effects, so a restore must wait for a Job that was running. */
 function isRunning(object: KubeObject): boolean {
   const count = (field: string) => numberAt(object, 'status', field) ?? 0;
   return kindOf(object) === 'Job.batch' && count('ready') > 0 && count('failed') === 0;

@@ -49,7 +49,7 @@ function aRegion(owner = 'dr.shop') {
   };
 }
 
-test('only that is removed which was deleted: not what is excluded since, nor what serves others too', () => {
+test('only deleted objects are removed, not newly excluded or shared ones', () => {
   const supporting = { ...listed('Secret/shop/shared'), why: { by: 'web', rule: 'pods', field: 'env' } };
   const departed = {
     ...manifestOf({ units: [] }),
@@ -68,7 +68,7 @@ test('only that is removed which was deleted: not what is excluded since, nor wh
   ]);
 });
 
-test('the volume of a claim that makes way is kept until its time is over, and while somebody uses it', async () => {
+test('the volume of a replaced PVC is retained until it expires, and while it is in use', async () => {
   const region = aRegion();
 
   await region.clear();
@@ -80,13 +80,13 @@ test('the volume of a claim that makes way is kept until its time is over, and w
   expect([await region.policyAt('2029'), await region.policyAt('2031')]).toEqual(['Retain', 'Delete']);
 });
 
-test('a claim of another scenario stays', async () => {
+test('a PVC of another scenario is kept', async () => {
   const region = aRegion('dr.other');
   await region.clear();
   expect(region.objects.has(CLAIM)).toBe(true);
 });
 
-test('a claim that a Pod of others uses stays, and the Pod is named', async () => {
+test('a PVC that a foreign Pod uses is kept, and the Pod is named', async () => {
   const region = aRegion();
   region.put({
     apiVersion: 'v1',

@@ -1,7 +1,7 @@
 /**
- * Makes a closed region ready for the application's return. When its gate opens, nothing may start
- * with old data or out of order: so workloads are stopped, claims with old data retired, and what
- * was deleted meanwhile is deleted here. Only what is marked as the scenario's is touched.
+ * Prepares a fenced region for the application's return. Nothing may start with old data or out of order when it is
+ * unfenced, so workloads are stopped, PVCs with old data are retired, and objects that were deleted in the meantime
+ * are deleted here too. Only objects with the scenario's label are changed.
  */
 import { parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
@@ -19,21 +19,21 @@ import { freeClaim, retireClaim } from './kept-volumes.ts';
 import { isClaim, keysIn, liveObjects } from './objects.ts';
 
 export interface Clearing {
-  /** Claims that get other data. */
+  /** The PVCs that are recreated with new data. */
   readonly replaced: readonly string[];
-  /** Claims that stay as they are, since the point has no data of them. */
+  /** The PVCs that are left unchanged, because the point has no data for them. */
   readonly stale: readonly string[];
   readonly stopped: readonly string[];
   readonly removed: readonly string[];
 }
 
-/** Made anew instead of stopped: a CronJob would make up for a run that was made elsewhere, and a Job cannot be changed. */
-const MADE_ANEW = /^(CronJob\.batch|Job\.batch|Pod)\//;
+/** Recreated instead of stopped: a CronJob would catch up on runs from the other region, and a Job is immutable. */
+const RECREATED_KINDS = /^(CronJob\.batch|Job\.batch|Pod)\//;
 
 /**
  * Pure.
- * @param point that comes, as it is to be there
- * @param departed what has left there; undefined when that is not known
+ * @param point the incoming point, transformed for this region
+ * @param departed the manifest with which the application left this region, if known
  */
 export function clearingFor(
   point: OpenPoint,
@@ -41,11 +41,11 @@ export function clearingFor(
   namespaces: readonly string[],
 ): Clearing {
   const { objects, leftOut, volumes = [], volumesWithoutData, notChosen = 0 } = point.manifest;
-  const coming = keysIn(objects, namespaces);
+  const incoming = keysIn(objects, namespaces);
   const unselected = leftOut.filter(({ reason }) => reason !== 'Completed' && reason !== 'BeingDeleted');
-  const existing = new Set([...coming, ...unselected.map(({ key }) => key)]);
+  const existing = new Set([...incoming, ...unselected.map(({ key }) => key)]);
   const isAllListed = notChosen <= leftOut.filter(({ reason }) => reason === 'NotChosen').length;
-  // What was copied only because something refers to it may serve others too.
+  // An object that was replicated only as a dependency may be shared with other applications.
   const own = isAllListed ? (departed?.objects ?? []).filter(({ why }) => why === undefined) : [];
   const deleted = keysIn(own, namespaces).filter((key) => !existing.has(key));
   const copied = new Set(volumes.filter(isCopied).map(({ claim }) => claim));
@@ -54,18 +54,18 @@ export function clearingFor(
     return object !== undefined && podTemplatesOf(object).length > 0;
   };
   return {
-    replaced: coming.filter((key) => copied.has(key)),
+    replaced: incoming.filter((key) => copied.has(key)),
     stale: volumesWithoutData,
-    stopped: coming.filter((key) => runsPods(key) && !MADE_ANEW.test(key)),
-    removed: [...deleted, ...coming.filter((key) => MADE_ANEW.test(key))],
+    stopped: incoming.filter((key) => runsPods(key) && !RECREATED_KINDS.test(key)),
+    removed: [...deleted, ...incoming.filter((key) => RECREATED_KINDS.test(key))],
   };
 }
 
 /**
  * Idempotent.
- * @param point name of the one that comes
- * @param until how long retired volumes are kept
- * @returns what is still waited for, for people. @throws KubeError
+ * @param point the name of the incoming point
+ * @param until the time until which retired volumes are kept
+ * @returns messages that describe what is still pending. @throws KubeError
  */
 export async function clear(
   place: GatePlace,
@@ -83,19 +83,18 @@ export async function clear(
     const stopping = stoppingOf(object);
     if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
   });
-  const claims = await ours([...replaced, ...removed.filter(isClaim)]);
-  const old = claims.filter(
-    ({ object }) => object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== point,
-  );
+  const pvcs = await ours([...replaced, ...removed.filter(isClaim)]);
+  const old = pvcs.filter(({ object }) => object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== point);
   const namespaces = [...new Set(old.flatMap(({ object }) => object.metadata.namespace ?? []))];
   const pods = await listIn(cluster, PODS, { namespaces }, signal);
   const awaited = await inParallel(old, AT_ONCE, async ({ key, object }) => {
     const user = await freeClaim(place, object, pods, signal);
-    if (user !== undefined) return `${key} is used by Pod ${user.metadata.name}, which is not the scenario's`;
+    if (user !== undefined)
+      return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
     if (object.metadata.deletionTimestamp === undefined) await retireClaim(place, object, until, signal);
-    return `${key} makes way`;
+    return `${key} is being deleted`;
   });
-  // Owners would take their claims along, before the volumes are retained.
+  // Deleting the owners now would garbage-collect their PVCs before the volumes are set to Retain.
   if (awaited.length > 0) return awaited;
   const gone = await ours(removed.filter((key) => !isClaim(key)));
   await inParallel(gone, AT_ONCE, ({ type, object }) => removeExactly(cluster, type, object, signal));

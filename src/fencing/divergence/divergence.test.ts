@@ -6,7 +6,7 @@ import { directoryStore } from '../../../test/support/store/directory-store.ts';
 import { instant } from '../../domain/time.ts';
 import { divergenceFile, removeExpired } from './divergence.ts';
 
-test("a scenario's list of what a region wrote is removed after its last day, and no other", async () => {
+test("only the scenario's own expired divergence files are removed", async () => {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-divergence-'));
   onTestFinished(() => rm(directory, { recursive: true }));
   const [store, { signal }] = [directoryStore(directory), new AbortController()];

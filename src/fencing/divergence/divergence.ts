@@ -1,4 +1,4 @@
-/** What a region has written after the recovery point by which it was left: found once it is closed, and kept in the store. */
+/** Finds the unreplicated changes in a fenced region, and manages the store files that record them. */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { PARKED_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
@@ -18,11 +18,11 @@ export interface Change {
   readonly key: string;
   readonly change: 'Added' | 'Changed' | 'Deleted';
   readonly fields?: readonly string[];
-  /** As the region had it. */
+  /** The object as it exists in the fenced region. */
   readonly object?: KubeObject;
 }
 
-/** @param now what a capture of the region would have. @throws KubeError */
+/** @param now a preview of what a capture of the region would contain. @throws KubeError */
 export async function changesSince(
   point: OpenPoint,
   now: Pick<PointManifest, 'objects' | 'leftOut'>,
@@ -34,7 +34,7 @@ export async function changesSince(
   const live = (await liveObjects(cluster, keysIn(differing, namespaces), signal)).map(
     ({ object }) => object,
   );
-  // What closing did is none of the region's doing.
+  // Changes made by fencing itself are not divergence.
   const parkedPods = live
     .filter(isParked)
     .map(({ metadata }) => `Pod/${metadata.namespace}/${metadata.annotations?.[PARKED_ANNOTATION]}`);
@@ -54,7 +54,7 @@ function changeOf(object: KubeObject, point: OpenPoint): readonly Change[] {
   return fields.length === 0 ? [] : [{ key, change: 'Changed', fields, object }];
 }
 
-/** Velero writes it on claims in its archive alone. It counts in the digests of stored points, so `normalize` keeps it. */
+/** Velero adds this annotation to PVCs only in its archive. `normalize` keeps it because stored digests include it. */
 const withoutVeleroNote = ({ metadata, ...body }: KubeObject) => ({
   ...body,
   metadata: {
@@ -68,7 +68,7 @@ export const describeChange = ({ key, change, fields }: Change): string =>
 
 const folderOf = ({ namespace, name }: ScenarioName): string => `antipode/divergence/${namespace}/${name}/`;
 
-/** The day after which it goes is in its name, so that it goes also when no status tells of it any more. */
+/** The name includes the expiry date, so that the file is pruned even if no status refers to it any more. */
 export const divergenceFile = (scenario: ScenarioName, epoch: number, keptUntil: string): string =>
   `${folderOf(scenario)}${epoch}-until-${keptUntil.slice(0, 10)}.json`;
 

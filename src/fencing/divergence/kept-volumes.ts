@@ -1,6 +1,6 @@
 /**
- * A claim with old data makes way for one with new data, and its volume stays: it may hold what was
- * never copied. Keeping the volume itself needs no snapshots, so it works with any storage.
+ * Retains the volume of a PVC that is replaced, because it may hold unreplicated data. Keeping the volume itself
+ * needs no snapshots, so it works with any storage.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -16,18 +16,18 @@ const KEPT_LABEL = 'antipode.dev/kept-for';
 const UNTIL_ANNOTATION = 'antipode.dev/kept-until';
 const POLICY_ANNOTATION = 'antipode.dev/reclaim-policy';
 
-/** Until when what is put aside now is kept, in RFC 3339. */
+/** Returns the expiry time of data that is retained now, in RFC 3339. */
 export const keptUntil = ({ failover }: DRScenarioSpec, now: Instant): string =>
   toRfc3339(laterBy(now, parseDuration(failover.keepDivergence ?? '') ?? minutes(30 * 24 * 60)));
 
-/** Deletes the claim, once the API server has said that its volume is retained. @throws KubeError */
+/** Deletes the PVC once the API server has confirmed that its volume is retained. @throws KubeError */
 export async function retireClaim(
   { cluster, scenario }: GatePlace,
-  claim: KubeObject,
+  pvc: KubeObject,
   until: string,
   signal: AbortSignal,
 ): Promise<void> {
-  const volumeName = textAt(claim, 'spec', 'volumeName');
+  const volumeName = textAt(pvc, 'spec', 'volumeName');
   const volume =
     volumeName === undefined
       ? undefined
@@ -46,10 +46,14 @@ export async function retireClaim(
     );
     if (policyOf(kept) !== 'Retain') return;
   }
-  await removeExactly(cluster, PVCS, claim, signal);
+  await removeExactly(cluster, PVCS, pvc, signal);
 }
 
-/** Pods that name a claim keep it from going, also those that have ended. @returns one that has not. @throws KubeError */
+/**
+ * Deletes the terminated Pods that reference a PVC, because they block its deletion.
+ * @returns a Pod that is still running, in which case nothing is deleted
+ * @throws KubeError
+ */
 export async function freeClaim(
   { cluster }: GatePlace,
   { metadata }: KubeObject,
@@ -60,7 +64,7 @@ export async function freeClaim(
     (pod) =>
       pod.metadata.namespace === metadata.namespace &&
       arrayAt(pod, 'spec', 'volumes').some(
-        (one) => textAt(one, 'persistentVolumeClaim', 'claimName') === metadata.name,
+        (volume) => textAt(volume, 'persistentVolumeClaim', 'claimName') === metadata.name,
       ),
   );
   const running = users.find((pod) => !hasEnded(pod));
@@ -68,7 +72,7 @@ export async function freeClaim(
   return running;
 }
 
-/** Gives volumes whose time is over their own reclaim policy again; one that somebody uses stays. @throws KubeError */
+/** Restores the original reclaim policy of expired volumes, unless they are in use. @throws KubeError */
 export async function releaseVolumes(
   { cluster, scenario }: GatePlace,
   now: Instant,

@@ -1,4 +1,4 @@
-/** Finds the objects that an application has left in a region, and marks them as the scenario's. */
+/** Reads an application's leftover objects in a region, and labels them as the scenario's. */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
@@ -20,7 +20,7 @@ export const keysIn = (
 
 export const isClaim = (key: string): boolean => key.startsWith('PersistentVolumeClaim/');
 
-/** Those that are there. @throws KubeError */
+/** Returns the objects that exist. @throws KubeError */
 export async function liveObjects(
   cluster: Cluster,
   keys: readonly string[],
@@ -35,18 +35,22 @@ export async function liveObjects(
   return found.flat();
 }
 
-/** At home users have made them, so they have no mark: without it no restore would touch them. @throws KubeError */
+/**
+ * Adds the scenario's label. Users created the objects in the primary region, so they lack it, and a restore would
+ * refuse to change them.
+ * @throws KubeError
+ */
 export async function adopt(
   { cluster, scenario, assertLeading }: GatePlace,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
   const labels = { [SCENARIO_LABEL]: scenarioLabel(scenario) };
-  const unmarked = (await liveObjects(cluster, keys, signal)).filter(
+  const unlabelled = (await liveObjects(cluster, keys, signal)).filter(
     ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
   );
   assertLeading();
-  await inParallel(unmarked, AT_ONCE, ({ type, object }) =>
+  await inParallel(unlabelled, AT_ONCE, ({ type, object }) =>
     cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
   );
 }

@@ -1,4 +1,4 @@
-/** A DRExecution that is driven as in the operator, by its reconciler in the loop of a queue, on an objective in memory. */
+/** Runs a DRExecution through the real reconciler and work queue, against an in-memory objective cluster. */
 import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { type DRExecutionStatus, drExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
@@ -19,53 +19,53 @@ import { depsOf, scenarioSpec } from './world.ts';
 
 const EXECUTION = { namespace: 'dr', name: 'failover-1' };
 
-interface Told {
+interface Options {
   /** Default: `latest`, which is `point-1`. */
   readonly recoveryPoint?: string;
   readonly automatic?: boolean;
-  /** More of its spec; `control` may be changed on the way. */
+  /** Additional spec fields. A test may change `control` while the execution runs. */
   readonly more?: { approval?: 'Required'; control?: Control };
   readonly acceptedSpec?: DRScenarioSpec;
-  /** Of the scenario. Default: one that is verified, `point-1`. */
+  /** The scenario's recovery points. Default: the verified `point-1`. */
   readonly points?: readonly PointStatus[];
-  /** What the journal holds already. */
+  /** The initial status. */
   readonly status?: DRExecutionStatus;
-  /** Other executions of the scenario; may be changed on the way. */
+  /** The scenario's other executions. A test may change them while the execution runs. */
   readonly others?: Map<string, DRExecutionStatus>;
-  /** Of the objective cluster. Default: none. */
+  /** The Services in the objective cluster. Default: none. */
   readonly services?: readonly KubeObject[];
   readonly deps?: (clock: ManualClock) => Partial<ExecutionDeps>;
 }
 
 export interface Driven {
-  /** By name of a region; may be changed on the way. Default: the source is Failed, the recovery region Healthy. */
+  /** The mutable verdicts by region. Default: the source is Failed and the recovery region is Healthy. */
   readonly verdicts: Map<string, string>;
   /** Every status that was written. */
   readonly writes: readonly DRExecutionStatus[];
-  /** Lets time pass. @returns the status then */
+  /** Advances the clock. @returns the resulting status */
   during(time: Millis): Promise<DRExecutionStatus>;
-  /** Ends the operator, which else goes on when the test is over. */
+  /** Stops the controller, which would otherwise outlive the test. */
   stop(): Promise<void>;
 }
 
-/** Of a scenario with one verified point; its engine gives that point, unless it is told otherwise. */
-export function driven(told: Told = {}): Driven {
+/** By default, the scenario has one verified point and the engine returns it. */
+export function driven(options: Options = {}): Driven {
   const clock = manualClock();
   const verdicts = new Map([
     ['eu-west', 'Failed'],
     ['eu-north', 'Healthy'],
   ]);
   const writes: DRExecutionStatus[] = [];
-  const status = (): DRExecutionStatus => writes.at(-1) ?? told.status ?? {};
-  const { scenario, region, execution } = objectsOf(told, verdicts, toRfc3339(clock.now()));
+  const status = (): DRExecutionStatus => writes.at(-1) ?? options.status ?? {};
+  const { scenario, region, execution } = objectsOf(options, verdicts, toRfc3339(clock.now()));
   const objective = partialCluster('objective', {
     get: async ({ kind }, { name }) => {
       if (kind === 'RegionHealth') return region(name);
       return kind === 'DRExecution' ? execution(name, status()) : scenario;
     },
     list: async ({ kind }) => {
-      if (kind === 'Service') return { items: told.services ?? [], resourceVersion: '1' };
-      const all = [[EXECUTION.name, status()] as const, ...(told.others ?? [])];
+      if (kind === 'Service') return { items: options.services ?? [], resourceVersion: '1' };
+      const all = [[EXECUTION.name, status()] as const, ...(options.others ?? [])];
       return { items: all.map(([name, one]) => execution(name, one)), resourceVersion: '1' };
     },
     apply: async (object) => {
@@ -73,12 +73,12 @@ export function driven(told: Told = {}): Driven {
       return object;
     },
   });
-  const { during, stop } = operating(depsOf({ objective, clock, ...told.deps?.(clock) }), clock);
+  const { during, stop } = startController(depsOf({ objective, clock, ...options.deps?.(clock) }), clock);
   return { verdicts, writes, during: async (time) => during(time).then(status), stop };
 }
 
 function objectsOf(
-  { acceptedSpec = scenarioSpec, recoveryPoint = 'latest', automatic = false, points, more = {} }: Told,
+  { acceptedSpec = scenarioSpec, recoveryPoint = 'latest', automatic = false, points, more = {} }: Options,
   verdicts: ReadonlyMap<string, string>,
   started: string,
 ) {
@@ -109,7 +109,7 @@ function objectsOf(
   };
 }
 
-function operating(deps: ExecutionDeps, clock: ManualClock) {
+function startController(deps: ExecutionDeps, clock: ManualClock) {
   const stop = new AbortController();
   const observer = unobservedReconciles;
   const queue = createWorkQueue({ name: 'executions', clock, random: () => 0.5, observer });

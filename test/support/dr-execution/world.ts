@@ -1,4 +1,4 @@
-/** Values for tests of the execution controller: a world, dependencies that do nothing, an engine that answers as told. */
+/** Fixtures for the execution controller's tests: a running execution, no-op dependencies and a stub engine. */
 
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
@@ -77,13 +77,13 @@ const unexpected = (): never => {
   throw new Error('this must not be called');
 };
 
-/** Of a cluster that nothing may be asked of. */
+/** A cluster that fails on any request. */
 export const untouchable: Cluster = partialCluster('eu-north', {});
 
-/** An engine with one point, whose restore and preflight answer as told. */
+/** Builds an engine with one point, whose restore and preflight return the given outcomes. */
 export function engineOf(answers: {
   readonly point?: OpenPoint;
-  /** What its store has. */
+  /** The points in its store. */
   readonly points?: readonly KeptPoint[];
   readonly open?: () => Promise<OpenPoint>;
   readonly restore?: (keys: readonly string[]) => readonly ApplyOutcome[];
@@ -98,7 +98,7 @@ export function engineOf(answers: {
   });
 }
 
-/** Time stands still, or goes on by `step` milliseconds with every look; no sleeper ever wakes. */
+/** Builds a clock that advances by `step` milliseconds on every tick. Its sleeps end only when aborted. */
 export function clockOf(step = 0): Clock {
   let elapsed = 0;
   return {

@@ -7,16 +7,19 @@ import type { Executed } from '../../../src/domain/fencing/placement.ts';
 import { instant } from '../../../src/domain/time.ts';
 import { STARTED_AT } from './world.ts';
 
-/** @param names ids of their steps */
-export const journalOf = (gates: readonly StepStatus[], names: readonly string[]): readonly StepStatus[] => [
+/** @param dnsStepIds the IDs of the DNS steps */
+export const journalOf = (
+  fenceSteps: readonly StepStatus[],
+  dnsStepIds: readonly string[],
+): readonly StepStatus[] => [
   pendingStep('Prepare'),
-  ...gates,
+  ...fenceSteps,
   { ...pendingStep('Restore'), id: 'restore/db', needs: [PREPARE] },
-  ...names.map((id) => ({ ...pendingStep('DNS'), id })),
+  ...dnsStepIds.map((id) => ({ ...pendingStep('DNS'), id })),
   pendingStep('Report'),
 ];
 
-/** Of a planned move with two names: all before the step `id` has succeeded, and that has begun. */
+/** Builds the journal of a planned move with two DNS records, in which step `id` is the last to have started. */
 export function journalAt(id: string, state: Partial<StepStatus>): readonly StepStatus[] {
   const steps = journalOf((['Close', 'Capture', 'Open'] as const).map(pendingStep), ['dns/a', 'dns/b']);
   const at = steps.findIndex((step) => step.id === id);

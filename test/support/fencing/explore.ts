@@ -1,20 +1,21 @@
 /**
- * Visits, breadth first, every state that so many moves and so many mishaps can lead to, and holds three laws against them.
+ * A model checker for fencing. It visits, breadth first, every state that the given numbers of moves and faults can
+ * reach, and checks three invariants.
  *
- * `oneActive`: never Pods in both regions. Excepted is the time from
- *   - the beginning of a failover, which does not wait for the region that it leaves,
- *   - a region being opened while the other cannot be reached,
- *   - a person leaving out the step `withdraw`,
- * until the keeper's first look at both regions. After a failover that has not done all its steps, or with a
- * name left behind (see below), it lasts until its first look after a person or another move has decided.
+ * `oneActive`: Pods never run in both regions. An overlap is allowed from
+ *   - the start of a failover, which does not wait for the region that it leaves,
+ *   - unfencing a region while the other is unreachable, or
+ *   - an administrator skipping the `withdraw` step,
+ * until the fence reconciler first sees both regions. After an incomplete failover, or with an unswitched DNS record
+ * (see below), it is allowed until the first reconcile after an administrator or another move has decided.
  *
- * `namesServed`: when all is at rest, no name answers with a closed region. Excepted: a move that has not gone
- * back ends with the step of a name failed or left out; a person names a region that names do not answer with.
- * Both last until a move has brought the names to the application. And after a failover that has not done all
- * its steps, a source that an earlier move has closed stays so until a person decides.
+ * `namesServed`: in a stable state, no DNS record points to a fenced region. There are two exceptions, which last
+ * until a move switches the records: a move that was not rolled back ends with a failed or skipped DNS step, or an
+ * administrator activates a region that the records do not point to. Also, after an incomplete failover, a source
+ * that an earlier move fenced stays fenced until an administrator decides.
  *
- * `wayOut`: without another move or mishap, each state can come to rest with Pods in exactly one region.
- * Only in the two cases in which `oneActive` waits for a person may that need a person's word.
+ * `wayOut`: without further moves or faults, every state can reach a stable one with Pods in exactly one region.
+ * That may need an administrator's decision only in the two cases in which `oneActive` waits for one.
  */
 import { betweenMoves, LOOK } from './keeping.ts';
 import { beginnings, duringMove } from './moving.ts';
@@ -22,33 +23,33 @@ import { isShut, mishaps, REGIONS, type Rules, regionIn, type Turn, type World, 
 
 export interface Size {
   readonly moves: number;
-  /** A failure, crash, delayed write or lost region, and whatever a person asks. */
+  /** The number of faults: failures, crashes, delayed writes, lost regions and user requests. */
   readonly mishaps: number;
   readonly names: number;
 }
 
 export interface Explored {
   readonly states: number;
-  /** All that has happened in some history. */
+  /** Every event that occurred in at least one history. */
   readonly happened: ReadonlySet<string>;
-  /** With a shortest history that breaks it. */
+  /** The violated invariant, with a shortest counterexample. */
   readonly broken?: { readonly law: 'oneActive' | 'namesServed' | 'wayOut'; readonly by: readonly string[] };
 }
 
 interface State {
   readonly world: World;
   readonly cause?: readonly [what: string, before: State];
-  /** Those that lead here without a new move or mishap. */
+  /** The states that lead here without a new move or fault. */
   readonly sources: State[];
 }
 
 export function explore(size: Size, given: Rules): Explored {
   const numberOf = numbering();
   const keyOf = (world: World) => Object.values(world).map(numberOf).join();
-  const rules = { ...given, reduce: remembering(given.reduce, numberOf) };
+  const rules = { ...given, reduce: memoize(given.reduce, numberOf) };
   const first = firstWorld(size);
   const states = new Map<string, State>([[keyOf(first), { world: first, sources: [] }]]);
-  const [happened, well] = [new Set<string>(), new Set<State>()];
+  const [happened, recoverable] = [new Set<string>(), new Set<State>()];
   const broken = (law: NonNullable<Explored['broken']>['law'], state: State): Explored => ({
     states: states.size,
     happened,
@@ -57,7 +58,7 @@ export function explore(size: Size, given: Rules): Explored {
   for (const state of states.values()) {
     const { world } = state;
     if (world.home.hasPods && world.away.hasPods && !world.mayOverlap) return broken('oneActive', state);
-    for (const [what, next] of turnsFrom(world, rules)) {
+    for (const [what, next] of transitionsFrom(world, rules)) {
       const key = keyOf(next);
       const reached = states.get(key) ?? { world: next, cause: [what, state], sources: [] };
       states.set(key, reached);
@@ -65,24 +66,27 @@ export function explore(size: Size, given: Rules): Explored {
       if (next.mishapsLeft === world.mishapsLeft && next.movesLeft === world.movesLeft)
         reached.sources.push(state);
       const isAtRest = what === LOOK && reached === state && world.gone === undefined;
-      if (isAtRest && isClosedNamed(world) && !waitsForPeople(world)) return broken('namesServed', state);
-      if (isAtRest && world.home.hasPods !== world.away.hasPods && world.late === undefined) well.add(state);
+      if (isAtRest && pointsToFencedRegion(world) && !needsAdministrator(world))
+        return broken('namesServed', state);
+      if (isAtRest && world.home.hasPods !== world.away.hasPods && world.late === undefined)
+        recoverable.add(state);
     }
   }
-  for (const { sources } of well) for (const source of sources) well.add(source);
-  const stuck = [...states.values()].find((state) => !well.has(state));
+  for (const { sources } of recoverable) for (const source of sources) recoverable.add(source);
+  const stuck = [...states.values()].find((state) => !recoverable.has(state));
   return stuck === undefined ? { states: states.size, happened } : broken('wayOut', stuck);
 }
 
-const waitsForPeople = (world: World): boolean => world.areNamesLeftToPeople || world.isFailoverUnfinished;
+const needsAdministrator = (world: World): boolean =>
+  world.areNamesLeftToPeople || world.isFailoverUnfinished;
 
-const isClosedNamed = (world: World): boolean =>
+const pointsToFencedRegion = (world: World): boolean =>
   Object.values(world.names).some((region) => isShut(regionIn(world, region), region));
 
 const historyOf = ({ cause }: State): readonly string[] =>
   cause === undefined ? [] : [...historyOf(cause[1]), cause[0]];
 
-function turnsFrom(world: World, rules: Rules): readonly Turn[] {
+function transitionsFrom(world: World, rules: Rules): readonly Turn[] {
   const { run, gone, late } = world;
   const arrived = late && { ...(written(world, late, rules) ?? world), late: undefined };
   return [
@@ -115,7 +119,7 @@ const firstWorld = (size: Size): World => ({
   areNamesLeftToPeople: false,
 });
 
-/** Parts of worlds with the same number are equal. Most are shared with the world before, and are read once. */
+/** Gives equal parts of a state the same number. Most parts are shared between states, and are serialised once. */
 function numbering(): (part: unknown) => unknown {
   const [byText, byPart] = [new Map<string, number>(), new Map<object, number>()];
   const numberOf = (part: unknown): unknown => {
@@ -131,8 +135,8 @@ function numbering(): (part: unknown) => unknown {
   return numberOf;
 }
 
-/** The same journal comes up in thousands of worlds. */
-function remembering(reduce: Rules['reduce'], numberOf: (part: unknown) => unknown): Rules['reduce'] {
+/** Memoises the reducer, because the same journal occurs in thousands of states. */
+function memoize(reduce: Rules['reduce'], numberOf: (part: unknown) => unknown): Rules['reduce'] {
   const known = new Map<string, World['steps']>();
   return (steps, pass) => {
     const key = JSON.stringify([numberOf(steps), pass.request, ...pass.observations]);

@@ -1,6 +1,6 @@
 /**
- * What can happen between moves: the keeper looks, or a person says where the application runs. The decisions
- * are the product's; their order is told again here, after controllers/dr-scenario/gates/keep-gates.ts.
+ * Models the events between moves: the fence reconciler runs, or an administrator activates a region. The decisions
+ * use production code, but their order is duplicated here from src/controllers/dr-scenario/fencing.
  */
 import type { Placement } from '../../../src/api/v1alpha1/placement.ts';
 import { nextEpoch } from '../../../src/domain/fencing/epochs.ts';
@@ -20,32 +20,39 @@ import {
   written,
 } from './world.ts';
 
-export const LOOK = 'the keeper looks';
+export const LOOK = 'the fence reconciler runs';
 
 export function betweenMoves(world: World, rules: Rules): readonly Turn[] {
   const { placement } = world;
   return [
-    ...(placement === undefined ? [[LOOK, looked(world)] as const] : looks(world, placement, rules)),
-    ...(needsWord(world) ? words(world) : mishaps(world, () => words(world))),
+    ...(placement === undefined
+      ? [[LOOK, afterReconcile(world)] as const]
+      : reconciles(world, placement, rules)),
+    ...(needsDecision(world) ? manualDecisions(world) : mishaps(world, () => manualDecisions(world))),
   ];
 }
 
-const needsWord = ({ isFailoverUnfinished, areNamesLeftToPeople, mayOverlap, placement }: World): boolean =>
+const needsDecision = ({
+  isFailoverUnfinished,
+  areNamesLeftToPeople,
+  mayOverlap,
+  placement,
+}: World): boolean =>
   isFailoverUnfinished || (mayOverlap && areNamesLeftToPeople && placement?.execution !== undefined);
 
-const looked = (world: World): World => ({
+const afterReconcile = (world: World): World => ({
   ...world,
-  mayOverlap: world.mayOverlap && (world.gone !== undefined || needsWord(world)),
+  mayOverlap: world.mayOverlap && (world.gone !== undefined || needsDecision(world)),
 });
 
 function factsOf(world: World, placement: Placement): KeepFacts {
   const { gone } = world;
   const hasPods = (region: string) => regionIn(world, region).hasPods;
-  const answering = REGIONS.filter((region) => region !== gone);
+  const reachable = REGIONS.filter((region) => region !== gone);
   return {
     placement,
     sights: new Map(
-      answering.map((region) => [region, { gate: regionIn(world, region).gate, denied: undefined }]),
+      reachable.map((region) => [region, { gate: regionIn(world, region).gate, denied: undefined }]),
     ),
     failed: gone === undefined ? [] : [gone],
     named: Object.values(world.names),
@@ -53,7 +60,7 @@ function factsOf(world: World, placement: Placement): KeepFacts {
   };
 }
 
-function looks(world: World, placement: Placement, rules: Rules): readonly Turn[] {
+function reconciles(world: World, placement: Placement, rules: Rules): readonly Turn[] {
   const { active, left } = placement;
   const facts = factsOf(world, placement);
   const decision = left && decideClosing(facts, left);
@@ -70,29 +77,29 @@ function looks(world: World, placement: Placement, rules: Rules): readonly Turn[
   const closing = close && written(world, close, rules);
   if (close === undefined || closing === undefined) {
     const isFenced = left === undefined && placement.state === 'Whole';
-    return [[LOOK, looked({ ...opened(world, false), isFenced })]];
+    return [[LOOK, afterReconcile({ ...opened(world, false), isFenced })]];
   }
   const closed = changed(closing, close.region, { hasPods: false });
-  const turnsRound = active.region === 'away' && placement.state === 'Whole' && world.gone === undefined;
-  const direction = turnsRound && { reversed: { home: 'home', away: 'away', strangers: [] } };
+  const reverses = active.region === 'away' && placement.state === 'Whole' && world.gone === undefined;
+  const direction = reverses && { reversed: { home: 'home', away: 'away', strangers: [] } };
   const settled = { ...placement, closedAt: STARTED_AT, ...direction };
   return [
-    [LOOK, looked({ ...opened(closed, true), placement: settled, isFenced: true })],
+    [LOOK, afterReconcile({ ...opened(closed, true), placement: settled, isFenced: true })],
     ...mishaps(world, () => [
-      ['the keeper closes, and Pods take their time', opened(closing, false)],
-      ...delayed(world, 'the keeper', close),
-      ...delayed(closed, 'the keeper', rules.mayOpen(facts, true) ? open : undefined),
+      ['the fence reconciler fences, and Pods are slow to terminate', opened(closing, false)],
+      ...delayed(world, 'the fence reconciler', close),
+      ...delayed(closed, 'the fence reconciler', rules.mayOpen(facts, true) ? open : undefined),
     ]),
   ];
 }
 
-/** A person names a region that has the application. */
-function words(world: World): readonly Turn[] {
+/** An administrator activates a region that has the application's workloads. */
+function manualDecisions(world: World): readonly Turn[] {
   const known = [world.placement, world.aim, world.home.gate, world.away.gate];
   return REGIONS.filter((region) => regionIn(world, region).wantsPods).flatMap((region): Turn[] => {
     const placement = placementSaid(`${region}@${nextEpoch(known)}`, known);
     const areNamesLeftToPeople = Object.values(world.names).some((named) => named !== region);
     const next = { ...world, placement, areNamesLeftToPeople, isFenced: false, isFailoverUnfinished: false };
-    return placement === undefined ? [] : [[`a person says ${region}`, next]];
+    return placement === undefined ? [] : [[`an administrator activates ${region}`, next]];
   });
 }

@@ -1,6 +1,6 @@
 /**
- * What can happen to a move. Journal, epochs and placement are computed by the product; which moves are admitted, which
- * steps they have and which gate a step writes is told again here, after controllers/dr-execution/{move,steps}.
+ * Models the events during a move. The journal, epochs and placement use production code. Admission, the choice of
+ * steps and the fence that each step writes are duplicated here from src/controllers/dr-execution/{move,steps}.
  */
 import type { DRExecutionStatus, StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../src/api/v1alpha1/placement.ts';
@@ -27,7 +27,7 @@ import {
   written,
 } from './world.ts';
 
-const GATES: Partial<Record<StepKind, readonly ['from' | 'to', Stage]>> = {
+const FENCE_WRITES: Partial<Record<StepKind, readonly ['from' | 'to', Stage]>> = {
   Close: ['from', 'over'],
   Clear: ['to', 'before'],
   Open: ['to', 'over'],
@@ -73,30 +73,30 @@ export function beginnings(world: World, rules: Rules): readonly Turn[] {
 }
 
 export function duringMove(world: World, run: Run, rules: Rules): readonly Turn[] {
-  const asked = (what: string, wish: World['control']): Turn => [
+  const request = (what: string, change: World['control']): Turn => [
     what,
-    passed({ ...world, control: { ...world.control, ...wish } }, rules),
+    passed({ ...world, control: { ...world.control, ...change } }, rules),
   ];
-  // Who leaves out the only unit asks for a move of nothing.
+  // Skipping the only unit would move nothing, so restore steps are never skipped.
   const skips = () =>
     world.steps
       .filter((step) => maySkip(step) && step.phase !== 'Succeeded' && step.kind !== 'Restore')
-      .map(({ id }) => asked(`${id} is left out`, { skip: [{ step: id, comment: '' }] }));
+      .map(({ id }) => request(`${id} is skipped`, { skip: [{ step: id, comment: '' }] }));
   return [
-    ...runningSteps(world.steps).flatMap((step) => turnsOf(step, world, run, rules)),
-    asked('it goes on', { paused: false }),
+    ...runningSteps(world.steps).flatMap((step) => transitionsOf(step, world, run, rules)),
+    request('it is resumed', { paused: false }),
     ...mishaps(world, () => [
-      asked('it is cancelled', { cancelled: true }),
-      asked('it is paused', { paused: true }),
-      asked('it is tried again', { isRetry: true }),
+      request('it is cancelled', { cancelled: true }),
+      request('it is paused', { paused: true }),
+      request('it is retried', { isRetry: true }),
       ...skips(),
     ]),
   ];
 }
 
-function turnsOf(step: StepStatus, world: World, { move }: Run, rules: Rules): readonly Turn[] {
+function transitionsOf(step: StepStatus, world: World, { move }: Run, rules: Rules): readonly Turn[] {
   const { id, kind } = step;
-  const told = (what: string, next: World, seen: Observation['kind']): Turn => [
+  const transition = (what: string, next: World, seen: Observation['kind']): Turn => [
     `${id} ${what}`,
     passed(next, rules, [id, { kind: seen, message: '' }]),
   ];
@@ -104,17 +104,17 @@ function turnsOf(step: StepStatus, world: World, { move }: Run, rules: Rules): r
   const after = write === undefined ? effectOf(step, world, move) : written(world, write, rules);
   if (after === undefined)
     return kind === 'Withdraw' && world.gone === move.to.region
-      ? [told('does not wait for a lost region', { ...world, mayOverlap: true }, 'done')]
-      : [told('cannot be done', world, 'failed')];
+      ? [transition('does not wait for a lost region', { ...world, mayOverlap: true }, 'done')]
+      : [transition('cannot be done', world, 'failed')];
   const done =
     write === undefined || isOpenIn(write.gate, write.region)
       ? after
       : changed(after, write.region, { hasPods: false, ...(kind === 'Clear' && { wantsPods: false }) });
   return [
-    told('succeeds', done, 'done'),
+    transition('succeeds', done, 'done'),
     ...mishaps(world, () => [
-      // The step of a name looks where that is before it gives up.
-      told('fails', world, world.names[id] === move.to.region ? 'applied' : 'failed'),
+      // A DNS step checks where its record points before it fails.
+      transition('fails', world, world.names[id] === move.to.region ? 'applied' : 'failed'),
       [`${id} has its effect, and the operator dies`, after],
       ...delayed(world, id, write),
     ]),
@@ -122,7 +122,7 @@ function turnsOf(step: StepStatus, world: World, { move }: Run, rules: Rules): r
 }
 
 function writeOf(kind: StepKind, move: MovePlan): GateWrite | undefined {
-  const [side, stage] = GATES[kind] ?? [];
+  const [side, stage] = FENCE_WRITES[kind] ?? [];
   if (side === undefined || stage === undefined) return undefined;
   return {
     region: move[side].region,
@@ -130,7 +130,7 @@ function writeOf(kind: StepKind, move: MovePlan): GateWrite | undefined {
   };
 }
 
-/** Undefined when it cannot succeed. */
+/** Returns undefined if the step cannot succeed. */
 function effectOf({ id, kind }: StepStatus, world: World, { from, to }: MovePlan): World | undefined {
   if (kind === 'DNS') return { ...world, names: { ...world.names, [id]: to.region } };
   if (kind === 'Report') return world;
@@ -141,7 +141,7 @@ function effectOf({ id, kind }: StepStatus, world: World, { from, to }: MovePlan
     : changed(world, to.region, { wantsPods: true });
 }
 
-/** One pass of the controller; the time of the step that it has looked at is up. */
+/** Runs one controller pass in which the observed step has reached its timeout. */
 function passed(world: World, rules: Rules, ...seen: (readonly [string, Observation])[]): World {
   const steps = rules.reduce(world.steps, {
     observations: new Map(seen),
@@ -153,8 +153,8 @@ function passed(world: World, rules: Rules, ...seen: (readonly [string, Observat
   const { paused = false, cancelled = false } = world.control;
   const mayOverlap = world.mayOverlap || steps.some((step) => step.kind === 'Withdraw' && isWaived(step));
   const next = { ...world, steps, control: { paused, cancelled }, mayOverlap };
-  const goesOn = outcomeOf(steps).kind === 'unfinished' || (paused && !cancelled);
-  return goesOn || world.run === undefined ? next : ended(next, world.run);
+  const continues = outcomeOf(steps).kind === 'unfinished' || (paused && !cancelled);
+  return continues || world.run === undefined ? next : ended(next, world.run);
 }
 
 function ended(world: World, { move, isSourceLost }: Run): World {

@@ -1,4 +1,4 @@
-/** Two regions with one application, as small as it can be and still go wrong: the states that explore.ts visits. */
+/** The state that explore.ts visits: a minimal model of one application in two regions. */
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan, Placement } from '../../../src/api/v1alpha1/placement.ts';
 import type { Request } from '../../../src/domain/execution/control.ts';
@@ -9,7 +9,7 @@ import type { mayOpen } from '../../../src/domain/fencing/keep.ts';
 export const REGIONS = ['home', 'away'] as const;
 export const STARTED_AT = '2026-01-01T00:00:00.000Z';
 
-/** What a test exchanges, to see a law broken. */
+/** The functions that a test can replace to provoke a violation. */
 export interface Rules {
   readonly mayReplace: typeof mayReplace;
   readonly mayOpen: typeof mayOpen;
@@ -20,7 +20,7 @@ export interface Region {
   readonly gate?: Placement;
   /** Whether workloads are there that start Pods as soon as they may. */
   readonly wantsPods: boolean;
-  /** They outlast the writing of a gate, until somebody has ended them. */
+  /** Pods keep running after a fence is written, until they are deleted. */
   readonly hasPods: boolean;
 }
 
@@ -37,11 +37,11 @@ export interface GateWrite {
 export interface World {
   readonly home: Region;
   readonly away: Region;
-  /** By id of its step, the region that a name answers with. */
+  /** The region that each DNS record points to, by step ID. */
   readonly names: Readonly<Record<string, string>>;
-  /** Does not answer and is judged Failed; its Pods run on. */
+  /** The region that is unreachable and marked Failed. Its Pods keep running. */
   readonly gone: string | undefined;
-  /** Of a deposed leader; it may arrive at any time. */
+  /** A write from a former leader, which may arrive at any time. */
   readonly late: GateWrite | undefined;
   readonly run: Run | undefined;
   readonly steps: readonly StepStatus[];
@@ -52,13 +52,13 @@ export interface World {
   readonly isFenced: boolean;
   readonly movesLeft: number;
   readonly mishapsLeft: number;
-  /** The exceptions to the laws, see explore.ts. */
+  /** The exceptions to the invariants. See explore.ts. */
   readonly mayOverlap: boolean;
   readonly isFailoverUnfinished: boolean;
   readonly areNamesLeftToPeople: boolean;
 }
 
-/** What can happen next, in words, and the world after it. */
+/** A description of a possible event, and the resulting state. */
 export type Turn = readonly [what: string, next: World];
 
 export const regionIn = (world: World, region: string): Region =>
@@ -73,13 +73,13 @@ export function changed(world: World, region: string, change: Partial<Region>): 
   return { ...world, [region]: { ...next, hasPods } };
 }
 
-/** Undefined when the region does not answer, or its gate does not take it. */
+/** Returns undefined if the region is unreachable or its fence rejects the write. */
 export function written(world: World, { region, gate }: GateWrite, rules: Rules): World | undefined {
   const isTaken = world.gone !== region && rules.mayReplace(regionIn(world, region).gate, gate);
   return isTaken ? changed(world, region, { gate }) : undefined;
 }
 
-/** As long as the history may have another. */
+/** Offers the transitions only while the fault budget lasts, and charges each one to it. */
 export const mishaps = (world: World, turns: () => readonly Turn[]): readonly Turn[] =>
   world.mishapsLeft === 0
     ? []

@@ -1,4 +1,7 @@
-/** A planned move and its scenario stay until the application is open somewhere: deleting either cancels the move. */
+/**
+ * Finalizers keep a planned move and its scenario until the application is unfenced in one region.
+ * Deleting either object cancels the move.
+ */
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import { placementBy } from '../../../domain/fencing/placement.ts';
@@ -14,7 +17,11 @@ export async function hold(execution: Execution, objective: Cluster, signal: Abo
   await setFinalizer(objective, drExecutionKind, execution.object, true, signal);
 }
 
-/** Of one that has ended. @returns false while its scenario has yet to note where it runs now. @throws KubeError */
+/**
+ * Removes the finalizer of an ended execution.
+ * @returns false while the scenario has not recorded the new placement
+ * @throws KubeError
+ */
 export async function release(
   execution: Execution,
   objective: Cluster,

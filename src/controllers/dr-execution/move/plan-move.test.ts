@@ -21,26 +21,26 @@ const unfinished: Unfinished = {
 interface Before {
   readonly placement?: Placement;
   readonly unfinished?: Unfinished;
-  /** Of the target's gate. */
+  /** The state of the target's fence. */
   readonly state?: GateStatus['state'];
 }
 
 test.each<[string, string, string, Before]>([
-  ['Failover', 'to where it never was', '', {}],
-  ['Switchover', 'to where it never was', 'close capture open', {}],
+  ['Failover', 'to a new region', '', {}],
+  ['Switchover', 'to a new region', 'close capture open', {}],
   ['Switchover', 'after a failover that failed', 'close capture clear open', { unfinished }],
-  ['Failback', 'to a region that was left', 'close capture clear open', { placement, state: 'Closed' }],
-  ['Failover', 'to a region that was left', 'clear open', { placement, state: 'Closed' }],
-  ['Failover', 'that goes on from another', '', { placement, unfinished, state: 'Open' }],
+  ['Failback', 'to a previously active region', 'close capture clear open', { placement, state: 'Closed' }],
+  ['Failover', 'to a previously active region', 'clear open', { placement, state: 'Closed' }],
+  ['Failover', 'that resumes another', '', { placement, unfinished, state: 'Open' }],
   [
     'Failover',
-    'whose earlier try was closed since',
+    'whose earlier attempt has since been fenced',
     'clear open',
     { placement, unfinished, state: 'Closed' },
   ],
   [
     'Failover',
-    'to where it is to run, and is not open yet,',
+    'to the active region, which is still fenced,',
     'open',
     { placement: partly, unfinished, state: 'Closed' },
   ],

@@ -1,4 +1,4 @@
-/** What a move has in its plan beyond a restore: its epoch, both sides, and the steps that close and open them. Pure. */
+/** Plans what a move adds to a restore: its epoch, both sides, and the steps that fence and unfence them. Pure. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
@@ -11,7 +11,7 @@ import type { AdmissionWorld } from '../gather-admission.ts';
 
 export interface PlannedMove {
   readonly move: MovePlan;
-  /** Between the first step and those that restore. */
+  /** These steps go between `prepare` and the restore steps. */
   readonly steps: readonly StepStatus[];
 }
 
@@ -21,24 +21,24 @@ export function planMove(
   point: TransformedPoint,
 ): PlannedMove {
   const { epoch, placement, gates = [], reversed } = whereabouts;
-  const gateOf = (region: string) => gates.find((gate) => gate.region === region);
+  const fenceOf = (region: string) => gates.find((gate) => gate.region === region);
   const isPlanned = isPlannedMove(facts.spec.kind);
   const { region: target } = spec.recovery;
-  const { state, closable } = gateOf(target) ?? {};
+  const { state, closable } = fenceOf(target) ?? {};
   const left = placement?.left?.region === target && closable === true ? placement : undefined;
   const { unfinished } = facts.scenario ?? {};
-  const isClosed = state === 'Closed' || state === 'Closing';
-  const isKeptOut = isClosed && placement?.active.region !== target;
-  // What an earlier try has brought up there stays, with what was written to it since; unless a later one has closed it.
+  const isFenced = state === 'Closed' || state === 'Closing';
+  const isFencedOut = isFenced && placement?.active.region !== target;
+  // Keep what an earlier attempt restored in the target, and the writes since, unless a later move has fenced it.
   const earlier = unfinished?.plan.move;
-  const goesOn =
+  const resumes =
     !isPlanned &&
-    !isKeptOut &&
+    !isFencedOut &&
     earlier?.returns === true &&
     (placement?.active.region === target ||
       (unfinished?.plan.pointDigest === point.digest && earlier.epoch > (placement?.epoch ?? 0)));
-  const clears = !goesOn && (left !== undefined || isKeptOut || (isPlanned && unfinished !== undefined));
-  const { departure } = (goesOn ? earlier : left) ?? {};
+  const clears = !resumes && (left !== undefined || isFencedOut || (isPlanned && unfinished !== undefined));
+  const { departure } = (resumes ? earlier : left) ?? {};
   const { namespaces } = spec.resources;
   const move: MovePlan = {
     epoch,
@@ -49,8 +49,8 @@ export function planMove(
     ),
     to: arrivingAt(left?.left ?? sideOf(target, [], []), namespaces.map(renaming(spec)), point),
     ...(isPlanned && { planned: true }),
-    ...(gateOf(spec.source.region)?.closable === true && { closable: true }),
-    ...((clears || goesOn) && { returns: true }),
+    ...(fenceOf(spec.source.region)?.closable === true && { closable: true }),
+    ...((clears || resumes) && { returns: true }),
     ...(departure && { departure }),
     ...(reversed && { reversed }),
   };
@@ -58,18 +58,19 @@ export function planMove(
     ['Close', isPlanned],
     ['Capture', isPlanned],
     ['Clear', clears],
-    ['Open', isPlanned || clears || isClosed],
+    ['Open', isPlanned || clears || isFenced],
   ];
   return { move, steps: rows.flatMap(([kind, isNeeded]) => (isNeeded ? [pendingStep(kind)] : [])) };
 }
 
-/** Where others may live, only what comes is the scenario's, and what was before. */
+/** Computes the target side. In a shared namespace, only the arriving objects and earlier members belong to it. */
 export function arrivingAt(
   before: Side,
   namespaces: readonly string[],
   { manifest }: TransformedPoint,
 ): Side {
-  const isAllOwn = before.members === undefined && namespaces.every((one) => before.namespaces.includes(one));
+  const isAllOwn =
+    before.members === undefined && namespaces.every((namespace) => before.namespaces.includes(namespace));
   const members = isAllOwn
     ? undefined
     : [...(before.members ?? []), ...membersOf(manifest.objects, namespaces)];

@@ -1,4 +1,4 @@
-/** A planned move is planned by the newest point and goes on by its last copy, which may have other units. Pure. */
+/** Replans a planned move from its final capture, whose units may differ from those of the original point. Pure. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
 import { nameNeeds } from '../../../domain/execution/name-needs.ts';
@@ -29,7 +29,8 @@ export function replan(
   const empty = volumesWithoutData.filter((claim) =>
     isDataRequested(claim, acceptedSpec.replication.volumes),
   );
-  const problem = emptyVolumes(empty, acceptedSpec) ?? notClosed(move, last) ?? (to.tooMany && TOO_MANY);
+  const problem =
+    emptyVolumes(empty, acceptedSpec) ?? describeUnfenced(move, last) ?? (to.tooMany && TOO_MANY);
   if (problem !== undefined) return { kind: 'failed', message: problem };
   const { units, edges } = wanted.manifest;
   const needs = nameNeeds(acceptedSpec.dns.records, wanted, 'AfterReady');
@@ -37,9 +38,12 @@ export function replan(
   if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };
   const restores = planned.steps.filter(({ kind }) => kind === 'Restore');
   const others = steps.filter(({ kind }) => kind !== 'Restore');
-  // The way back needs two more.
+  // A rollback needs two more steps.
   if (others.length + restores.length + 2 > MAX_STEPS)
-    return { kind: 'failed', message: `a move may have ${MAX_STEPS} steps: split the scenario into several` };
+    return {
+      kind: 'failed',
+      message: `a planned move is limited to ${MAX_STEPS} steps: split the scenario into several`,
+    };
   const { pointConfirmedAt: _confirmed, pointUnproven: _unproven, ...frozen } = plan;
   return {
     kind: 'replanned',
@@ -54,12 +58,12 @@ export function replan(
   };
 }
 
-/** What has come since the point by which the gate was written may still be writing. */
-function notClosed({ from }: MovePlan, { manifest }: OpenPoint): string | undefined {
+/** Objects created after the point that the fence was built from are not fenced, and may still be writing. */
+function describeUnfenced({ from }: MovePlan, { manifest }: OpenPoint): string | undefined {
   if (from.members === undefined) return undefined;
-  const closed = new Set(from.members);
-  const born = membersOf(manifest.objects, from.namespaces).filter((member) => !closed.has(member));
-  return born.length === 0
+  const fenced = new Set(from.members);
+  const created = membersOf(manifest.objects, from.namespaces).filter((member) => !fenced.has(member));
+  return created.length === 0
     ? undefined
-    : `${firstFew(born, 3)} came after the newest recovery point and was not closed: try again after the next one`;
+    : `not fenced because created after the latest recovery point: ${firstFew(created, 3)}. Try again after the next capture`;
 }

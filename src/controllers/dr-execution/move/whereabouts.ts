@@ -1,4 +1,4 @@
-/** What a new move has to know of those before it. Pure. */
+/** Summarises the placement and fence state that earlier moves have left for a new one. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Reversed } from '../../../api/v1alpha1/placement.ts';
@@ -9,7 +9,7 @@ import { type Executed, placementAfter } from '../../../domain/fencing/placement
 import { reversalOf } from '../../../domain/fencing/reverse.ts';
 
 export interface Whereabouts {
-  /** Of the new move. */
+  /** The epoch of the new move. */
   readonly epoch: number;
   readonly placement?: Placement | undefined;
   readonly gates?: readonly GateStatus[];
@@ -18,7 +18,7 @@ export interface Whereabouts {
 
 type Rules = Pick<ScenarioFacts, 'isReversed' | 'hasRun' | 'notClosable' | 'notFenced'>;
 
-/** @param name of the new execution */
+/** @param name the name of the new execution */
 export function whereaboutsOf(
   name: string,
   status: DRScenarioStatus,
@@ -28,11 +28,11 @@ export function whereaboutsOf(
   const { acceptedSpec, gates = [], movedBy = [], conditions = [] } = status;
   const placement = placementAfter(status.placement, others, scenarioUid);
   const reversed = acceptedSpec && reversalOf(acceptedSpec, status.placement);
-  const [closable, fenced, names] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
+  const [closable, fenced, dnsReady] = ['Closable', 'Fenced', 'DNSReady'].map((type) =>
     findCondition(conditions, type),
   );
-  // Going back would close the region that they answer with.
-  const elsewhere = names?.reason === 'NamesElsewhere' ? names.message : undefined;
+  // A rollback would fence the region that the DNS records point to.
+  const elsewhere = dnsReady?.reason === 'NamesElsewhere' ? dnsReady.message : undefined;
   return {
     epoch: nextEpoch([placement, ...gates, ...others.map((other) => other.status.plan?.move)]),
     placement,
@@ -41,7 +41,10 @@ export function whereaboutsOf(
     rules: {
       isReversed: reversed !== undefined,
       hasRun: movedBy.includes(name),
-      notClosable: closable?.status === 'True' ? undefined : (closable?.message ?? 'they were not asked yet'),
+      notClosable:
+        closable?.status === 'True'
+          ? undefined
+          : (closable?.message ?? 'their RBAC permissions have not been checked yet'),
       notFenced: fenced?.status === 'False' && fenced.reason !== 'NotFenced' ? fenced.message : elsewhere,
     },
   };

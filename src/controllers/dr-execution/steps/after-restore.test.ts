@@ -24,7 +24,7 @@ const workloads: readonly KubeObject[] = [
   aWorkload('StatefulSet', 'shop/db'),
   aWorkload('Deployment', 'shop/web'),
 ];
-/** Makes Pods with the labels of the database and one of its own. */
+/** Builds a workload whose Pods have the database's labels and one more. */
 function aBackup(kind: string, replicas?: number): KubeObject {
   const metadata = { labels: { app: 'db', job: 'backup' } };
   const template = { metadata, spec: { containers: [{ name: 'main' }] } };
@@ -54,10 +54,10 @@ function contextOf(
     digest: '',
     object: (key: string) => byKey.get(key),
   };
-  const asked: string[] = [];
+  const selectors: string[] = [];
   const target = partialCluster('eu-north', {
     list: async (_type, { namespace, labelSelector }) => {
-      asked.push(`${namespace}: ${labelSelector}`);
+      selectors.push(`${namespace}: ${labelSelector}`);
       const spec = { containers: [{ name: 'main' }] };
       return {
         items: Array.from({ length: pods }, (_, index) =>
@@ -91,39 +91,39 @@ function contextOf(
     run: (wanted) => runs.stateOf(execution, 'a step', { hooks: wanted, target }).outcomes,
     isApplied,
   });
-  /** What two passes show, between which the hooks run to their end. */
-  const inTwoPasses = async (look: (context: HookContext) => Observation, isApplied = true) => {
-    const first = look(contextIn(isApplied));
+  /** Returns the observations of two passes, between which the hooks finish. */
+  const inTwoPasses = async (observe: (context: HookContext) => Observation, isApplied = true) => {
+    const first = observe(contextIn(isApplied));
     for (const name of queued) await runs.reconcile(keyFromText(name), never);
-    return { first, second: look(contextIn(isApplied)) };
+    return { first, second: observe(contextIn(isApplied)) };
   };
-  return { inTwoPasses, asked };
+  return { inTwoPasses, asked: selectors };
 }
 const execution = { namespace: 'dr', name: 'failover-1' };
 
 const unit = db.replace('shop', 'dr');
 
 describe('hooks after a restore', () => {
-  test('run once the unit is ready whose Pods they are for, where it is now, in its Pods only', async () => {
-    const { inTwoPasses, asked } = contextOf([{}, { podSelector: { app: 'other' } }]);
+  test("run once their unit is ready, in the mapped namespace and only in that unit's Pods", async () => {
+    const { inTwoPasses, asked: selectors } = contextOf([{}, { podSelector: { app: 'other' } }]);
     const soon = { kind: 'waiting', message: 'soon' } as const;
     expect((await inTwoPasses((context) => afterRestore(unit, soon, context))).second).toEqual(soon);
-    expect(asked).toEqual([]);
+    expect(selectors).toEqual([]);
     expect(await inTwoPasses((context) => afterRestore(unit, ready, context))).toEqual({
       first: { kind: 'waiting', message: 'ready; running hook h0' },
       second: { kind: 'done', message: 'ready; hook h0: done in 1 Pod' },
     });
-    expect(asked).toEqual(['dr: app=db']);
+    expect(selectors).toEqual(['dr: app=db']);
   });
 
-  test('keep what is to be noted of a unit, also where there is none to run', async () => {
-    const seen = { ...ready, notes: ['IngressClass/public: is used as it is there'] };
-    const look = (context: HookContext) => afterRestore(unit, seen, context);
+  test("preserve the unit's notes, with or without hooks to run", async () => {
+    const observation = { ...ready, notes: ['IngressClass/public: is used as it is there'] };
+    const observe = (context: HookContext) => afterRestore(unit, observation, context);
 
-    expect((await contextOf([]).inTwoPasses(look, false)).first).toEqual(seen);
-    expect((await contextOf([{}]).inTwoPasses(look, false)).first).toMatchObject({
+    expect((await contextOf([]).inTwoPasses(observe, false)).first).toEqual(observation);
+    expect((await contextOf([{}]).inTwoPasses(observe, false)).first).toMatchObject({
       kind: 'applied',
-      notes: seen.notes,
+      notes: observation.notes,
     });
   });
 
@@ -139,10 +139,10 @@ describe('hooks after a restore', () => {
     const { inTwoPasses } = contextOf([{}], () =>
       Promise.reject(new KubeError('Unavailable', 'no kubelet', { cluster: 'eu-north' })),
     );
-    const look = (context: HookContext) => afterRestore(unit, ready, context);
+    const observe = (context: HookContext) => afterRestore(unit, ready, context);
     const message = expect.stringContaining('no kubelet');
-    expect((await inTwoPasses(look)).second).toEqual({ kind: 'waiting', message });
-    expect((await inTwoPasses(look, false)).second).toEqual({ kind: 'applied', message });
+    expect((await inTwoPasses(observe)).second).toEqual({ kind: 'waiting', message });
+    expect((await inTwoPasses(observe, false)).second).toEqual({ kind: 'applied', message });
   });
 
   test('only warn when they may fail', async () => {
@@ -158,36 +158,40 @@ describe('hooks after a restore', () => {
   });
 
   test('run last of all when no object of the point describes their Pods', async () => {
-    const { inTwoPasses, asked } = contextOf([{}, { podSelector: { 'cnpg.io/cluster': 'pg' } }]);
+    const { inTwoPasses, asked: selectors } = contextOf([{}, { podSelector: { 'cnpg.io/cluster': 'pg' } }]);
     expect(await inTwoPasses(afterAll, false)).toEqual({
       first: { kind: 'applied', message: 'all units are ready; running hook h1' },
       second: { kind: 'done', message: 'all units are ready; hook h1: done in 1 Pod' },
     });
-    expect(asked).toEqual(['dr: cnpg.io/cluster=pg']);
+    expect(selectors).toEqual(['dr: cnpg.io/cluster=pg']);
   });
 
   test.each([aBackup('CronJob'), aBackup('Job'), aBackup('Deployment', 0), aBackup('StatefulSet', 0)])(
     'do not wait for Pods of a unit that keeps none running, when others have the labels: %o',
     async (backup) => {
-      const { inTwoPasses, asked } = contextOf([{}], undefined, { objects: [...workloads, backup] });
-      const itsUnit = objectKey(backup).replace('shop', 'dr');
-      expect((await inTwoPasses((context) => afterRestore(itsUnit, ready, context))).second).toEqual(ready);
+      const { inTwoPasses, asked: selectors } = contextOf([{}], undefined, {
+        objects: [...workloads, backup],
+      });
+      const backupUnit = objectKey(backup).replace('shop', 'dr');
+      expect((await inTwoPasses((context) => afterRestore(backupUnit, ready, context))).second).toEqual(
+        ready,
+      );
       expect((await inTwoPasses(afterAll)).second).toEqual({ kind: 'done', message: 'all units are ready' });
-      expect(asked).toEqual([]);
+      expect(selectors).toEqual([]);
       await inTwoPasses((context) => afterRestore(unit, ready, context));
-      expect(asked).toEqual(['dr: app=db']);
+      expect(selectors).toEqual(['dr: app=db']);
     },
   );
 
-  test('run last of all when nothing keeps their Pods running, and say so when there is none', async () => {
+  test('run last when nothing keeps their Pods running, and report when no Pod exists', async () => {
     const objects = [...workloads, aBackup('CronJob')];
     const { inTwoPasses } = contextOf([{ podSelector: { job: 'backup' } }], undefined, { objects, pods: 0 });
-    const itsUnit = 'CronJob.batch/dr/backup';
-    expect((await inTwoPasses((context) => afterRestore(itsUnit, ready, context))).second).toEqual(ready);
+    const backupUnit = 'CronJob.batch/dr/backup';
+    expect((await inTwoPasses((context) => afterRestore(backupUnit, ready, context))).second).toEqual(ready);
     expect((await inTwoPasses(afterAll)).second).toEqual({
       kind: 'waiting',
       message: expect.stringMatching(
-        /^all units are ready; hook h0: no Pod in namespace dr of eu-north has the labels job=backup: .*; hook h0 is for Pods of CronJob.batch\/dr\/backup, of which none is kept running$/,
+        /^all units are ready; hook h0: no Pod in namespace dr of eu-north has the labels job=backup: .*; hook h0 targets Pods of CronJob.batch\/dr\/backup, which are not kept running$/,
       ),
     });
   });

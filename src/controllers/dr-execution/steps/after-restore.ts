@@ -1,9 +1,7 @@
 /**
- * The user's hooks after a restore: each runs when the unit is ready whose Pods
- * it is for. Pods that nothing in the point keeps running, since an operator or
- * a schedule makes them, are known only at the end: hooks for these alone run
- * last of all. They run beside the passes (hook-runs.ts); an execution that is resumed by another
- * process may run a hook again.
+ * Runs the user's AfterRestore hooks. Each hook runs when the unit that owns its Pods is ready. Hooks for Pods that
+ * no workload in the point keeps running, such as those created by an operator or a schedule, run at the very end.
+ * Hooks run in the background (hook-runs.ts), and may run again if another process resumes the execution.
  */
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import { drillNamespace } from '../../../domain/dr-test/names.ts';
@@ -18,66 +16,71 @@ type Plan = RunningWorld['plan'];
 export interface HookContext {
   readonly plan: Plan;
   readonly point: TransformedPoint;
-  /** Has the hooks of the step run; undefined while they do. */
+  /** Starts the step's hooks and returns their results, or undefined while they are running. */
   readonly run: (hooks: readonly HookSpec[]) => readonly HookOutcome[] | undefined;
-  /** Whether the journal says already that the step's own work was carried out. */
+  /** Whether the journal already records the step as applied. */
   readonly isApplied: boolean;
 }
 
-/** @param seen what was seen of the unit; hooks run when it is done */
-export function afterRestore(unit: string, seen: Observation, context: HookContext): Observation {
-  if (seen.kind !== 'done') return seen;
+/** @param observation the state of the unit; hooks run once it is `done` */
+export function afterRestore(unit: string, observation: Observation, context: HookContext): Observation {
+  if (observation.kind !== 'done') return observation;
   const hooks = hooksIn(context.plan).flatMap((hook) =>
     templatesOf(unit, context.point)
-      .filter((template) => template.isKept && isFor(hook, template))
-      // The Pods of this unit and of no other that the hook is for too.
+      .filter((template) => template.isKept && matchesTemplate(hook, template))
+      // Narrow the selector to this unit's Pods, because the hook may match other units too.
       .map(({ labels }) => ({ ...hook, podSelector: { ...labels, ...hook.podSelector } })),
   );
-  const outcome = withHooks(hooks, seen.message, context);
+  const outcome = withHooks(hooks, observation.message, context);
   const isNoted = outcome.kind === 'done' || outcome.kind === 'applied';
-  return isNoted && seen.notes !== undefined ? { ...outcome, notes: seen.notes } : outcome;
+  return isNoted && observation.notes !== undefined ? { ...outcome, notes: observation.notes } : outcome;
 }
 
-/** The hooks that are for Pods which no unit keeps running. */
+/** Runs the hooks for Pods that no unit keeps running. */
 export function afterAll(context: HookContext): Observation {
   const { plan, point } = context;
   const templates = point.manifest.units.flatMap(({ id }) => templatesOf(id, point));
   const hooks = hooksIn(plan).filter(
-    (hook) => !templates.some((template) => template.isKept && isFor(hook, template)),
+    (hook) => !templates.some((template) => template.isKept && matchesTemplate(hook, template)),
   );
-  const makers = hooks.flatMap((hook) => describeMakers(hook, templates));
-  return withHooks(hooks, 'all units are ready', context, makers);
+  const remarks = hooks.flatMap((hook) => describePodOwners(hook, templates));
+  return withHooks(hooks, 'all units are ready', context, remarks);
 }
 
-function describeMakers(hook: HookSpec, templates: readonly Template[]): readonly string[] {
-  const keys = new Set(templates.flatMap((template) => (isFor(hook, template) ? [template.key] : [])));
+function describePodOwners(hook: HookSpec, templates: readonly Template[]): readonly string[] {
+  const keys = new Set(
+    templates.flatMap((template) => (matchesTemplate(hook, template) ? [template.key] : [])),
+  );
   if (keys.size === 0) return [];
-  return [`hook ${hook.name} is for Pods of ${[...keys].join(' and ')}, of which none is kept running`];
+  return [`hook ${hook.name} targets Pods of ${[...keys].join(' and ')}, which are not kept running`];
 }
 
-/** @param remarks said when not all hooks ran as they should */
+/** @param remarks appended to the message unless all hooks succeeded */
 function withHooks(
   hooks: readonly HookSpec[],
-  seen: string,
+  observation: string,
   { run, isApplied }: HookContext,
   remarks: readonly string[] = [],
 ): Observation {
-  if (hooks.length === 0) return { kind: 'done', message: seen };
-  const again = isApplied ? 'waiting' : 'applied';
+  if (hooks.length === 0) return { kind: 'done', message: observation };
+  const pendingKind = isApplied ? 'waiting' : 'applied';
   const outcomes = run(hooks);
   if (outcomes === undefined) {
     const names = hooks.map(({ name }) => name).join(', ');
-    return { kind: again, message: `${seen}; running ${hooks.length === 1 ? 'hook' : 'hooks'} ${names}` };
+    return {
+      kind: pendingKind,
+      message: `${observation}; running ${hooks.length === 1 ? 'hook' : 'hooks'} ${names}`,
+    };
   }
   const failure = outcomes.find((outcome) => outcome.kind === 'failed');
   const isAllDone = outcomes.every((outcome) => outcome.kind === 'succeeded');
   const messages = outcomes.map((outcome) => outcome.message);
-  const message = [seen, ...messages, ...(isAllDone ? [] : remarks)].join('; ');
+  const message = [observation, ...messages, ...(isAllDone ? [] : remarks)].join('; ');
   if (failure === undefined) return { kind: 'done', message };
-  return { kind: failure.again ? again : 'failed', message };
+  return { kind: failure.again ? pendingKind : 'failed', message };
 }
 
-/** With namespaces as the recovery region has them. */
+/** Returns the plan's hooks with namespaces mapped to the recovery region. */
 const hooksIn = ({ hooks = [], transforms = [], drill }: Plan): readonly HookSpec[] =>
   hooks.map((hook) => ({
     ...hook,
@@ -88,9 +91,9 @@ const hooksIn = ({ hooks = [], transforms = [], drill }: Plan): readonly HookSpe
   }));
 
 interface Template {
-  /** Of the object that makes Pods by it. */
+  /** The key of the object that contains the Pod template. */
   readonly key: string;
-  /** Whether it keeps some running. */
+  /** Whether that object keeps Pods running. */
   readonly isKept: boolean;
   readonly namespace: string;
   readonly labels: Readonly<Record<string, string>>;
@@ -99,14 +102,14 @@ interface Template {
 function templatesOf(unit: string, point: TransformedPoint): readonly Template[] {
   const keys = point.manifest.units.find(({ id }) => id === unit)?.objects ?? [];
   return keys.flatMap((key) => {
-    const found = point.object(key);
-    const namespace = found?.metadata.namespace;
-    if (found === undefined || namespace === undefined) return [];
-    const isKept = keepsPodsRunning(found);
-    return podTemplatesOf(found).map(({ labels }) => ({ key, isKept, namespace, labels }));
+    const object = point.object(key);
+    const namespace = object?.metadata.namespace;
+    if (object === undefined || namespace === undefined) return [];
+    const isKept = keepsPodsRunning(object);
+    return podTemplatesOf(object).map(({ labels }) => ({ key, isKept, namespace, labels }));
   });
 }
 
-const isFor = ({ namespace, podSelector }: HookSpec, template: Template): boolean =>
+const matchesTemplate = ({ namespace, podSelector }: HookSpec, template: Template): boolean =>
   namespace === template.namespace &&
   Object.entries(podSelector).every(([label, value]) => template.labels[label] === value);

@@ -11,7 +11,7 @@ const lastCopyOf = (...results: CaptureResult[]) =>
     async () => undefined,
   );
 
-test('a backup that was begun while the application still wrote is never the last copy', async () => {
+test('a backup that started while the application was still writing is never the final capture', async () => {
   expect(await lastCopyOf(resumed, fresh)).toBe(fresh);
   expect(await lastCopyOf(resumed, resumed)).toMatchObject({ kind: 'incomplete' });
 });

@@ -1,4 +1,4 @@
-/** The last copy of a planned move: of a region that is closed, so it lacks nothing. */
+/** The final capture of a planned move. The source region is fenced, so the capture contains every write. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { inStoreOf } from '../../../domain/protection/point-store.ts';
@@ -13,24 +13,24 @@ import { engineFor } from '../open-point.ts';
 import { type AtGate, gateStep } from './fencing.ts';
 import type { StepContext } from './step.ts';
 
-/** Points are named by their second. */
-const NEXT_NAME = seconds(1);
+/** Recovery point names have a resolution of one second. */
+const NAME_RESOLUTION = seconds(1);
 
 export const capture = gateStep({
   side: 'from',
   stage: 'over',
-  work: async (gate, context, signal) => {
+  work: async (fence, context, signal) => {
     const { world, cache, deps } = context;
     const request = {
       id: 'last',
-      what: `the last copy of ${gate.side.region}`,
-      read: (lasting: AbortSignal) => copy(gate, context, lasting),
+      what: `the final capture of ${fence.side.region}`,
+      read: (readSignal: AbortSignal) => takeFinalCapture(fence, context, readSignal),
     };
     const reading = await readBeside(cache.lastCopy, request, deps, signal);
     if (reading.kind === 'reading')
       return { kind: 'waiting', message: reading.problem?.message ?? 'objects and data are being copied' };
     const copied = reading.value;
-    const replanned = copied.kind === 'failed' ? copied : replan(world, gate.move, copied.point);
+    const replanned = copied.kind === 'failed' ? copied : replan(world, fence.move, copied.point);
     if (replanned.kind === 'failed') {
       breakOff(cache.lastCopy);
       return { kind: 'failed', message: replanned.message };
@@ -47,45 +47,46 @@ export const capture = gateStep({
 });
 
 /** @throws KubeError, StoreError */
-async function copy(
+async function takeFinalCapture(
   { cluster, scenario, side }: AtGate,
   { world, deps }: StepContext,
   signal: AbortSignal,
 ): Promise<LastCopy> {
   const engine = engineFor(world, deps);
-  const spec = ofClosedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
+  const spec = specForFencedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
   const target = deps.clusters.region(world.plan.recoveryRegion);
   const recovery = target.kind === 'available' ? target.cluster : undefined;
   const regions = { source: cluster, recovery, isSourceFenced: true };
-  // Else the newest point might be confirmed, with its own instant.
+  // Otherwise the engine might confirm the latest point, with its older timestamp, instead of capturing.
   engine.forget(scenario);
   const result = await captureAnew(
     () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal),
-    () => deps.clock.sleep(NEXT_NAME, signal),
+    () => deps.clock.sleep(NAME_RESOLUTION, signal),
   );
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
-  const proof = await engine.verify(result.point, spec, regions, signal);
-  if (proof.kind === 'mismatch') return { kind: 'failed', message: proof.differences.slice(0, 5).join('; ') };
-  // Of several API servers, one may have taken up the gate later than the one that was asked.
+  const verification = await engine.verify(result.point, spec, regions, signal);
+  if (verification.kind === 'mismatch')
+    return { kind: 'failed', message: verification.differences.slice(0, 5).join('; ') };
+  // With several API servers, another one may have loaded the fence later than the one that was probed.
   const [pod] = await livePods(cluster, side, signal);
   if (pod !== undefined)
     return {
       kind: 'failed',
-      message: `Pod ${pod.metadata.name} has started in spite of the gate, and may have written since`,
+      message: `Pod ${pod.metadata.name} started despite the fence and may have written data after the capture`,
     };
   return { kind: 'copied', point: await engine.open(result.point.manifest.name, signal) };
 }
 
-/** No Pod is there for a hook. With an RPO of nothing, nothing is taken from a cache. */
-const ofClosedRegion = (spec: DRScenarioSpec): DRScenarioSpec => ({
+/** Removes the hooks, because no Pods are running, and sets the RPO to zero so that no cached data is reused. */
+const specForFencedRegion = (spec: DRScenarioSpec): DRScenarioSpec => ({
   ...spec,
   objectives: { ...spec.objectives, rpo: '0s' },
   replication: { ...spec.replication, hooks: [] },
 });
 
 /**
- * The move has broken off the scenario's own capture. An engine may finish that one instead, which lacks the
- * last writes; or its name is still taken. Neither is a reason to go back.
+ * Captures, and retries once if the result is incomplete. The move interrupts the scenario's own capture, so the
+ * engine may resume that one, which lacks the last writes, or find its name taken. Neither justifies a rollback.
  */
 export async function captureAnew(
   attempt: () => Promise<CaptureResult>,
@@ -99,6 +100,6 @@ const unlessResumed = (result: CaptureResult): CaptureResult =>
   result.kind === 'captured' && result.isResumed === true
     ? {
         kind: 'incomplete',
-        messages: [`${result.point.manifest.name} may have been begun before the region was closed`],
+        messages: [`${result.point.manifest.name} may have started before the region was fenced`],
       }
     : result;

@@ -1,4 +1,4 @@
-/** A check of a test: asked again until it is good, or its time is up. */
+/** The check step of a DR test. A check is retried until it passes or times out. */
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
 import { drillNamespace } from '../../../domain/dr-test/names.ts';
@@ -12,11 +12,11 @@ import { rights } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 
 export const check: StepActions = {
-  act: (context, signal) => inRegion(context, signal, (restoring) => askOnce(restoring, signal)),
+  act: (context, signal) => inRegion(context, signal, (restoring) => attemptCheck(restoring, signal)),
   where: ({ recoveryRegion }) => recoveryRegion,
 };
 
-async function askOnce(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { step, world, target, point, age } = context;
   const { drill } = world.plan;
   const wanted = drill?.checks.find(({ name }) => name === subjectOf(step));
@@ -27,14 +27,14 @@ async function askOnce(context: RestoreContext, signal: AbortSignal): Promise<Ob
     namespaceOf: (namespace: string) => drillNamespace(drill.id, namespace),
     object: (key: string) => point.object(key),
   };
-  const left = millis(checkTimeout(wanted) - age);
-  const answer = await ask(wanted, left, place, signal).catch((error: unknown) => {
+  const remaining = millis(checkTimeout(wanted) - age);
+  const result = await ask(wanted, remaining, place, signal).catch((error: unknown) => {
     if (!(error instanceof KubeError)) throw error;
     return mayPass(error)
       ? { kind: 'not-yet' as const, message: error.message }
       : { kind: 'bad' as const, message: `${error.message}. ${rights(target.name)}` };
   });
-  if (answer.kind === 'good') return { kind: 'done', message: answer.message };
-  const isOver = answer.kind === 'bad' || left <= 0;
-  return { kind: isOver ? 'failed' : 'waiting', message: answer.message };
+  if (result.kind === 'good') return { kind: 'done', message: result.message };
+  const isOver = result.kind === 'bad' || remaining <= 0;
+  return { kind: isOver ? 'failed' : 'waiting', message: result.message };
 }

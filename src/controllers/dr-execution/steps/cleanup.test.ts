@@ -13,7 +13,7 @@ import { type Cache, emptyCache } from '../deps.ts';
 const never = new AbortController().signal;
 const cleanup: StepStatus = { id: 'cleanup', kind: 'Cleanup', phase: 'Running' };
 const CLAIM = 'PersistentVolumeClaim/drill-1-shop/db';
-/** Nothing of the test is there any more; `raw` is how its API server answers. */
+/** Builds a region without any DR test resources. `raw` simulates its API server. */
 const region = (name: string, raw: Cluster['raw']): Cluster =>
   partialCluster(name, { raw, discover: async () => [] });
 
@@ -43,7 +43,7 @@ async function cleanUp(source: Cluster['raw'], step = cleanup) {
   return { cache, kind: observations.get('cleanup')?.kind };
 }
 
-test('before a test is removed, its claims are looked at and both regions are timed', async () => {
+test("before cleanup, the DR test's PVCs are verified and the latency to both regions is measured", async () => {
   const { cache, kind } = await cleanUp(async () => 'ok');
 
   expect(kind).toBe('done');
@@ -62,20 +62,20 @@ test.each<[string, Cluster['raw']]>([
     },
   ],
   [
-    'is silent',
+    'does not respond',
     (_path, signal) =>
       new Promise((_resolve, reject) => {
         signal.addEventListener('abort', () => reject(new Error('aborted')));
       }),
   ],
-])('a region that %s keeps no test from being removed, and has no figure', async (_, raw) => {
+])('a region that %s does not block cleanup, and has no measurement', async (_, raw) => {
   const { cache, kind } = await cleanUp(raw);
 
   expect(kind).toBe('done');
   expect(cache.network.map(({ to }) => to)).toEqual(['the API server of eu-north']);
 });
 
-test('once it is being removed, nothing is looked at any more', async () => {
+test('nothing is measured once cleanup has started', async () => {
   const { cache } = await cleanUp(async () => 'ok', { ...cleanup, message: 'waiting for it to go' });
 
   expect(cache.claims.get(CLAIM)).toMatchObject({ kind: 'waits-for-pod' });

@@ -1,4 +1,4 @@
-/** The end of a test, however it went: what it made in the recovery region is removed. */
+/** The cleanup step of a DR test. It removes the test's resources from the recovery region, whatever the result. */
 
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { removeDrill } from '../../../dr-test/remove.ts';
@@ -14,13 +14,13 @@ export const cleanup: StepActions = {
 async function remove(context: StepContext, signal: AbortSignal): Promise<Observation> {
   const { step, world, deps } = context;
   const { drill, recoveryRegion } = world.plan;
-  if (drill === undefined) return { kind: 'done', message: 'nothing was made' };
+  if (drill === undefined) return { kind: 'done', message: 'nothing to clean up' };
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
-  // Without a message nothing was removed yet.
+  // A step without a message is on its first attempt, so nothing has been removed yet.
   if (step.message === undefined) await lastLook(context, signal);
-  const left = await removeDrill(access.cluster, drill.id, signal);
-  return left === undefined
-    ? { kind: 'done', message: `nothing of it is left in ${recoveryRegion}` }
-    : { kind: 'waiting', message: `waiting for what was made to go: ${left}` };
+  const remaining = await removeDrill(access.cluster, drill.id, signal);
+  return remaining === undefined
+    ? { kind: 'done', message: `all DR test resources are removed from ${recoveryRegion}` }
+    : { kind: 'waiting', message: `waiting for deletion of ${remaining}` };
 }

@@ -25,16 +25,16 @@ const answer = (address: string): ServerReply => ({
 });
 const right = answer('198.51.100.1');
 const old = answer('192.0.2.1');
-const silent: ServerReply = { kind: 'silent', message: 'does not answer' };
+const unreachable: ServerReply = { kind: 'silent', message: 'does not answer' };
 
-function look(
+function runStep(
   world: {
     readonly says?: AnnounceResult;
     readonly replies?: readonly ServerReply[];
     readonly claims?: readonly Claim[];
-    /** Of the scenario. Default: one of addresses. */
+    /** Overrides for the scenario's record. Default: a record with IP addresses. */
     readonly record?: Partial<DnsRecordSpec>;
-    /** What host names have; all others cannot be found. */
+    /** The addresses of hostnames. All other hostnames fail to resolve. */
     readonly hosts?: Readonly<Record<string, readonly string[]>>;
     /** How long the servers take to answer, in milliseconds. Default: no time. */
     readonly takes?: number;
@@ -69,50 +69,50 @@ function look(
   return switchName(when.name ?? hostname, running, context, new AbortController().signal);
 }
 
-describe('switching a name', () => {
+describe('switching a DNS record', () => {
   test('is done when every authoritative server gives exactly the new answer', async () => {
-    expect(await look({ replies: [right, right] })).toMatchObject({ kind: 'done' });
+    expect(await runStep({ replies: [right, right] })).toMatchObject({ kind: 'done' });
   });
 
-  test('is announced, then waited for, while the old answer is given', async () => {
-    expect(await look({ replies: [old] })).toMatchObject({ kind: 'applied' });
-    expect(await look({ replies: [old] }, { applied: true })).toMatchObject({
+  test('publishes the record, then waits while the old answer is served', async () => {
+    expect(await runStep({ replies: [old] })).toMatchObject({ kind: 'applied' });
+    expect(await runStep({ replies: [old] }, { applied: true })).toMatchObject({
       kind: 'waiting',
-      message: 'ns1 answers 192.0.2.1 instead of 198.51.100.1',
+      message: 'ns1 returns 192.0.2.1 instead of 198.51.100.1',
     });
   });
 
-  test('says who holds a name that does not move', async () => {
+  test('reports the owner of a record that does not change', async () => {
     const claims = [{ record: `a-${hostname}`, owner: 'region-a', resource: 'ingress/shop/web' }];
-    expect(await look({ replies: [old], claims }, { age: 11_000 })).toMatchObject({
-      message: expect.stringContaining('held by external-dns owner "region-a"'),
+    expect(await runStep({ replies: [old], claims }, { age: 11_000 })).toMatchObject({
+      message: expect.stringContaining('belongs to external-dns owner "region-a"'),
     });
   });
 
-  test('waits a while for a silent server, then ends with a warning when all others agree', async () => {
-    expect(await look({ replies: [right, silent] })).toMatchObject({ kind: 'applied' });
-    expect(await look({ replies: [right, silent] }, { age: 16_000 })).toMatchObject({
+  test('waits for an unreachable server, then ends with a warning when all others agree', async () => {
+    expect(await runStep({ replies: [right, unreachable] })).toMatchObject({ kind: 'applied' });
+    expect(await runStep({ replies: [right, unreachable] }, { age: 16_000 })).toMatchObject({
       kind: 'done',
       message: expect.stringContaining('could not be checked: ns2'),
     });
   });
 
   test('tries again while the recovery region has no address for it', async () => {
-    expect(await look({ says: { kind: 'waiting', message: 'no address yet' } })).toEqual({
+    expect(await runStep({ says: { kind: 'waiting', message: 'no address yet' } })).toEqual({
       kind: 'blocked',
       message: 'no address yet',
     });
   });
 
-  test('fails when it must not be announced, or is not wished for any more', async () => {
-    expect(await look({ says: { kind: 'refused', message: 'made by hand' } })).toMatchObject({
+  test('fails when publishing is refused, or the record was removed from the spec', async () => {
+    expect(await runStep({ says: { kind: 'refused', message: 'made by hand' } })).toMatchObject({
       kind: 'failed',
     });
-    expect(await look({}, { name: 'gone.example.com' })).toMatchObject({ kind: 'failed' });
+    expect(await runStep({}, { name: 'gone.example.com' })).toMatchObject({ kind: 'failed' });
   });
 });
 
-describe('switching a name to the host name of a load balancer', () => {
+describe('switching a DNS record to the hostname of a load balancer', () => {
   const balancer = 'shop-2.eu-north-1.elb.amazonaws.com';
   const oldBalancer = 'shop-1.eu-west-1.elb.amazonaws.com';
   const service = { service: { namespace: 'shop', name: 'web' } };
@@ -131,40 +131,42 @@ describe('switching a name to the host name of a load balancer', () => {
   const hosts = { [balancer]: ['198.51.100.1', '198.51.100.2'], [oldBalancer]: ['192.0.2.1'] };
   const moved = {
     kind: 'done',
-    message: `${hostname} answers 198.51.100.1, addresses of ${balancer}, on ns1`,
+    message: `${hostname} resolves to 198.51.100.1 (addresses of ${balancer}) on ns1`,
   };
 
-  test('is done when its zone answers with the addresses that the balancer of a Service has', async () => {
-    expect(await look({ ...byServices, hosts, replies: [published] })).toEqual(moved);
+  test("succeeds when the zone serves the addresses of the Service's load balancer", async () => {
+    expect(await runStep({ ...byServices, hosts, replies: [published] })).toEqual(moved);
   });
 
-  test('is done when such addresses come in place of those that were served when it was announced', async () => {
+  test('succeeds when those addresses replace the ones served at the time of publishing', async () => {
     const cache = emptyCache();
     const first = { ...byNames, hosts, says: { ...says, isChanged: true }, replies: [old] };
 
-    expect(await look(first, {}, cache)).toMatchObject({ kind: 'applied' });
-    expect(await look({ ...byNames, hosts, replies: [published] }, { applied: true }, cache)).toEqual(moved);
+    expect(await runStep(first, {}, cache)).toMatchObject({ kind: 'applied' });
+    expect(await runStep({ ...byNames, hosts, replies: [published] }, { applied: true }, cache)).toEqual(
+      moved,
+    );
   });
 
   test('ends with a warning when an operator that was restarted does not know what was served before', async () => {
     const world = { ...byNames, hosts, replies: [published] };
-    expect(await look(world, { applied: true })).toMatchObject({ kind: 'waiting' });
-    expect(await look(world, { applied: true, age: 16_000 })).toMatchObject({
+    expect(await runStep(world, { applied: true })).toMatchObject({ kind: 'waiting' });
+    expect(await runStep(world, { applied: true, age: 16_000 })).toMatchObject({
       kind: 'done',
-      message: expect.stringMatching(/^warning: .*others may have them too/),
+      message: expect.stringMatching(/^warning: .*other hosts may share them/),
     });
   });
 
-  test('does not take for the former answer what servers have said long after it was announced', async () => {
+  test('does not treat a response long after publishing as the previous answer', async () => {
     const cache = emptyCache();
     const slow = { ...byNames, hosts, says: { ...says, isChanged: true }, replies: [published], takes: 6000 };
 
-    await look(slow, {}, cache);
+    await runStep(slow, {}, cache);
 
     expect(cache.servedBefore).toEqual(new Map());
   });
 
-  test('has not moved for a proxy that answers as before, though the new host name is behind it too', async () => {
+  test('keeps waiting when a proxy serves the same addresses for the old and new hostname', async () => {
     const cache = emptyCache();
     const proxy = {
       ...byNames,
@@ -172,60 +174,58 @@ describe('switching a name to the host name of a load balancer', () => {
       replies: [answer('203.0.113.9')],
     };
 
-    await look({ ...proxy, says: { ...says, isChanged: true } }, {}, cache);
+    await runStep({ ...proxy, says: { ...says, isChanged: true } }, {}, cache);
 
-    expect(await look(proxy, { applied: true, age: 110_000 }, cache)).toMatchObject({
+    expect(await runStep(proxy, { applied: true, age: 110_000 }, cache)).toMatchObject({
       kind: 'waiting',
-      message: expect.stringContaining('it did so before it was announced'),
+      message: expect.stringContaining('already did before the change was published'),
     });
   });
 
-  test('is waited for while the addresses of the old one are served', async () => {
+  test("waits while the old load balancer's addresses are served", async () => {
     const world = { ...byNames, hosts, claims, replies: [old] };
-    expect(await look(world, { applied: true, age: 100_000 })).toMatchObject({
+    expect(await runStep(world, { applied: true, age: 100_000 })).toMatchObject({
       kind: 'waiting',
-      message: expect.stringContaining(`192.0.2.1 is of ${oldBalancer}`),
+      message: expect.stringContaining(`192.0.2.1 is from the previous target ${oldBalancer}`),
     });
   });
 
-  test('ends with a warning when addresses come and go, after others had time to be seen', async () => {
+  test('ends with a warning after a delay when the addresses rotate', async () => {
     const world = { ...byServices, hosts: { [balancer]: ['198.51.100.1'] } };
     const mixed: ServerReply = {
       kind: 'answers',
       records: { A: ['198.51.100.1', '198.51.100.7'], AAAA: [], CNAME: [] },
       ttl: 30,
     };
-    expect(await look({ ...world, replies: [mixed] })).toMatchObject({ kind: 'applied' });
-    expect(await look({ ...world, replies: [mixed] }, { age: 16_000 })).toMatchObject({
+    expect(await runStep({ ...world, replies: [mixed] })).toMatchObject({ kind: 'applied' });
+    expect(await runStep({ ...world, replies: [mixed] }, { age: 16_000 })).toMatchObject({
       kind: 'done',
       message: expect.stringMatching(/^warning: ns1 .*198\.51\.100\.7 is not among/),
     });
   });
 
-  test('never says that it has moved when a proxy answers, and says what is not known', async () => {
+  test('never succeeds when a proxy responds, and reports that the target is unknown', async () => {
     const proxied = answer('203.0.113.9');
     const world = { ...byServices, hosts: { [balancer]: ['198.51.100.1'] }, claims, replies: [proxied] };
-    expect(await look(world, { applied: true, age: 110_000 })).toMatchObject({
+    expect(await runStep(world, { applied: true, age: 110_000 })).toMatchObject({
       kind: 'waiting',
-      message: expect.stringMatching(
-        /203\.0\.113\.9 instead of .*; .*a proxy.*where the name leads is not known/,
-      ),
+      message: expect.stringMatching(/203\.0\.113\.9 instead of .*; .*a proxy.*cannot be determined/),
     });
   });
 
-  test('is waited for while the resolver does not answer, which is said', async () => {
-    expect(await look({ ...byServices, replies: [published] }, { applied: true })).toMatchObject({
+  test('waits and reports the error while the resolver is unreachable', async () => {
+    expect(await runStep({ ...byServices, replies: [published] }, { applied: true })).toMatchObject({
       kind: 'waiting',
       message: expect.stringContaining('the DNS resolver does not answer'),
     });
   });
 
-  test('takes a right answer as ever, and looks nothing up for it', async () => {
+  test('accepts a matching CNAME without resolving it', async () => {
     const alias: ServerReply = {
       kind: 'answers',
       records: { A: [], AAAA: [], CNAME: [balancer] },
       ttl: undefined,
     };
-    expect(await look({ ...byServices, replies: [alias] })).toMatchObject({ kind: 'done' });
+    expect(await runStep({ ...byServices, replies: [alias] })).toMatchObject({ kind: 'done' });
   });
 });

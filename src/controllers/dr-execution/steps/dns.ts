@@ -1,4 +1,4 @@
-/** The effect of a DNS step: announce the recovery answer, then ask the authoritative servers whether they give it. */
+/** The DNS step. It publishes the recovery region's record, then polls the authoritative servers for it. */
 
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -21,14 +21,14 @@ import { unlessMoved } from './moved-name.ts';
 import type { StepActions } from './step.ts';
 
 /**
- * How long a server may be silent while all others agree before the step ends
- * with a warning: name servers inside a lost region must not hold up recovery.
+ * How long to wait for an unreachable server, when all others agree, before finishing with a warning.
+ * Name servers in a failed region must not delay recovery.
  */
-const SILENCE = seconds(15);
-/** external-dns needs about five seconds for a change; from then on it is worth asking why nothing moves. */
+const UNREACHABLE_SERVER_TIMEOUT = seconds(15);
+/** external-dns needs about five seconds for a change. After this long, the step diagnoses the delay. */
 const EXPLAIN_AFTER = seconds(10);
-/** No change is served sooner after its announcement: external-dns and the DNS provider each take their time. */
-const SOONEST_PUBLISHED = seconds(5);
+/** No change is served sooner than this after it is published, given the latency of external-dns and the provider. */
+const MIN_PROPAGATION_TIME = seconds(5);
 
 export const dns: StepActions = {
   act: ({ step, world, deps, cache, age }, signal) => {
@@ -49,14 +49,13 @@ export interface SwitchContext {
   readonly plan: ExecutionPlan;
   readonly deps: Pick<ExecutionDeps, 'announcer' | 'authority' | 'clusters' | 'clock' | 'resolveHost'>;
   readonly cache: Pick<Cache, 'servedBefore'>;
-  /** For how long the step has been tried. */
+  /** How long the step has been running. */
   readonly age: Millis;
 }
 
 /**
- * Announcing is repeated on every look: it writes only when the Service says
- * something else, and so also undoes what somebody else made of it meanwhile.
- * Addresses are those of the spec in force: one corrected during the failover counts.
+ * Publishes the record on every check. That writes only if the Service differs, so it also reverts external edits.
+ * Addresses come from the currently accepted spec, so a correction during the failover takes effect.
  */
 export async function switchName(
   hostname: string,
@@ -67,40 +66,41 @@ export async function switchName(
   const { scenario, spec, plan, deps, cache, age } = context;
   const record = spec.dns.records.find((candidate) => candidate.hostname === hostname);
   if (record === undefined) {
-    return { kind: 'failed', message: `${hostname} is not among spec.dns.records of the scenario any more` };
+    return { kind: 'failed', message: `${hostname} is no longer in the scenario's spec.dns.records` };
   }
   const region = deps.clusters.region(plan.recoveryRegion);
-  const announced = await deps.announcer.announce(
+  const published = await deps.announcer.announce(
     { scenario, record, side: 'recovery', regionName: plan.recoveryRegion, region },
     signal,
   );
   const unfinished = step.appliedAt === undefined ? 'applied' : 'waiting';
-  if (announced.kind === 'refused') return { kind: 'failed', message: announced.message };
-  if (announced.kind === 'waiting') {
-    return { kind: step.appliedAt === undefined ? 'blocked' : 'waiting', message: announced.message };
+  if (published.kind === 'refused') return { kind: 'failed', message: published.message };
+  if (published.kind === 'waiting') {
+    return { kind: step.appliedAt === undefined ? 'blocked' : 'waiting', message: published.message };
   }
   const servers = spec.dns.authoritativeServers;
-  const askedAt = deps.clock.tick();
+  const queriedAt = deps.clock.tick();
   const views = await deps.authority.ask(hostname, servers, signal);
-  const isOfBefore = announced.isChanged && between(askedAt, deps.clock.tick()) < SOONEST_PUBLISHED;
-  if (isOfBefore) remember(cache, hostname, views);
-  const { desired, resource } = announced;
+  const isPreviousAnswer =
+    published.isChanged && between(queriedAt, deps.clock.tick()) < MIN_PROPAGATION_TIME;
+  if (isPreviousAnswer) rememberPreviousAnswer(cache, hostname, views);
+  const { desired, resource } = published;
   const hosts = needsHosts(desired, views) ? await hostsOf(desired, record, context, signal) : undefined;
-  const judgement = classifyAnswers(desired, views, hosts);
-  if (judgement.kind === 'matches') return { kind: 'done', message: judgement.message };
-  if (judgement.kind === 'partial') {
-    return age < SILENCE
-      ? { kind: unfinished, message: judgement.message }
-      : { kind: 'done', message: `warning: ${judgement.message}` };
+  const classification = classifyAnswers(desired, views, hosts);
+  if (classification.kind === 'matches') return { kind: 'done', message: classification.message };
+  if (classification.kind === 'partial') {
+    return age < UNREACHABLE_SERVER_TIMEOUT
+      ? { kind: unfinished, message: classification.message }
+      : { kind: 'done', message: `warning: ${classification.message}` };
   }
-  if (age < EXPLAIN_AFTER) return { kind: unfinished, message: judgement.message };
+  if (age < EXPLAIN_AFTER) return { kind: unfinished, message: classification.message };
   const claims = await deps.authority.claims(hostname, spec.dns, signal);
   const why = explainStillness(claims, resource, answerOf(views));
-  return { kind: unfinished, message: `${judgement.message}; ${why}` };
+  return { kind: unfinished, message: `${classification.message}; ${why}` };
 }
 
-/** The first time only: what is announced again later may be published already. */
-function remember(
+/** Records the previous answer only once, because the new record may already be served when it is published again. */
+function rememberPreviousAnswer(
   { servedBefore }: SwitchContext['cache'],
   hostname: string,
   views: readonly ServerView[],
@@ -109,7 +109,7 @@ function remember(
   if (served !== undefined && !servedBefore.has(hostname)) servedBefore.set(hostname, served);
 }
 
-/** What the host names of both sides have now, as far as they are such. */
+/** Resolves the alias targets of both regions. Returns undefined if the desired target is not a hostname. */
 async function hostsOf(
   desired: Desired,
   record: DnsRecord,

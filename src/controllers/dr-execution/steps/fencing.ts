@@ -1,4 +1,4 @@
-/** The steps that close and open a region: two on the way there, and the same two on the way back. */
+/** The steps that fence and unfence a region: `close` and `open` for a move, `withdraw` and `reopen` for a rollback. */
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
@@ -14,15 +14,15 @@ export interface AtGate extends GatePlace {
   readonly placement: Placement;
 }
 
-interface GateStep {
+interface FenceStep {
   readonly side: 'from' | 'to';
   readonly stage: Stage;
-  /** How it ends when its region is lost, which is not waited for. Default: failed. */
+  /** The result if the region is marked Failed. The step does not wait for it to return. Default: failed. */
   readonly whenLost?: 'done';
-  readonly work: (gate: AtGate, context: StepContext, signal: AbortSignal) => Promise<Observation>;
+  readonly work: (fence: AtGate, context: StepContext, signal: AbortSignal) => Promise<Observation>;
 }
 
-export const gateStep = ({ side: which, stage, whenLost, work }: GateStep): StepActions => ({
+export const gateStep = ({ side: which, stage, whenLost, work }: FenceStep): StepActions => ({
   where: (plan) => (which === 'from' ? plan.sourceRegion : plan.recoveryRegion),
   act: async (context, signal) => {
     const {
@@ -50,29 +50,30 @@ export const gateStep = ({ side: which, stage, whenLost, work }: GateStep): Step
         signal,
       );
     } catch (error) {
-      const isSilent = error instanceof KubeError && error.code === 'Unreachable';
-      if (!isSilent || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')
+      const isUnreachable = error instanceof KubeError && error.code === 'Unreachable';
+      if (!isUnreachable || (await regionFacts(side.region, deps.objective, signal)).verdict !== 'Failed')
         throw error;
       return {
         kind: whenLost ?? 'failed',
-        message: `${side.region} is lost; its gate is seen to when it answers again`,
+        message: `${side.region} is Failed; its fence will be updated when it is reachable again`,
       };
     }
   },
 });
 
-const closing: GateStep['work'] = (gate, _, signal) => closeGate(gate, gate.placement, gate.side, signal);
+const applyFence: FenceStep['work'] = (fence, _, signal) =>
+  closeGate(fence, fence.placement, fence.side, signal);
 
-const opening =
-  (wake: typeof wakePods | typeof nudgeControllers): GateStep['work'] =>
-  async (gate, _, signal) => {
-    const opened = await openGate(gate, gate.placement, signal);
-    if (opened.kind === 'done') await wake(gate.cluster, gate.placement, signal);
+const liftFence =
+  (wake: typeof wakePods | typeof nudgeControllers): FenceStep['work'] =>
+  async (fence, _, signal) => {
+    const opened = await openGate(fence, fence.placement, signal);
+    if (opened.kind === 'done') await wake(fence.cluster, fence.placement, signal);
     return opened;
   };
 
-export const close = gateStep({ side: 'from', stage: 'over', work: closing });
-/** What is parked starts with its unit. */
-export const open = gateStep({ side: 'to', stage: 'over', work: opening(nudgeControllers) });
-export const withdraw = gateStep({ side: 'to', stage: 'back', whenLost: 'done', work: closing });
-export const reopen = gateStep({ side: 'from', stage: 'back', work: opening(wakePods) });
+export const close = gateStep({ side: 'from', stage: 'over', work: applyFence });
+/** Parked Jobs and Pods are started later, by the restore step of their unit. */
+export const open = gateStep({ side: 'to', stage: 'over', work: liftFence(nudgeControllers) });
+export const withdraw = gateStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
+export const reopen = gateStep({ side: 'from', stage: 'back', work: liftFence(wakePods) });

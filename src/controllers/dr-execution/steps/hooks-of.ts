@@ -1,4 +1,4 @@
-/** How the hooks of one step are run. */
+/** Builds the context in which the hooks of one step run. */
 import type { HookContext } from './after-restore.ts';
 import type { RestoreContext } from './in-region.ts';
 
@@ -17,7 +17,7 @@ export function hooksOf({
     isApplied: step.appliedAt !== undefined,
     run: (hooks) => {
       const { outcomes, since } = deps.hooks.stateOf(execution, step.id, { hooks, target });
-      // The patience is for what comes besides.
+      // Time spent running hooks does not count against the step's timeout.
       cache.triedSince.set(step.id, since);
       return outcomes;
     },

@@ -1,4 +1,4 @@
-/** What steps that work on the recovery region need: its cluster, and the recovery point as it is to be there. */
+/** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
 import { drillIdentity } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
@@ -18,15 +18,15 @@ export interface RestoreContext extends StepContext {
   readonly engine: Engine;
   readonly identity: ScenarioIdentity;
   readonly target: Cluster;
-  /** At the target. */
+  /** The cached reader for the target. */
   readonly seen: Look;
   readonly point: TransformedPoint;
   readonly options: RestoreOptions;
-  /** The user's own rules of readiness. */
+  /** The user-defined readiness rules. */
   readonly rules: readonly CompiledReadiness[];
 }
 
-/** What `work` shows, or why it cannot be done yet. @throws what openPoint throws, and `work` */
+/** Runs `work`, or reports why it cannot run yet. @throws the errors of openPoint and `work` */
 export async function inRegion(
   context: StepContext,
   signal: AbortSignal,
@@ -65,7 +65,7 @@ const identityOf = ({ execution, plan }: RunningWorld): ScenarioIdentity =>
     ? { namespace: execution.namespace, name: execution.spec.scenario, uid: plan.scenarioUid }
     : drillIdentity(plan.drill.id);
 
-/** Compiled once in this process. @throws InvalidRulesError when another version of this operator froze the plan */
+/** Compiles the rules once per process. @throws InvalidRulesError if another operator version froze the plan */
 function rulesOf({ readiness = [] }: RunningWorld['plan'], cache: Cache): readonly CompiledReadiness[] {
   cache.rules ??= compiledReadiness(readiness);
   return cache.rules;

@@ -1,7 +1,6 @@
 /**
- * What the report of a test needs to know and can only be seen before the test is
- * removed, or costs least then: all that was tested is over. A failover does
- * without; it has no moment in which nobody waits for it.
+ * Takes the final measurements for the report of a DR test, just before cleanup, when they cannot affect the result.
+ * A failover skips them, because they would always delay the recovery.
  */
 import { latencyTo } from '../../../domain/execution/network.ts';
 import { between, type Clock, type Millis, seconds } from '../../../domain/time.ts';
@@ -12,11 +11,11 @@ import { engineFor } from '../open-point.ts';
 import type { StepContext } from './step.ts';
 
 const SAMPLES = 5;
-/** For all samples of a region: what does not answer by then is told nothing of. */
+/** The deadline for all samples of one region. A region that has not responded by then is omitted. */
 const LATENCY_DEADLINE = seconds(2);
-const CLAIMS_DEADLINE = seconds(10);
+const PVC_DEADLINE = seconds(10);
 
-/** Never fails: what could not be seen is missing in the report. @throws the reason of `signal` when that aborted */
+/** Anything that cannot be measured is omitted from the report. @throws only the reason of an aborted `signal` */
 export async function lastLook(context: StepContext, signal: AbortSignal): Promise<void> {
   const { world, cache, deps } = context;
   const { sourceRegion, recoveryRegion } = world.plan;
@@ -29,27 +28,24 @@ export async function lastLook(context: StepContext, signal: AbortSignal): Promi
   );
   cache.network = [...cache.network, ...measured.flat()];
   try {
-    await withDeadline(deps.clock, CLAIMS_DEADLINE, signal, (bounded) => lookAtClaims(context, bounded));
+    await withDeadline(deps.clock, PVC_DEADLINE, signal, (bounded) => recheckPvcs(context, bounded));
   } catch (error) {
     signal.throwIfAborted();
-    deps.log.warn(
-      { error: describeError(error) },
-      'the data of the claims of a test was not looked at again',
-    );
+    deps.log.warn({ error: describeError(error) }, "could not recheck the data of the DR test's PVCs");
   }
 }
 
-/** One after the other, so that none waits for another. */
+/** Samples sequentially, so that requests do not delay each other. */
 async function latencies(cluster: Cluster, clock: Clock, signal: AbortSignal): Promise<readonly Millis[]> {
   const samples: Millis[] = [];
-  const ask = (bounded: AbortSignal) => cluster.raw('/readyz', bounded, { attempts: 1 });
+  const ping = (bounded: AbortSignal) => cluster.raw('/readyz', bounded, { attempts: 1 });
   try {
     await withDeadline(clock, LATENCY_DEADLINE, signal, async (bounded) => {
-      // The first one may have to open a connection.
-      await ask(bounded);
+      // Discard the first request, which may have to open a connection.
+      await ping(bounded);
       while (samples.length < SAMPLES) {
         const begunAt = clock.tick();
-        await ask(bounded);
+        await ping(bounded);
         samples.push(between(begunAt, clock.tick()));
       }
     });
@@ -59,11 +55,11 @@ async function latencies(cluster: Cluster, clock: Clock, signal: AbortSignal): P
   return samples;
 }
 
-/** A claim whose volume is made for its first Pod did not have its data yet when it was restored. */
-async function lookAtClaims({ world, cache, deps }: StepContext, signal: AbortSignal): Promise<void> {
-  const claims = [...cache.claims.keys()];
+/** Verifies the PVCs again: a volume that is provisioned for its first Pod had no data when its PVC was restored. */
+async function recheckPvcs({ world, cache, deps }: StepContext, signal: AbortSignal): Promise<void> {
+  const pvcs = [...cache.claims.keys()];
   const access = deps.clusters.region(world.plan.recoveryRegion);
-  if (cache.point === undefined || claims.length === 0 || access.kind === 'unavailable') return;
-  const evidence = await engineFor(world, deps).prove(cache.point, claims, access.cluster, signal);
-  for (const [claim, found] of evidence) cache.claims.set(claim, found);
+  if (cache.point === undefined || pvcs.length === 0 || access.kind === 'unavailable') return;
+  const evidence = await engineFor(world, deps).prove(cache.point, pvcs, access.cluster, signal);
+  for (const [pvc, result] of evidence) cache.claims.set(pvc, result);
 }

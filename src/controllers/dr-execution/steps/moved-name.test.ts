@@ -11,26 +11,34 @@ const hostname = 'shop.example.com';
 const step: StepStatus = { id: `dns/${hostname}`, kind: 'DNS', phase: 'Running' };
 const side = (region: string) => ({ region, namespaces: [] });
 const move = { epoch: 3, from: side('eu-west'), to: side('eu-north'), planned: true as const };
-const silence = () => Promise.reject(new KubeError('Unreachable', 'no answer', { cluster: 'objective' }));
-const says = (kind: 'waiting' | 'refused') => async (): Promise<AnnounceResult> => ({ kind, message: 'no' });
+const unreachable = () => Promise.reject(new KubeError('Unreachable', 'no answer', { cluster: 'objective' }));
+const returning = (kind: 'waiting' | 'refused') => async (): Promise<AnnounceResult> => ({
+  kind,
+  message: 'no',
+});
 const at = (region: string) => async () => ({
   items: [announcement({ namespace: 'dr', name: 'shop' }, { hostname, ttl: 30, targets: [] }, region)],
   resourceVersion: '1',
 });
 
 test.each([
-  ['is refused and has not moved', 'failed', says('refused'), at('eu-west')],
-  ['gets no answer and has not moved', 'blocked', silence, at('eu-west')],
-  ['is refused, but was moved before a crash,', 'applied', says('refused'), at('eu-north')],
-  ['has no address any more, but was moved before a crash,', 'applied', says('waiting'), at('eu-north')],
-  ['was moved by a write whose answer is lost', 'applied', silence, at('eu-north')],
-  ['cannot be looked at', 'applied', silence, silence],
-])('in a planned move, a name that %s counts as %s', async (_, kind, announce, list) => {
+  ['is refused and was not switched', 'failed', returning('refused'), at('eu-west')],
+  ['gets no answer and was not switched', 'blocked', unreachable, at('eu-west')],
+  ['is refused, but was switched before a crash,', 'applied', returning('refused'), at('eu-north')],
+  [
+    'has no address any more, but was switched before a crash,',
+    'applied',
+    returning('waiting'),
+    at('eu-north'),
+  ],
+  ['was switched by a write whose answer is lost', 'applied', unreachable, at('eu-north')],
+  ['cannot be read', 'applied', unreachable, unreachable],
+])('in a planned move, a DNS record that %s counts as %s', async (_, kind, announce, list) => {
   const world = worldOf([step]);
   const moving = { ...world, plan: { ...world.plan, move } };
   const deps = depsOf({ announcer: { announce }, objective: partialCluster('objective', { list }) });
 
-  const seen = await act([step], moving, emptyCache(), deps, new AbortController().signal);
+  const result = await act([step], moving, emptyCache(), deps, new AbortController().signal);
 
-  expect(seen.get(step.id)?.kind).toBe(kind);
+  expect(result.get(step.id)?.kind).toBe(kind);
 });

@@ -1,6 +1,7 @@
 /**
- * A planned move goes back when a name could not be moved. But an earlier try may have moved it without the journal
- * learning so, and going back would then close the region that users are sent to: so its Service is asked first.
+ * Guards the rollback of a planned move after a DNS failure. An earlier attempt may have switched the record without
+ * updating the journal, and a rollback would then fence the region that receives traffic. The record's Service is
+ * therefore checked first.
  */
 import { announcedNames } from '../../../dns/external-dns.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -8,32 +9,32 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { ScenarioName } from '../../../replication/scenario.ts';
 
-interface MovingName {
+interface SwitchingRecord {
   readonly scenario: ScenarioName;
   readonly hostname: string;
-  /** That it is to answer with. */
+  /** The region that the record should point to. */
   readonly region: string;
 }
 
-/** What the try showed; `applied` in place of a setback when the name has moved, or nobody can tell. */
+/** Returns the attempt's result, but reports a failure as `applied` if the record is or may be switched. */
 export async function unlessMoved(
-  tried: Promise<Observation>,
-  { scenario, hostname, region }: MovingName,
+  attempt: Promise<Observation>,
+  { scenario, hostname, region }: SwitchingRecord,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<Observation> {
-  const seen = await tried.catch(toldAs('blocked'));
-  if (seen.kind !== 'blocked' && seen.kind !== 'failed') return seen;
+  const observation = await attempt.catch(reportErrorAs('blocked'));
+  if (observation.kind !== 'blocked' && observation.kind !== 'failed') return observation;
   return announcedNames(objective, scenario, signal).then(
     (names): Observation =>
       names.some((name) => name.hostname === hostname && name.region === region)
-        ? { ...seen, kind: 'applied' }
-        : seen,
-    toldAs('applied'),
+        ? { ...observation, kind: 'applied' }
+        : observation,
+    reportErrorAs('applied'),
   );
 }
 
-const toldAs =
+const reportErrorAs =
   (kind: 'blocked' | 'applied') =>
   (error: unknown): Observation => {
     if (!(error instanceof KubeError)) throw error;

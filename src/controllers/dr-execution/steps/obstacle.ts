@@ -1,23 +1,22 @@
-/** What an engine found in the way of objects, as messages of steps tell of it. */
+/** Formats the objects that an engine could not apply for step messages. */
 import type { Observation } from '../../../domain/execution/reducer.ts';
+import { firstFew } from '../../../domain/first-few.ts';
 import type { ApplyOutcome } from '../../../replication/apply-outcome.ts';
 
-/** How many objects a message names; the rest are counted. */
-const NAMED = 5;
+const MAX_LISTED = 5;
 
-export const named = (texts: readonly string[]): string =>
-  texts.slice(0, NAMED).join('; ') + (texts.length > NAMED ? `; and ${texts.length - NAMED} more` : '');
+export const named = (texts: readonly string[]): string => firstFew(texts, MAX_LISTED, '; ');
 
 export type Obstacle = Exclude<ApplyOutcome, { kind: 'applied' }>;
 export const isObstacle = (outcome: ApplyOutcome): outcome is Obstacle => outcome.kind !== 'applied';
 export const describe = ({ key, message }: Obstacle): string =>
   message.includes(key) ? message : `${key}: ${message}`;
 
-/** For obstacles that are all `awaited`. */
-export const awaiting = (obstacles: readonly Obstacle[]): Observation => ({
+/** Builds the observation for outcomes that are all `awaited`. */
+export const awaiting = (outcomes: readonly Obstacle[]): Observation => ({
   kind: 'waiting',
-  message: named(obstacles.map(describe)),
-  ...(obstacles.some((one) => one.kind === 'awaited' && one.isProgressing === true) && {
+  message: named(outcomes.map(describe)),
+  ...(outcomes.some((outcome) => outcome.kind === 'awaited' && outcome.isProgressing === true) && {
     isProgressing: true,
   }),
 });

@@ -1,4 +1,4 @@
-/** The prepare step of a test: namespaces of its own, from which nothing is seen to get out. */
+/** The prepare step of a DR test. It creates the test's namespaces and verifies their network isolation. */
 
 import { parseRefKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -13,36 +13,42 @@ import { describe, isObstacle, named } from './obstacle.ts';
 /** @throws KubeError */
 export async function prepareDrill(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { engine, identity, target, point } = context;
-  const room = roomOf(context);
-  if (room === undefined) return { kind: 'failed', message: 'the plan does not say what is tested' };
+  const sandbox = sandboxOf(context);
+  if (sandbox === undefined) return { kind: 'failed', message: 'the plan has no DR test settings' };
   let isolation: Awaited<ReturnType<typeof isolate>>;
   try {
-    isolation = await isolate(room, target, signal);
+    isolation = await isolate(sandbox, target, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || error.denial !== 'rbac') throw error;
     return { kind: 'failed', message: `${error.message}. ${rights(target.name)}` };
   }
   if (isolation.kind === 'waiting') return isolation;
   if (isolation.kind === 'open') return { kind: 'failed', message: isolation.message };
-  const obstacles = (await engine.preflight(point, identity, target, signal)).filter(isObstacle);
-  if (obstacles.length > 0)
-    return { kind: 'blocked', message: `${target.name} is not ready: ${named(obstacles.map(describe))}` };
-  const seen =
-    room.probeImage === undefined ? 'whether they are isolated was not looked at' : 'nothing gets out';
-  const notes = isDrillPoint(point) ? await missingThere([...point.without.keys()], target, signal) : [];
-  return { kind: 'done', message: `${room.namespaces.size} namespaces are ready, and ${seen}`, notes };
+  const unapplied = (await engine.preflight(point, identity, target, signal)).filter(isObstacle);
+  if (unapplied.length > 0)
+    return { kind: 'blocked', message: `${target.name} is not ready: ${named(unapplied.map(describe))}` };
+  const isolationNote =
+    sandbox.probeImage === undefined ? 'their isolation was not checked' : 'their isolation is verified';
+  const notes = isDrillPoint(point)
+    ? await describeMissingClasses([...point.without.keys()], target, signal)
+    : [];
+  return {
+    kind: 'done',
+    message: `${sandbox.namespaces.size} namespaces are ready, and ${isolationNote}`,
+    notes,
+  };
 }
 
-/** Kinds that Pods or claims need by their name. */
-const NEEDED = ['StorageClass.storage.k8s.io', 'RuntimeClass.node.k8s.io'];
+/** The kinds that Pods or PVCs reference by name. */
+const REFERENCED_KINDS = ['StorageClass.storage.k8s.io', 'RuntimeClass.node.k8s.io'];
 
-/** What the cluster shares and a failover would make first. @throws KubeError */
-async function missingThere(
+/** Reports missing cluster-scoped objects that a failover would create but a DR test does not. @throws KubeError */
+async function describeMissingClasses(
   keys: readonly string[],
   target: Cluster,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const wanted = keys.filter((key) => NEEDED.some((kind) => key.startsWith(`${kind}/`)));
+  const wanted = keys.filter((key) => REFERENCED_KINDS.some((kind) => key.startsWith(`${kind}/`)));
   const found = await Promise.all(
     wanted.map(async (key) => {
       const ref = parseRefKey(key);
@@ -51,14 +57,16 @@ async function missingThere(
   );
   return wanted
     .filter((_, index) => found[index] === false)
-    .map((key) => `${key} is not in ${target.name}: a failover makes it, a test does not; apply it there`);
+    .map(
+      (key) =>
+        `${key} is missing in ${target.name}. A failover creates it, but a DR test does not: apply it manually`,
+    );
 }
 
-/** For people, whose remedy is the same for all that a test does there. */
-export const rights = (region: string): string =>
-  `Set recovery.tests=true in the chart's release in ${region}`;
+/** The remedy for any missing RBAC permission during a DR test. */
+export const rights = (region: string): string => `Set recovery.tests=true in the Helm release in ${region}`;
 
-function roomOf({ world, point, deps }: RestoreContext): Room | undefined {
+function sandboxOf({ world, point, deps }: RestoreContext): Room | undefined {
   const { plan, execution } = world;
   if (plan.drill === undefined || !isDrillPoint(point)) return undefined;
   const { id, withoutIsolation } = plan.drill;

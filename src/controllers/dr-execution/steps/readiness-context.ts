@@ -1,4 +1,4 @@
-/** Reads from a cluster what its objects do not say themselves about their readiness; only what is needed to judge these. */
+/** Reads the additional cluster state that is needed to evaluate the readiness of the given objects. */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { WEBHOOK_KINDS } from '../../../domain/graph/infer/extension.ts';
@@ -13,9 +13,9 @@ type Objects = Pick<PointManifest, 'objects'>;
 
 export interface ReadinessSource {
   readonly target: Cluster;
-  /** The user's own rules. */
+  /** The user-defined readiness rules. */
   readonly rules: readonly CompiledReadiness[];
-  /** Of the point, as it is to be in the target. */
+  /** The point's manifest, transformed for the target. */
   readonly manifest: Objects;
 }
 
@@ -27,7 +27,7 @@ export async function readinessContext(
 ): Promise<ReadinessContext> {
   const [modes, answered] = await Promise.all([
     bindingModes(objects, target, signal),
-    answeredServices(objects, target, signal),
+    webhookBackendReadiness(objects, target, signal),
   ]);
   return {
     bindingMode: (storageClass) => modes.get(storageClass),
@@ -37,17 +37,18 @@ export async function readinessContext(
   };
 }
 
-/** Manifests are never changed, and every look at a unit asks. */
-const objectsOf = new WeakMap<Objects, ReadonlyMap<string, PointObject>>();
+/** An index per manifest. Manifests are immutable, and every readiness check needs a lookup. */
+const manifestIndexes = new WeakMap<Objects, ReadonlyMap<string, PointObject>>();
 
-/** What a point tells of an object, by its key in the target. */
+/** Returns the manifest entry of an object, by its key in the target. */
 export function inPoint(manifest: Objects, key: string): PointObject | undefined {
-  const known = objectsOf.get(manifest) ?? new Map(manifest.objects.map((object) => [object.key, object]));
-  objectsOf.set(manifest, known);
+  const known =
+    manifestIndexes.get(manifest) ?? new Map(manifest.objects.map((object) => [object.key, object]));
+  manifestIndexes.set(manifest, known);
   return known.get(key);
 }
 
-/** By name of the class. */
+/** Returns the volume binding modes by StorageClass name. */
 async function bindingModes(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
   const modes = new Map<string, 'Immediate' | 'WaitForFirstConsumer'>();
   if (!objects.some((object) => kindOf(object) === 'PersistentVolumeClaim')) return modes;
@@ -58,20 +59,20 @@ async function bindingModes(objects: readonly KubeObject[], target: Cluster, sig
   return modes;
 }
 
-/** Of the Services that webhooks among the objects are asked through, those that exist, by `namespace/name`. */
-async function answeredServices(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
+/** Returns whether each existing webhook backend Service has a ready endpoint, by `namespace/name`. */
+async function webhookBackendReadiness(objects: readonly KubeObject[], target: Cluster, signal: AbortSignal) {
   const configurations = objects.filter((object) => WEBHOOK_KINDS.includes(kindOf(object)));
   const services = new Map(
     configurations.flatMap(backendsOf).map((service) => [`${service.namespace}/${service.name}`, service]),
   );
   const answers = [...services].map(async ([key, service]) => {
-    const answered = await isAnswered(service, target, signal);
+    const answered = await hasReadyEndpoint(service, target, signal);
     return answered === undefined ? [] : [[key, answered] as const];
   });
   return new Map((await Promise.all(answers)).flat());
 }
 
-async function isAnswered(
+async function hasReadyEndpoint(
   service: { readonly namespace: string; readonly name: string },
   target: Cluster,
   signal: AbortSignal,
@@ -79,9 +80,9 @@ async function isAnswered(
   const type = await target.typeFor({ group: '', kind: 'Service' }, signal);
   if (type === undefined || (await target.get(type, service, signal)) === undefined) return undefined;
   const { namespace, name } = service;
-  const ofService = { namespace, labelSelector: `kubernetes.io/service-name=${name}` };
-  const slices = await list(target, 'discovery.k8s.io', 'EndpointSlice', ofService, signal);
-  // By the API's definition an endpoint that does not say whether it is ready is.
+  const selector = { namespace, labelSelector: `kubernetes.io/service-name=${name}` };
+  const slices = await list(target, 'discovery.k8s.io', 'EndpointSlice', selector, signal);
+  // The API defines an endpoint without a `ready` condition as ready.
   return slices.some((slice) =>
     arrayAt(slice, 'endpoints').some((endpoint) => at(endpoint, 'conditions', 'ready') !== false),
   );

@@ -1,4 +1,4 @@
-/** The last step of an execution: hooks that are for no unit in particular, and what its report needs to know. */
+/** The last step of an execution. It runs the hooks that belong to no unit, and collects data for the report. */
 import { isMove } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { describeLack } from '../../../domain/feasibility/missing-dependencies/lack.ts';
@@ -25,11 +25,12 @@ async function finish(context: StepContext, signal: AbortSignal): Promise<Observ
   const { step, world, cache, deps } = context;
   const opened = await openPoint(step.id, world, cache, deps, signal).catch(unreadable);
   if (opened.kind === 'reading') return { kind: 'waiting', message: opened.message };
-  // The Pods of a test are gone by now.
-  if (world.plan.hooks === undefined || world.plan.drill !== undefined) return noted(opened, context, signal);
+  // The Pods of a DR test have been deleted by now.
+  if (world.plan.hooks === undefined || world.plan.drill !== undefined)
+    return collectReportData(opened, context, signal);
   const hooked = lastHooks(opened, context);
   if (hooked.kind !== 'done') return hooked;
-  const { kind, message } = await noted(opened, context, signal);
+  const { kind, message } = await collectReportData(opened, context, signal);
   return { kind, message: `${hooked.message}; ${message}` };
 }
 
@@ -37,9 +38,9 @@ interface Unreadable {
   readonly kind: 'unreadable';
   readonly message: string;
 }
-type Known = Extract<Opened, { kind: 'open' }> | Unreadable;
+type ReadResult = Extract<Opened, { kind: 'open' }> | Unreadable;
 
-/** A recovery that succeeded does not fail because its point cannot be read again. */
+/** A successful recovery must not fail just because its point can no longer be read. */
 function unreadable(error: unknown): Unreadable {
   const isExpected =
     error instanceof StoreError || error instanceof PointDamagedError || error instanceof ReadTimeoutError;
@@ -47,27 +48,31 @@ function unreadable(error: unknown): Unreadable {
   return { kind: 'unreadable', message: error.message };
 }
 
-function lastHooks(opened: Known, context: StepContext): Observation {
+function lastHooks(opened: ReadResult, context: StepContext): Observation {
   const { world, deps } = context;
   const access = deps.clusters.region(world.plan.recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   if (opened.kind === 'unreadable')
-    return { kind: 'done', message: `hooks for the Pods of no unit were not run: ${opened.message}` };
+    return { kind: 'done', message: `hooks that belong to no unit were not run: ${opened.message}` };
   return afterAll(hooksOf({ ...context, point: opened.point, target: access.cluster }));
 }
 
-/** The report names what the point did not hold. */
-async function noted(opened: Known, context: StepContext, signal: AbortSignal): Promise<Observation> {
+/** Collects what the report lists as missing from the recovery point. */
+async function collectReportData(
+  opened: ReadResult,
+  context: StepContext,
+  signal: AbortSignal,
+): Promise<Observation> {
   const { world, cache, deps } = context;
   if (opened.kind === 'unreadable')
-    return { kind: 'done', message: `written without what the point did not hold: ${opened.message}` };
-  if (world.plan.drill === undefined) await lookAtClaims(opened.point, context, signal);
-  if (isMove(world.plan)) cache.dataNotes = await lackNotes(opened.point, world, deps, signal);
+    return { kind: 'done', message: `written without the list of omitted objects: ${opened.message}` };
+  if (world.plan.drill === undefined) await recheckPvcs(opened.point, context, signal);
+  if (isMove(world.plan)) cache.dataNotes = await missingDependencyNotes(opened.point, world, deps, signal);
   return { kind: 'done', message: 'written' };
 }
 
-/** The report tells what became of the data of each claim, at the end. */
-async function lookAtClaims(
+/** Records the final data verification result of each PVC. */
+async function recheckPvcs(
   point: TransformedPoint,
   { world, cache, deps }: StepContext,
   signal: AbortSignal,
@@ -76,15 +81,15 @@ async function lookAtClaims(
   const keys = (point.manifest.volumes ?? []).map(({ claim }) => claim);
   const access = deps.clusters.region(plan.recoveryRegion);
   if (keys.length === 0 || access.kind === 'unavailable') return;
-  const claims = await restoredClaims(keys, { plan, point, target: access.cluster }, signal);
-  if (claims.length === 0) return;
+  const pvcs = await restoredClaims(keys, { plan, point, target: access.cluster }, signal);
+  if (pvcs.length === 0) return;
   const engine = engineFor(world, deps);
-  const evidence = await engine.prove(point, claims, access.cluster, signal);
+  const evidence = await engine.prove(point, pvcs, access.cluster, signal);
   for (const [claim, found] of evidence) cache.claims.set(claim, found);
 }
 
-/** What the application does without in the region where it is now. */
-async function lackNotes(
+/** Lists the dependencies that are missing in the region where the application now runs. */
+async function missingDependencyNotes(
   point: TransformedPoint,
   { plan: { sourceRegion: source, recoveryRegion: recovery } }: ActWorld,
   deps: ExecutionDeps,
@@ -92,6 +97,6 @@ async function lackNotes(
 ): Promise<readonly string[]> {
   const access = deps.clusters.region(recovery);
   const cluster = access.kind === 'available' ? access.cluster : undefined;
-  const lacks = await standingLacks(point, { source, recovery }, cluster, signal);
-  return lacks.map((lack) => `Missing: ${describeLack(lack)}.`);
+  const missing = await standingLacks(point, { source, recovery }, cluster, signal);
+  return missing.map((dependency) => `Missing: ${describeLack(dependency)}.`);
 }

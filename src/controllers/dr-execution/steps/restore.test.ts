@@ -24,40 +24,45 @@ const ran = { ran: { template: {}, note: 'runs by an older template' } };
 const rows: readonly (readonly [string, Partial<PointObject>, number, { kind: string; message: string }])[] =
   [
     [
-      'what was ready is waited for',
+      'waits for an object that was ready in the source',
       {},
       2,
       { kind: 'applied', message: `${KEY}: 2 of 3 replicas available` },
     ],
     [
-      'what never ran is not, and its step says so',
+      'does not wait for an object that never ran, and reports it',
       stood(0),
       0,
-      { kind: 'done', message: `${KEY} is as in the source: 0 of 3 replicas available` },
+      { kind: 'done', message: `${KEY} matches its state in the source: 0 of 3 replicas available` },
     ],
     [
-      'what had two replicas is done with two',
+      'accepts two replicas when the source had two',
       stood(2),
       2,
-      { kind: 'done', message: `${KEY} is as in the source: 2 of 3 replicas available` },
+      { kind: 'done', message: `${KEY} matches its state in the source: 2 of 3 replicas available` },
     ],
-    ['and not with one', stood(2), 1, { kind: 'applied', message: `${KEY}: 1 of 3 replicas available` }],
     [
-      'what is started otherwise than its spec says is told when it is ready',
+      'waits with one replica when the source had two',
+      stood(2),
+      1,
+      { kind: 'applied', message: `${KEY}: 1 of 3 replicas available` },
+    ],
+    [
+      'reports a ready workload that differs from its spec',
       ran,
       3,
       { kind: 'done', message: `${KEY} runs by an older template` },
     ],
   ];
 
-test.each(rows)('%s', async (_, told, available, expected) => {
+test.each(rows)('%s', async (_, baseline, available, expected) => {
   const step: StepStatus = { id: `restore/${KEY}`, kind: 'Restore', phase: 'Running' };
-  const known = { key: KEY, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 0, ...told };
+  const known = { key: KEY, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 0, ...baseline };
   const point = { ...openPoint(), manifest: manifestOf({ units: [KEY], objects: [known] }) };
   const engine = engineOf({ point, restore: () => [{ kind: 'applied', object: withReplicas(available) }] });
 
   const signal = new AbortController().signal;
-  const seen = await act(
+  const result = await act(
     runningSteps([step]),
     worldOf([step]),
     emptyCache(),
@@ -65,5 +70,5 @@ test.each(rows)('%s', async (_, told, available, expected) => {
     signal,
   );
 
-  expect(seen.get(step.id)).toEqual(expected);
+  expect(result.get(step.id)).toEqual(expected);
 });

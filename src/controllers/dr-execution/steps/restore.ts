@@ -1,4 +1,4 @@
-/** The effects of restore steps on the recovery cluster, each turned into what the reducer understands. */
+/** The restore step. It applies one unit to the recovery cluster and waits until the unit is ready. */
 import { at } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -36,7 +36,7 @@ async function apply(context: RestoreContext, signal: AbortSignal): Promise<Obse
   const message = unitFailure(point, unit);
   if (message === undefined)
     return afterRestore(unit, await applyUnit(unit, point, context, signal), hooksOf(context));
-  // Objects that have nothing to do with each other share a unit: one that a transform does not fit is no reason to lose the others.
+  // Unrelated objects can share a unit, so a transform that fails on one must not block the others.
   const rest = restOfUnit(point, unit);
   const applied = rest === undefined ? undefined : await applyUnit(unit, rest, context, signal);
   return applied?.kind === 'blocked' ? applied : { kind: 'failed', message };
@@ -50,12 +50,12 @@ async function applyUnit(
 ): Promise<Observation> {
   const { engine, identity, target, cache } = context;
   const keys = keysOf(unit, point);
-  if (keys === undefined) return { kind: 'failed', message: 'the recovery point holds no such unit' };
+  if (keys === undefined) return { kind: 'failed', message: 'the recovery point does not contain this unit' };
   const outcomes = await engine.restore(point, keys, identity, target, context.options, signal);
-  const obstacles = outcomes.filter(isObstacle);
-  if (obstacles.length > 0) return inTheWay(obstacles);
+  const unapplied = outcomes.filter(isObstacle);
+  if (unapplied.length > 0) return observeUnapplied(unapplied);
   const applied = outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? [outcome] : []));
-  // The last copy of a planned move has Jobs and Pods as closing left them.
+  // The final capture of a planned move contains Jobs and Pods that fencing has parked.
   const started = await Promise.all(
     applied.map(async ({ object }) => (isParked(object) ? unpark(target, object, signal) : object)),
   );
@@ -67,9 +67,9 @@ async function applyUnit(
   const notes = applied.flatMap(({ object, note }) =>
     note === undefined ? [] : [`${objectKey(object)}: ${note}`],
   );
-  const states = await withData(
+  const states = await withVolumeData(
     started.map((object, index) =>
-      seenAs(
+      evaluateObject(
         (object.kind === 'Pod' ? undefined : keys[index]) ?? objectKey(object),
         object,
         readiness,
@@ -79,25 +79,31 @@ async function applyUnit(
     context,
     signal,
   );
-  const seen = conclude(unit, states, cache);
-  if (seen.kind === 'failed') return seen;
-  const said = notes.length === 0 ? {} : { notes };
-  return { kind: seen.kind === 'waiting' ? 'applied' : 'done', message: seen.message, ...said };
+  const observation = conclude(unit, states, cache);
+  if (observation.kind === 'failed') return observation;
+  const withNotes = notes.length === 0 ? {} : { notes };
+  return {
+    kind: observation.kind === 'waiting' ? 'applied' : 'done',
+    message: observation.message,
+    ...withNotes,
+  };
 }
 
-/** Looks again at those objects of an applied unit that were not ready when last seen. */
+/** Rechecks the objects of an applied unit that were not ready at the last check. */
 async function awaitReady(unit: string, context: RestoreContext, signal: AbortSignal): Promise<Observation> {
-  const { seen: look, point, cache } = context;
+  const { seen: reader, point, cache } = context;
   const keys = cache.unready.get(unit) ?? keysOf(unit, point) ?? [];
-  const live = await Promise.all(keys.map(async (key) => ({ key, object: await look.object(key, signal) })));
+  const live = await Promise.all(
+    keys.map(async (key) => ({ key, object: await reader.object(key, signal) })),
+  );
   const present = live.map(({ object }) => object).filter((object) => object !== undefined);
-  const source = { target: look.cluster, rules: context.rules, manifest: point.manifest };
+  const source = { target: reader.cluster, rules: context.rules, manifest: point.manifest };
   const readiness = await readinessContext(present, source, signal);
-  const states = await withData(
+  const states = await withVolumeData(
     live.map(({ key, object }) =>
       object === undefined
         ? { key, state: whenAbsent(point.object(key)) }
-        : seenAs(key, object, readiness, context),
+        : evaluateObject(key, object, readiness, context),
     ),
     context,
     signal,
@@ -105,21 +111,21 @@ async function awaitReady(unit: string, context: RestoreContext, signal: AbortSi
   return conclude(unit, states, cache);
 }
 
-/** A claim of which the point has the data is ready when it has that, or a pod alone is missing for it. */
-async function withData(
-  states: readonly Seen[],
+/** A PVC with replicated data is ready once the data is verified, or when it is only waiting for a Pod. */
+async function withVolumeData(
+  states: readonly ObjectState[],
   context: RestoreContext,
   signal: AbortSignal,
-): Promise<readonly Seen[]> {
+): Promise<readonly ObjectState[]> {
   const { engine, point, target, cache } = context;
   const keys = states.map(({ key }) => key).filter((key) => key.startsWith('PersistentVolumeClaim/'));
-  const claims = await restoredClaims(keys, { ...context, plan: context.world.plan }, signal);
-  if (claims.length === 0) return states;
-  const evidence = await engine.prove(point, claims, target, signal);
+  const pvcs = await restoredClaims(keys, { ...context, plan: context.world.plan }, signal);
+  if (pvcs.length === 0) return states;
+  const evidence = await engine.prove(point, pvcs, target, signal);
   for (const [claim, found] of evidence) cache.claims.set(claim, found);
-  return states.map((seen) => {
-    const state = dataState(evidence.get(seen.key));
-    return state === undefined ? seen : { key: seen.key, state };
+  return states.map((current) => {
+    const state = dataState(evidence.get(current.key));
+    return state === undefined ? current : { key: current.key, state };
   });
 }
 
@@ -140,67 +146,70 @@ function dataState(evidence: Evidence | undefined): Readiness | undefined {
   return { kind: 'failed', message: evidence.message };
 }
 
-/** What waiting cannot help with comes first, and decides; what a controller is still to make is looked for at the pace of looks. */
-function inTheWay(obstacles: readonly Obstacle[]): Observation {
-  if (obstacles.every(({ kind }) => kind === 'awaited')) return awaiting(obstacles);
-  const hopeless = obstacles.filter(({ kind }) => kind !== 'blocked' && kind !== 'awaited');
-  const message = named((hopeless.length > 0 ? hopeless : obstacles).map(describe));
-  return { kind: hopeless.length > 0 ? 'failed' : 'blocked', message };
+/** Permanent failures take precedence. Objects that a controller has yet to create are polled without backoff. */
+function observeUnapplied(unapplied: readonly Obstacle[]): Observation {
+  if (unapplied.every(({ kind }) => kind === 'awaited')) return awaiting(unapplied);
+  const permanent = unapplied.filter(({ kind }) => kind !== 'blocked' && kind !== 'awaited');
+  const message = named((permanent.length > 0 ? permanent : unapplied).map(describe));
+  return { kind: permanent.length > 0 ? 'failed' : 'blocked', message };
 }
 
 const keysOf = (unit: string, point: OpenPoint): readonly string[] | undefined =>
   point.manifest.units.find(({ id }) => id === unit)?.objects;
 
-/** A finished Job may be removed by its own time to live before it is looked at. */
+/** A finished Job may be deleted by its TTL before it is checked. */
 function whenAbsent(captured: KubeObject | undefined): Readiness {
   return captured?.kind === 'Job' && at(captured, 'spec', 'ttlSecondsAfterFinished') !== undefined
     ? { kind: 'ready' }
-    : { kind: 'progressing', message: 'was applied and is gone: something deletes it' };
+    : {
+        kind: 'progressing',
+        message: 'was applied but no longer exists; another controller may be deleting it',
+      };
 }
 
-interface Seen {
+interface ObjectState {
   readonly key: string;
   readonly state: Readiness;
-  /** What is to be told, after its name, of one that is as good as in the source and yet not what its spec says. */
+  /** Shown after the name of an object that matches its readiness baseline but not its spec. */
   readonly remark?: string;
 }
 
-function seenAs(
+function evaluateObject(
   key: string,
   object: KubeObject,
   readiness: ReadinessContext,
   { point, age }: RestoreContext,
-): Seen {
+): ObjectState {
   const { stood, ran } = inPoint(point.manifest, key) ?? {};
   const { state, remark } = heldAgainst(stood, readinessOf(object, readiness), object);
   if (state.kind === 'progressing' && isUnattended(object, age, point))
-    return { key, state: { kind: 'ready' }, remark: UNATTENDED };
+    return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK };
   const remarks = [remark, ran?.note].filter((text) => text !== undefined);
   return { key, state, ...(remarks.length === 0 ? {} : { remark: remarks.join('; ') }) };
 }
 
-const UNATTENDED =
-  'has no operator at work there, so what it made in the source is restored: install the operator, which then looks after it again';
+const NO_OPERATOR_REMARK =
+  'has no running operator, so the objects it created in the source were restored: install the operator to manage it';
 
 function conclude(
   unit: string,
-  states: readonly Seen[],
+  states: readonly ObjectState[],
   cache: Cache,
 ): Extract<Observation, { kind: 'done' | 'waiting' | 'failed' }> {
-  const open = states.filter(({ state }) => state.kind !== 'ready');
+  const unready = states.filter(({ state }) => state.kind !== 'ready');
   cache.unready.set(
     unit,
     states
       .filter(({ state, remark }) => state.kind !== 'ready' || remark !== undefined)
       .map(({ key }) => key),
   );
-  if (open.length === 0) {
+  if (unready.length === 0) {
     const remarks = states.flatMap(({ key, remark }) => (remark === undefined ? [] : [`${key} ${remark}`]));
     return { kind: 'done', message: remarks.length === 0 ? 'ready' : named(remarks) };
   }
-  const hopeless = open.filter(({ state }) => state.kind === 'failed');
-  const shown = (hopeless.length > 0 ? hopeless : open).map(
+  const permanent = unready.filter(({ state }) => state.kind === 'failed');
+  const shown = (permanent.length > 0 ? permanent : unready).map(
     ({ key, state }) => `${key}: ${state.kind === 'ready' ? '' : state.message}`,
   );
-  return { kind: hopeless.length > 0 ? 'failed' : 'waiting', message: named(shown) };
+  return { kind: permanent.length > 0 ? 'failed' : 'waiting', message: named(shown) };
 }

@@ -1,4 +1,4 @@
-/** Of which claims the data is to be proven: a claim that was there where the application runs has its own. */
+/** Selects the PVCs whose data must be verified. In a Restore, a PVC that already existed keeps its own data. */
 
 import { parseRefKey } from '../../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION } from '../../../api/ownership.ts';
@@ -22,8 +22,8 @@ export async function restoredClaims(
   const type = await target.typeFor({ apiVersion: 'v1', kind: 'PersistentVolumeClaim' }, signal);
   const isRestored = async (key: string): Promise<boolean> => {
     const ref = parseRefKey(key);
-    const claim = ref && type && (await target.get(type, ref, signal));
-    return claim?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name;
+    const pvc = ref && type && (await target.get(type, ref, signal));
+    return pvc?.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] === point.manifest.name;
   };
   const restored = await Promise.all(keys.map(isRestored));
   return keys.filter((_, index) => restored[index]);

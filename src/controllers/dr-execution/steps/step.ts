@@ -1,4 +1,4 @@
-/** What the kinds of steps have in common where they are carried out. */
+/** The interface that every kind of step implements. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
@@ -11,19 +11,19 @@ import type { Look } from '../look.ts';
 export interface StepContext {
   readonly step: StepStatus;
   readonly world: ActWorld;
-  /** How this pass looks at a cluster. */
+  /** Returns this pass's cached reader for a cluster. */
   readonly look: (target: Cluster) => Look;
   readonly cache: Cache;
   readonly deps: ExecutionDeps;
-  /** For how long the step has been tried. */
+  /** How long the step has been running. */
   readonly age: Millis;
 }
 
 export interface StepActions {
-  /** Carries the step out; harmless when that was done before. */
+  /** Performs the step. It must be idempotent. */
   readonly act: (context: StepContext, signal: AbortSignal) => Promise<Observation>;
-  /** Looks whether what was carried out completely shows by now. Default: as `act`. */
+  /** Checks whether an applied step has taken effect. Default: `act`. */
   readonly observe?: (context: StepContext, signal: AbortSignal) => Promise<Observation>;
-  /** Who has to do its part, for messages. */
+  /** Names the system that the step waits for, for messages. */
   readonly where: (plan: ExecutionPlan) => string;
 }

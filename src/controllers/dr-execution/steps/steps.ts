@@ -1,4 +1,4 @@
-/** What each kind of step does; how the kinds depend on each other is in domain/execution/step-kinds.ts. */
+/** Maps each kind of step to its implementation. Their ordering is defined in domain/execution/step-kinds.ts. */
 import type { StepKind } from '../../../domain/execution/step-kinds.ts';
 import { capture } from './capture.ts';
 import { check } from './check.ts';

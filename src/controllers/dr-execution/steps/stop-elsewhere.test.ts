@@ -10,7 +10,7 @@ const signal = new AbortController().signal;
 const identity = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
 const ours = { labels: { [SCENARIO_LABEL]: 'dr.shop' } };
 
-/** @param live what the first execution has put into `shop`; all of it is to be in `shop-dr` now */
+/** @param live an object that the first execution restored into `shop`, which is now mapped to `shop-dr` */
 async function stopping(live: KubeObject, isStarted = true) {
   const wanted = { ...live, metadata: { name: live.metadata.name, namespace: 'shop-dr' } };
   const key = objectKey(wanted);
@@ -40,25 +40,25 @@ async function stopping(live: KubeObject, isStarted = true) {
   };
 }
 
-describe('what an earlier execution has put into another namespace', () => {
+describe('a workload that an earlier execution restored into another namespace', () => {
   const web = aWorkload('Deployment', 'shop/web', {}, { replicas: 3 });
   const running = { ...web, metadata: { ...web.metadata, ...ours }, status: { replicas: 3 } };
 
-  it('is scaled to nothing, and waited for while its Pods run', async () => {
+  it('is scaled to zero, and waited for while its Pods run', async () => {
     const { stopped, patches } = await stopping(running);
     expect(patches).toEqual([['shop', expect.objectContaining({ spec: { replicas: 0 } })]]);
     expect(stopped).toEqual({ running: ['Deployment.apps/shop/web'], unstoppable: [] });
   });
 
-  it('goes on when it cannot be started at its new place', async () => {
+  it('keeps running when it cannot start in its new namespace', async () => {
     expect((await stopping(running, false)).patches).toEqual([]);
   });
 
-  it("is not taken for what is somebody else's", async () => {
+  it("is not confused with a workload without the scenario's label", async () => {
     expect((await stopping({ ...web, status: { replicas: 3 } })).patches).toEqual([]);
   });
 
-  it('is left to a person when nothing is known that would stop it', async () => {
+  it('is reported when Antipode does not know how to stop it', async () => {
     const pod = { spec: { podTemplate: { spec: { containers: [{}] } } }, apiVersion: 'example.com/v1' };
     const { stopped } = await stopping(anObject('Engine', 'shop/engine', { ...pod, metadata: ours }));
     expect(stopped.unstoppable).toEqual(['Engine.example.com/shop/engine']);

@@ -1,7 +1,7 @@
 /**
- * Brings to rest what an earlier execution has put into other namespaces and this
- * one is about to start again: two of it would take the same orders. Nothing is
- * deleted; what was changed is noted in each object, as in a standby.
+ * Stops workloads that an earlier execution restored into other namespaces and that this one is about to start
+ * again, because two copies would process the same work. Nothing is deleted. As for a standby, the change is
+ * recorded on each object.
  */
 
 import { numberAt } from '../../../api/fields.ts';
@@ -14,15 +14,15 @@ import type { OpenPoint } from '../../../replication/engine.ts';
 import type { RestoreContext } from './in-region.ts';
 
 export interface Stopped {
-  /** Keys of those whose Pods have not all ended. */
+  /** The keys of workloads that still have Pods. */
   readonly running: readonly string[];
-  /** Keys of what a person has to stop, as nothing is known that would. */
+  /** The keys of workloads that Antipode does not know how to stop. They must be stopped manually. */
   readonly unstoppable: readonly string[];
 }
 
 /**
  * Idempotent.
- * @param isStarted whether a unit is going to be: what cannot start at its new place stays where it is
+ * @param isStarted whether a unit will start in its new namespace; if not, the old copy keeps running
  * @throws KubeError
  */
 export async function stopElsewhere(
@@ -41,15 +41,15 @@ export async function stopElsewhere(
     const namespace = before.get(ref?.namespace ?? '');
     const object = point.object(key);
     if (ref === undefined || namespace === undefined || object === undefined || !runsPods(object)) continue;
-    const there = { ...ref, namespace };
-    if (wanted.has(refKey(there))) continue;
+    const oldRef = { ...ref, namespace };
+    if (wanted.has(refKey(oldRef))) continue;
     const type = await target.typeFor(ref, signal);
-    const live = type === undefined ? undefined : await target.get(type, there, signal);
+    const live = type === undefined ? undefined : await target.get(type, oldRef, signal);
     if (type === undefined || live === undefined || !isOurs(live, identity)) continue;
     const stopping = stoppingOf(live);
-    if (stopping.kind === 'patch') await target.mergePatch(type, there, stopping.patch, signal);
-    if (stopping.kind === 'unknown') unstoppable.push(refKey(there));
-    else if (podsOf(live) > 0) running.push(refKey(there));
+    if (stopping.kind === 'patch') await target.mergePatch(type, oldRef, stopping.patch, signal);
+    if (stopping.kind === 'unknown') unstoppable.push(refKey(oldRef));
+    else if (podCount(live) > 0) running.push(refKey(oldRef));
   }
   return { running, unstoppable };
 }
@@ -57,8 +57,8 @@ export async function stopElsewhere(
 const runsPods = (object: KubeObject): boolean =>
   podTemplatesOf(object).length > 0 || numberAt(object, 'spec', 'replicas') !== undefined;
 
-/** Each kind counts them in a field of its own. */
-const podsOf = (live: KubeObject): number =>
+/** Each kind reports its Pod count in a different status field. */
+const podCount = (live: KubeObject): number =>
   Math.max(
     ...['replicas', 'active', 'currentNumberScheduled'].map((field) => numberAt(live, 'status', field) ?? 0),
   );
