@@ -1,4 +1,4 @@
-/** The process that serves the web console in a cluster. Everything else is in `console/cluster`. */
+/** Entry point of the in-cluster web console. The request handling is in `console/cluster`. */
 import { access } from 'node:fs/promises';
 import { parseArgs } from 'node:util';
 import { systemClock } from './clock.ts';
@@ -12,16 +12,16 @@ import { createTransport } from './kube/transport.ts';
 import { parseListen } from './server/listen.ts';
 import { ANTIPODE_VERSION } from './version.ts';
 
-const USAGE = `antipode's web console for a cluster: who opens it brings a token
+const USAGE = `Antipode's in-cluster web console. Users sign in with their own Kubernetes token.
 
-  --listen HOST:PORT              (default :8080, which is every address of IPv4 and IPv6)
-  --certificate-authority FILE    of the API server
+  --listen HOST:PORT              address to listen on (default :8080, all IPv4 and IPv6 addresses)
+  --certificate-authority FILE    CA certificate of the API server
                                   (default /var/run/secrets/kubernetes.io/serviceaccount/ca.crt)
 
-The API server is at KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT, which every Pod has.
+The API server address is read from KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT, which are set in every Pod.
 `;
 
-/** @returns why it cannot begin */
+/** @returns an error message if the server cannot start */
 async function main(): Promise<string | undefined> {
   const { values } = parseArgs({
     options: {
@@ -41,9 +41,9 @@ async function main(): Promise<string | undefined> {
   if (listen === undefined) return `--listen is "${values.listen}": write HOST:PORT, [IPV6]:PORT or :PORT`;
   const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
   if (host === undefined || port === undefined)
-    return 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: this runs in a Pod';
+    return 'KUBERNETES_SERVICE_HOST and KUBERNETES_SERVICE_PORT are not set: this server must run in a Pod';
   const { 'certificate-authority': caFile } = values;
-  // Read anew for each request, so that it may be renewed: without it, everybody would only learn that none succeeds.
+  // The file is read again for each request, so that it can be rotated. Fail now if it is missing.
   await access(caFile);
   const transport = createTransport(connectionForOthers({ host, port }, caFile), {
     cluster: 'objective',
@@ -51,11 +51,11 @@ async function main(): Promise<string | undefined> {
     random: Math.random,
     observer: unobservedClient,
   });
-  // The same from the bundle and from the sources.
+  // This path resolves to the same directory from the bundle and from the sources.
   const readPage = pagesIn(new URL('../dist/console/', import.meta.url));
   const handler = createClusterHandler({ transport, readPage, version: ANTIPODE_VERSION });
   const running = await serveConsole(listen, () => handler);
-  process.stdout.write(`the console is at port ${running.port}\n`);
+  process.stdout.write(`the console is listening on port ${running.port}\n`);
   for (const signal of ['SIGTERM', 'SIGINT'] as const)
     process.once(signal, () => void running.close().then(() => transport.close()));
   return undefined;

@@ -6,7 +6,7 @@ class EndedError extends Error {
   override readonly name = 'EndedError';
 }
 
-/** How a process with this in hand ends. */
+/** How a process with these active resources exits. */
 function endOf(left: string[], code: number): unknown {
   const ended = (how: string): never => {
     throw new EndedError(how);
@@ -24,12 +24,12 @@ function endOf(left: string[], code: number): unknown {
   }
 }
 
-test('what never ends is cut off, with the code that was to be', () => {
+test('pending work is abandoned and the exit code is kept', () => {
   expect(endOf(['TLSWrap', 'Timeout'], 1)).toBe('exit 1');
   expect(endOf(['Timeout'], 0)).toBe('exit 0');
 });
 
-test('a file operation that never ends would keep an exit waiting, so the process is aborted', () => {
+test('a pending file operation would block the exit, so the process aborts', () => {
   expect(endOf(['Timeout', 'FSReqPromise'], 1)).toBe('abort');
   expect(endOf(['FileHandleCloseReq'], 0)).toBe('abort');
 });

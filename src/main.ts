@@ -1,4 +1,4 @@
-/** Starts the operator as its command line says and ends it when it is told to. Everything else is in `operator.ts`. */
+/** Entry point of the operator: parses the command line and handles signals. The rest is in `operator.ts`. */
 import { readFile } from 'node:fs/promises';
 import { dirname } from 'node:path';
 import { pino } from 'pino';
@@ -13,8 +13,8 @@ import { type Options, parseOptions } from './options.ts';
 import { threadsFrom } from './store/file-turns.ts';
 
 /**
- * Exit codes: 0 told to stop, 1 could not go on (Kubernetes starts it anew), 2 unusable command line; 134 or
- * 139, by SIGABRT, when a file operation never ends.
+ * Exit codes: 0 stopped by a signal, 1 could not continue (Kubernetes restarts it), 2 invalid command line, and 134 or
+ * 139 (from SIGABRT) if a file operation never finishes.
  */
 async function main(): Promise<number> {
   const parsed = parseOptions(process.argv.slice(2));
@@ -44,17 +44,17 @@ async function main(): Promise<number> {
       return 1;
     },
   );
-  // Does not keep the process: it fires only if something else does.
+  // The timer is unreferenced, so it fires only if something else keeps the process alive.
   setTimeout(() => endNow(code, process, log), LAST_MOMENTS_MILLIS).unref();
   return code;
 }
 
-/** How to reach the objective cluster, or why that cannot be known. */
+/** @returns the connection to the objective cluster, or an error message */
 async function objectiveConnection({ kubeconfig }: Options): Promise<Connection | string> {
   if (kubeconfig === undefined) {
     const { KUBERNETES_SERVICE_HOST: host, KUBERNETES_SERVICE_PORT: port } = process.env;
     return host === undefined || port === undefined
-      ? 'not in a Pod: pass --kubeconfig FILE'
+      ? 'not running in a Pod: pass --kubeconfig FILE'
       : inClusterConnection({ host, port }, '/var/run/secrets/kubernetes.io/serviceaccount');
   }
   try {

@@ -1,4 +1,4 @@
-/** Joins and runs what an observer has of the operator: it watches regions, and knows of no other kind. Wiring, nothing else. */
+/** Wires up observer mode, which runs only the RegionHealth controller. */
 import { setMaxListeners } from 'node:events';
 import { objectiveRegionReader } from './controllers/objective-region.ts';
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
@@ -15,7 +15,7 @@ import { triggerRegions } from './triggers.ts';
 type Running = Pick<ReconcilerDeps, 'clock' | 'random' | 'log' | 'metrics' | 'objective' | 'leadership'> &
   Pick<RegionClustersDeps, 'connect'>;
 
-/** Runs for as long as this replica leads. */
+/** Runs for as long as this replica is the leader. */
 export async function runObserver(options: Options, running: Running, onSynced: () => void): Promise<void> {
   const { clock, random, log, metrics, objective } = running;
   const { namespace, identity } = options;

@@ -1,4 +1,4 @@
-/** Joins the parts of the operator and runs them: wiring, nothing else. */
+/** Wires up the operator: leader election, the HTTP endpoint, work queues and their workers. */
 
 import { setMaxListeners } from 'node:events';
 import type { DeclareJob, WorkerPool } from './controllers/background-jobs.ts';
@@ -28,19 +28,19 @@ export interface Ambient {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Those of the process for files and for looking up names of hosts. */
+  /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
 }
 
-/** Of the hooks of one step after a restore; each has a limit of its own, which the user sets. */
+/** For the post-restore hooks of one step. Each hook also has its own timeout, which the user sets. */
 const HOOKS_DEADLINE = minutes(6 * 60);
-/** Of a receiver of notifications that does not answer. */
+/** For a notification receiver that does not respond. */
 const DELIVERY_BACKOFF: BackoffPolicy = { base: seconds(2), max: minutes(5) };
 
 /**
- * Runs until `signal` aborts, or leadership is lost: a deposed leader ends, so
- * that nothing it had begun in memory can go on.
- * @throws what makes running impossible, such as an address that cannot be bound
+ * Runs until `signal` aborts or leadership is lost. A former leader exits, so that none of its in-memory work can
+ * continue.
+ * @throws if the operator cannot run, for example because the address cannot be bound
  */
 export async function runOperator(
   options: Options,
@@ -53,7 +53,7 @@ export async function runOperator(
   const connect = (to: Connection, name: string): RenewableCluster =>
     createCluster(to, { name, clock, random, log, observer: metrics.client });
   const objective = connect(connection, 'objective');
-  // A standby has nothing to wait for: it is ready to take over.
+  // A replica that is not the leader has nothing to sync, so it is ready immediately.
   const missing = new Set<string>();
   const server = await serve(options.listen, { missing: () => [...missing] }, metrics);
   log.info({ listen: server.address, objective: objective.server }, 'started');
@@ -70,7 +70,7 @@ export async function runOperator(
   try {
     const lead = async (leadership: Leadership) => {
       metrics.leading(true);
-      missing.add('first look at the objective cluster');
+      missing.add('initial sync with the objective cluster');
       const run = options.isObserver ? runObserver : runControllers;
       await run(options, { ...ambient, objective, metrics, connect, leadership }, () => missing.clear());
     };
@@ -97,7 +97,7 @@ interface Loop extends WorkerPool {
 async function runControllers(options: Options, running: Running, onSynced: () => void): Promise<void> {
   const { clock, random, log, metrics, leadership } = running;
   const { signal } = leadership;
-  // Every informer and run listens to it for as long as it works: many listeners are no leak.
+  // Every informer and reconcile listens to this signal, so a large number of listeners is not a leak.
   setMaxListeners(0, signal);
   const observer = metrics.reconciles;
   const queue = (name: string, backoff = RETRY_BACKOFF): WorkQueue =>

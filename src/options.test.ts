@@ -30,10 +30,10 @@ describe('the command line', () => {
     [[...required, '--nonsense'], '--nonsense'],
     [
       [...required, '--notify', '[{"name":"pager","webhook":{"url":"pager"}}]'],
-      '--notify is no JSON of receivers',
+      '--notify must be a JSON list of receivers',
     ],
-    [[...required, '--notify', 'pager'], '--notify is no JSON of receivers'],
-  ])('says what is wrong with %j', (args, message) => {
+    [[...required, '--notify', 'pager'], '--notify must be a JSON list of receivers'],
+  ])('reports what is wrong with %j', (args, message) => {
     const parsed = parseOptions(args);
     expect(parsed.kind).toBe('invalid');
     expect(parsed.kind === 'invalid' && parsed.message).toContain(message);
@@ -43,7 +43,7 @@ describe('the command line', () => {
     [[], { isClosed: false, stores: undefined }],
     [['--closed-regions'], { isClosed: true, stores: [] }],
     [['--allowed-stores', '/points/a, s3://b/c,'], { isClosed: false, stores: ['/points/a', 's3://b/c'] }],
-  ])('knows what scenarios may do from %j', (args, access) => {
+  ])('derives the access policy from %j', (args, access) => {
     expect(parseOptions([...required, ...args])).toMatchObject({ options: { access } });
   });
 
@@ -51,13 +51,13 @@ describe('the command line', () => {
     [[], undefined],
     [['--closed-regions'], []],
     [['--closed-regions', '--allowed-receivers', 'https://a.example.com'], ['https://a.example.com']],
-  ])('knows from %j where scenarios may have notifications sent', (args, allowed) => {
+  ])('derives the allowed notification receivers from %j', (args, allowed) => {
     expect(parseOptions([...required, ...args])).toMatchObject({
       options: { notify: { receivers: [], allowed } },
     });
   });
 
-  it('explains itself when asked', () => {
+  it('prints help', () => {
     expect(parseOptions(['--help'])).toMatchObject({ kind: 'help' });
   });
 });

@@ -1,4 +1,4 @@
-/** The operator's command line, parsed and checked before anything starts. */
+/** Parses and validates the operator's command line. */
 import { parseArgs } from 'node:util';
 import { parseJson } from './api/fields.ts';
 import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
@@ -9,21 +9,21 @@ import { type Millis, parseDuration } from './domain/time.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 
 export interface Options {
-  /** Where this operator runs: its lease and the kubeconfig Secrets are here. */
+  /** The operator's namespace, which holds its lease and the kubeconfig Secrets. */
   readonly namespace: string;
   /** Default directory of recovery points. */
   readonly storeDir: string;
-  /** Of /healthz, /readyz and /metrics. */
+  /** The address of /healthz, /readyz and /metrics. */
   readonly listen: ListenAddress;
   /** Unique among replicas. */
   readonly identity: string;
-  /** Of the objective cluster; absent: the Pod's own ServiceAccount. */
+  /** The kubeconfig of the objective cluster. Default: the Pod's ServiceAccount. */
   readonly kubeconfig: string | undefined;
   readonly logLevel: string;
-  /** Watches regions for the quorum of another installation, and does nothing else. */
+  /** Only monitors regions, as a voter in the quorum of another installation. */
   readonly isObserver: boolean;
   readonly access: AccessPolicy;
-  /** With node, for Pods in recovery regions: a test looks with it whether it is isolated. */
+  /** An image with Node.js, for the Pods that check whether a DR test is isolated. */
   readonly probeImage: string;
   readonly notify: NotifyOptions;
   readonly failovers: FailoverLimits;
@@ -41,24 +41,24 @@ export const USAGE = `antipode: disaster recovery operator for Kubernetes
 
   --namespace NAME          namespace of the operator's lease and of the kubeconfig Secrets (required)
   --store-dir DIR           default directory of recovery points (default /var/lib/antipode/points)
-  --listen HOST:PORT        address of /healthz, /readyz, /metrics (default :8080, which is every address of
-                            IPv4 and IPv6); one of IPv6 in brackets: [::1]:8080
+  --listen HOST:PORT        address of /healthz, /readyz, /metrics (default :8080, all IPv4 and IPv6 addresses);
+                            put an IPv6 address in brackets: [::1]:8080
   --identity NAME           unique name of this replica (required)
   --kubeconfig FILE         kubeconfig of the objective cluster (default: the Pod's ServiceAccount)
-  --observer                only watch regions, for the quorum of an operator in another cluster
-  --closed-regions          regions without spec.access let no scenario in, and scenarios name no store that is
-                            not allowed (default: both are open to all)
-  --allowed-stores LIST     directories and buckets (s3://bucket/folder, https://server/bucket/folder) that
-                            scenarios may name as their store, with commas between (default: any)
-  --probe-image IMAGE       image with node, for the Pods by which a test sees whether it is isolated (default antipode)
-  --notify JSON             receivers of what happens, as in spec.notify of a DRScenario, for all scenarios that have
-                            none of their own (default [])
-  --allowed-receivers LIST  addresses that spec.notify of scenarios may name, with all below them and commas between
-                            (default: any, with --closed-regions none)
-  --failovers-at-once N     automatic failovers that are at work at the same time; 0 is no limit (default 10)
-  --failovers-per-hour N    automatic failovers that begin within an hour; 0 is no limit (default 0)
+  --observer                only monitor regions, as a voter for an operator in another cluster
+  --closed-regions          deny by default: scenarios may not use regions without spec.access, or stores that are
+                            not in --allowed-stores (default: both are allowed)
+  --allowed-stores LIST     comma-separated directories and buckets (s3://bucket/folder,
+                            https://server/bucket/folder) that scenarios may use as their store (default: any)
+  --probe-image IMAGE       image with Node.js, for the Pods that check whether a DR test is isolated (default antipode)
+  --notify JSON             notification receivers, in the format of a DRScenario's spec.notify, for scenarios that
+                            define none (default [])
+  --allowed-receivers LIST  comma-separated URLs that spec.notify may use, including all paths below them
+                            (default: any; none with --closed-regions)
+  --failovers-at-once N     maximum concurrent automatic failovers; 0 is unlimited (default 10)
+  --failovers-per-hour N    maximum automatic failovers started per hour; 0 is unlimited (default 0)
   --log-level LEVEL         ${LOG_LEVELS.join(', ')} (default info)
-  --lease-duration 15s      how long a lost leader is waited for; also --lease-renew-deadline 10s, --lease-retry-period 2s
+  --lease-duration 15s      wait before replacing a lost leader; also --lease-renew-deadline 10s, --lease-retry-period 2s
 `;
 
 export function parseOptions(args: readonly string[]): ParsedOptions {
@@ -85,7 +85,10 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   if (typeof failovers === 'string') return { kind: 'invalid', message: failovers };
   const receivers = notify.safeParse(parseJson(read.notify));
   if (!receivers.success)
-    return { kind: 'invalid', message: '--notify is no JSON of receivers as in spec.notify of a DRScenario' };
+    return {
+      kind: 'invalid',
+      message: '--notify must be a JSON list of receivers, as in spec.notify of a DRScenario',
+    };
   const { kubeconfig, 'closed-regions': isClosed } = read;
   const options = {
     namespace,
@@ -104,7 +107,7 @@ export function parseOptions(args: readonly string[]): ParsedOptions {
   return { kind: 'options', options };
 }
 
-/** The flags' values, or what is wrong with them. */
+/** @returns the flag values, or an error message */
 function readFlags(args: readonly string[]) {
   try {
     return parseArgs({
@@ -135,12 +138,12 @@ function readFlags(args: readonly string[]) {
   }
 }
 
-/** What scenarios may name; undefined: anything. */
+/** Parses an allowlist. Undefined allows everything. */
 function allowedOf(isClosed: boolean, list: string | undefined): readonly string[] | undefined {
   const allowed = list
     ?.split(',')
-    .map((one) => one.trim())
-    .filter((one) => one !== '');
+    .map((entry) => entry.trim())
+    .filter((entry) => entry !== '');
   return allowed ?? (isClosed ? [] : undefined);
 }
 
@@ -149,10 +152,10 @@ const LIMIT_FLAGS = ['failovers-at-once', 'failovers-per-hour'] as const;
 function parseFailovers(
   flags: Readonly<Record<(typeof LIMIT_FLAGS)[number], string>>,
 ): FailoverLimits | string {
-  const wrong = LIMIT_FLAGS.find((flag) => !/^\d+$/.test(flags[flag]));
-  return wrong === undefined
+  const invalid = LIMIT_FLAGS.find((flag) => !/^\d+$/.test(flags[flag]));
+  return invalid === undefined
     ? { atOnce: Number(flags['failovers-at-once']), perHour: Number(flags['failovers-per-hour']) }
-    : `--${wrong} is "${flags[wrong]}": write a whole number, or 0 for no limit`;
+    : `--${invalid} is "${flags[invalid]}": write a whole number, or 0 for no limit`;
 }
 
 type LeaseFlags = Readonly<Record<'lease-duration' | 'lease-renew-deadline' | 'lease-retry-period', string>>;
@@ -162,9 +165,9 @@ function parseLease(flags: LeaseFlags): Options['lease'] | string {
   const renewDeadline = parseDuration(flags['lease-renew-deadline']);
   const retryPeriod = parseDuration(flags['lease-retry-period']);
   if (duration === undefined || renewDeadline === undefined || retryPeriod === undefined) {
-    return 'the --lease-… flags are durations such as 15s';
+    return 'the --lease-… flags must be durations such as 15s';
   }
   return duration > renewDeadline && renewDeadline > retryPeriod && retryPeriod > 0
     ? { duration, renewDeadline, retryPeriod }
-    : '--lease-duration must exceed --lease-renew-deadline, and that --lease-retry-period';
+    : '--lease-duration must exceed --lease-renew-deadline, which must exceed --lease-retry-period';
 }

@@ -1,4 +1,4 @@
-/** Gives every reconciler of the operator what it needs: wiring, nothing else. */
+/** Creates the operator's reconcilers and passes them their dependencies. */
 
 import type { DRScenarioSpec } from './api/v1alpha1/dr-scenario.ts';
 import type { DeclareJob } from './controllers/background-jobs.ts';
@@ -51,7 +51,7 @@ export interface ReconcilerDeps {
   readonly clock: Clock;
   readonly random: Random;
   readonly log: Log;
-  /** Those of the process for files and for looking up names of hosts. */
+  /** The size of the libuv thread pool, which serves file operations and hostname lookups. */
   readonly threads: number;
   readonly metrics: Metrics;
   readonly objective: Cluster;

@@ -6,7 +6,7 @@ import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
 import type { Cluster, InformerOptions } from './kube/cluster.ts';
 import { startTriggers } from './triggers.ts';
 
-/** @returns what shows an object to the watches, and answers which scenarios and executions that wakes */
+/** @returns a function that shows an object to the watches and returns the scenarios and executions it queues */
 function watching() {
   const objects = new Map<string, KubeObject>();
   const watches = new Map<string, InformerOptions>();
@@ -52,7 +52,7 @@ test('a verdict wakes the most important scenarios first', () => {
   ]);
 });
 
-test('an execution is woken by what people ask and by its end, its scenario by all that it has not done itself', () => {
+test('spec changes and its end queue an execution, and all changes but its own creation of one queue the scenario', () => {
   const show = watching();
   const spec = { scenario: 'shop' };
   const automatic = (generation: number, phase?: string) =>

@@ -1,10 +1,8 @@
 /**
- * Which change makes which key be looked at. A missed or extra trigger costs
- * time, never correctness: every reconcile reads what it needs. Status written
- * by a controller must not wake that same controller, so a key is queued only
- * when what it depends on has changed.
+ * Maps changes in watched objects to queue keys. A missed or extra trigger only costs time, because every reconcile
+ * reads its own inputs. A controller's status writes must not trigger that controller, so a key is queued only when
+ * something that it depends on has changed.
  */
-import { textAt } from './api/fields.ts';
 import type { KubeObject } from './api/object.ts';
 import { drExecutionKind } from './api/v1alpha1/dr-execution.ts';
 import { drScenarioKind } from './api/v1alpha1/dr-scenario.ts';
@@ -12,6 +10,7 @@ import type { KindDefinition } from './api/v1alpha1/kind-definition.ts';
 import { RUNS_IN_ANNOTATION } from './api/v1alpha1/placement.ts';
 import { recoveryPointKind } from './api/v1alpha1/recovery-point.ts';
 import { regionHealthKind } from './api/v1alpha1/region-health.ts';
+import { storedExecution, storedPoint, storedRegion } from './api/v1alpha1/stored.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { resourceOf } from './controllers/resources.ts';
 import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
@@ -27,23 +26,23 @@ export interface Queues {
   readonly scenarios: WorkQueue;
   readonly points: WorkQueue;
   readonly executions: WorkQueue;
-  /** By names of regions: what tests have left there. */
+  /** Cleans up after DR tests. Its keys are region names. */
   readonly drills: WorkQueue;
   readonly news: WorkQueue;
 }
 
 export interface Triggers {
-  /** Resolves when the first look at RegionHealths, DRScenarios and DRExecutions is complete. */
+  /** Resolves when the initial lists of RegionHealths, DRScenarios and DRExecutions are complete. */
   synced(signal: AbortSignal): Promise<void>;
-  /** To be called when a region can be reached in another way than before, or no longer. */
+  /** Call when the connection to a region changes or is removed. */
   regionChanged(name: string): void;
-  /** What the informers have seen. */
+  /** The informers' caches. */
   readonly watched: Watched;
 }
 
 /**
- * Starts informers on all kinds; they stop when `signal` aborts. RecoveryPoint may not be served, or not be
- * allowed to be read, so nothing waits for it.
+ * Starts informers for all kinds, until `signal` aborts. Nothing waits for the RecoveryPoint informer, because that CRD
+ * may not be installed or readable.
  */
 export function startTriggers(
   objective: Cluster,
@@ -51,22 +50,23 @@ export function startTriggers(
   signal: AbortSignal,
 ): Triggers {
   const { regions, scenarios, points, executions, drills, news } = queues;
-  const isNews: Reaction = { of: said, act: () => news.add('all') };
+  const notifyReaction: Reaction = { of: noticeIds, act: () => news.add('all') };
   const everyScenario = (): void => addAll(byPriority(scenarioInformer.list()), scenarios);
   const scenarioChanged = (key: Key): void => {
     scenarios.add(keyText(key));
     // An execution may have been waiting for its scenario.
     for (const execution of executionInformer.list()) {
       const isOwn =
-        execution.metadata.namespace === key.namespace && textAt(execution, 'spec', 'scenario') === key.name;
+        execution.metadata.namespace === key.namespace &&
+        storedExecution(execution).spec?.scenario === key.name;
       if (isOwn) executions.add(keyText(execution.metadata));
     }
   };
   const executionChanged = (key: Key, object: KubeObject | undefined): void => {
-    const isTest = object === undefined || textAt(object, 'spec', 'kind') === 'Test';
+    const isTest = object === undefined || storedExecution(object).spec?.kind === 'Test';
     if (isTest) addAll(regionInformer.list(), drills);
-    const scenario = textAt(object, 'spec', 'scenario');
-    if (scenario !== undefined && !isJustMadeByScenario(object))
+    const scenario = object && storedExecution(object).spec?.scenario;
+    if (scenario !== undefined && !isJustCreatedByScenario(object))
       scenarios.add(keyText({ ...key, name: scenario }));
   };
   const regionChanged = (key: Key): void => {
@@ -77,26 +77,26 @@ export function startTriggers(
   const scenarioInformer = watch(objective, drScenarioKind, signal, [
     { of: generation, act: scenarioChanged },
     { of: runsIn, act: scenarioChanged },
-    isNews,
-    { ...isNews, of: generation },
+    notifyReaction,
+    { ...notifyReaction, of: generation },
   ]);
   const executionInformer = watch(objective, drExecutionKind, signal, [
-    { of: askedOrEnded, act: (key) => executions.add(keyText(key)) },
+    { of: generationAndEnd, act: (key) => executions.add(keyText(key)) },
     { of: generation, act: executionChanged },
     { of: phase, act: executionChanged },
-    isNews,
+    notifyReaction,
   ]);
   const pointChanged = (key: Key, object: KubeObject | undefined): void => {
     points.add(keyText(key));
-    const scenario = textAt(object, 'spec', 'scenario');
+    const scenario = object && storedPoint(object).spec?.scenario;
     if (scenario !== undefined) scenarios.add(keyText({ ...key, name: scenario }));
   };
-  watch(objective, recoveryPointKind, signal, [{ of: asked, act: pointChanged }]);
+  watch(objective, recoveryPointKind, signal, [{ of: userChanges, act: pointChanged }]);
   const regionInformer = watch(objective, regionHealthKind, signal, [
     { of: generation, act: regionChanged },
     { of: verdict, act: everyScenario },
     { of: withheld, act: everyScenario },
-    isNews,
+    notifyReaction,
   ]);
   return {
     async synced(waiting) {
@@ -115,7 +115,7 @@ export function startTriggers(
   };
 }
 
-/** All that wakes an observer. */
+/** The only trigger in observer mode. */
 export const triggerRegions = (objective: Cluster, regions: WorkQueue, signal: AbortSignal): Informer =>
   watch(objective, regionHealthKind, signal, [{ of: generation, act: (key) => regions.add(keyText(key)) }]);
 
@@ -127,24 +127,24 @@ const byPriority = (scenarios: readonly KubeObject[]): readonly KubeObject[] =>
   scenarios.toSorted((a, b) => priorityOf(b) - priorityOf(a));
 
 const generation = (object: KubeObject): string => String(object.metadata.generation);
-/** What people say of a point; all else of it is written here. */
-const asked = (object: KubeObject): string =>
-  JSON.stringify([object.metadata.deletionTimestamp, textAt(object, 'spec', 'keep')]);
-/** What people may have to be told of. */
-const said = (object: KubeObject): string =>
+/** The RecoveryPoint fields that users change. The operator writes all others. */
+const userChanges = (object: KubeObject): string =>
+  JSON.stringify([object.metadata.deletionTimestamp, storedPoint(object).spec?.keep]);
+/** The IDs of the notifications that the object's state implies. */
+const noticeIds = (object: KubeObject): string =>
   saidBy(object)
     .map(({ id }) => id)
     .join(' ');
 const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS_IN_ANNOTATION] ?? '';
-const verdict = (object: KubeObject): string => textAt(object, 'status', 'verdict') ?? '';
-const withheld = (object: KubeObject): string => String(textAt(object, 'status', 'withheld') !== undefined);
-const phase = (object: KubeObject): string => textAt(object, 'status', 'phase') ?? '';
-const askedOrEnded = (execution: KubeObject): string =>
+const verdict = (object: KubeObject): string => storedRegion(object).status?.verdict ?? '';
+const withheld = (object: KubeObject): string => String(storedRegion(object).status?.withheld !== undefined);
+const phase = (object: KubeObject): string => storedExecution(object).status?.phase ?? '';
+const generationAndEnd = (execution: KubeObject): string =>
   `${generation(execution)} ${isEndPhase(phase(execution))}`;
-const isJustMadeByScenario = (execution: KubeObject | undefined): boolean =>
+const isJustCreatedByScenario = (execution: KubeObject | undefined): boolean =>
   execution?.metadata.labels?.[AUTOMATIC_LABEL] === 'true' && phase(execution) === '';
 
-/** What to do when the object appears, goes, or changes in one aspect. */
+/** Calls `act` when the object is created or deleted, or when the value of `of` changes. */
 interface Reaction {
   readonly of: (object: KubeObject) => string;
   readonly act: (key: Key, object: KubeObject | undefined) => void;
@@ -156,19 +156,19 @@ function watch(
   signal: AbortSignal,
   reactions: readonly Reaction[],
 ): Informer {
-  /** By key, the aspects as last seen, in the order of `reactions`. */
-  const seen = new Map<string, readonly string[]>();
+  /** The last value of each reaction's `of`, by key. */
+  const lastValues = new Map<string, readonly string[]>();
   const informer: Informer = objective.informer(
     resourceOf(kind),
     {
       onChange({ name, namespace }) {
         const key: Key = namespace === undefined ? { name } : { namespace, name };
         const object = informer.get(key);
-        const before = seen.get(keyText(key)) ?? [];
+        const before = lastValues.get(keyText(key)) ?? [];
         const now =
           object === undefined ? [] : reactions.map(({ of }) => `${object.metadata.uid} ${of(object)}`);
-        if (object === undefined) seen.delete(keyText(key));
-        else seen.set(keyText(key), now);
+        if (object === undefined) lastValues.delete(keyText(key));
+        else lastValues.set(keyText(key), now);
         for (const [index, { act }] of reactions.entries()) {
           if (object === undefined || before[index] !== now[index]) act(key, object);
         }

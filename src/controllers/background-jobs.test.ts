@@ -8,42 +8,42 @@ import { type BackgroundJobsDeps, createBackgroundJobs } from './background-jobs
 const signal = new AbortController().signal;
 const key = keyFromText('dr/shop');
 
-/** Work that answers `<request> after <cache>` once it is let go, and counts who was told. */
+/** A job that returns `<request> after <result>` once it is released, and records which callers were notified. */
 function running(more: Partial<BackgroundJobsDeps<string, string>> = {}) {
-  const gate = new AbortController();
-  const opened = new Promise<void>((resolve) => gate.signal.addEventListener('abort', () => resolve()));
+  const released = new AbortController();
+  const opened = new Promise<void>((resolve) => released.signal.addEventListener('abort', () => resolve()));
   const queued: string[] = [];
-  const told: string[] = [];
+  const notified: string[] = [];
   const jobs = createBackgroundJobs<string, string>({
     queue: { add: (name) => void queued.push(name) },
-    callers: { add: (name) => void told.push(name) },
+    callers: { add: (name) => void notified.push(name) },
     work: async (request, cache, stop) => {
       await orAborted(opened, stop);
       return `${request} after ${cache}`;
     },
     ...more,
   });
-  return { jobs, queued, told, letGo: () => gate.abort() };
+  return { jobs, queued, told: notified, letGo: () => released.abort() };
 }
 
-describe('work beside the reconciles', () => {
-  it('is queued by a request, and its answer is there at the next one', async () => {
-    const { jobs, queued, told, letGo } = running();
-    letGo();
+describe('background jobs', () => {
+  it('queues a request and returns its result on the next start', async () => {
+    const { jobs, queued, told: notified, letGo: release } = running();
+    release();
     expect(jobs.start(key, 'a')).toBeUndefined();
     expect(await jobs.reconcile(key, signal)).toBe(done);
-    expect(told).toEqual(['dr/shop']);
+    expect(notified).toEqual(['dr/shop']);
     expect(jobs.start(key, 'b')).toBe('a after undefined');
     await jobs.reconcile(key, signal);
     expect(jobs.start(key, 'b')).toBe('b after a after undefined');
     expect(queued).toEqual(['dr/shop', 'dr/shop', 'dr/shop']);
   });
 
-  it('tells nobody when there is nothing new', async () => {
-    const { jobs, told } = running({ work: async (_, cache) => cache });
+  it('notifies no caller when the result is unchanged', async () => {
+    const { jobs, told: notified } = running({ work: async (_, cache) => cache });
     jobs.start(key, 'a');
     await jobs.reconcile(key, signal);
-    expect(told).toEqual([]);
+    expect(notified).toEqual([]);
   });
 
   it('reuses a recent result for the same input, and runs again when the input changes or the result expires', async () => {
@@ -73,29 +73,29 @@ describe('work beside the reconciles', () => {
     expect(queued).toEqual([]);
   });
 
-  it('is broken off when the request is withdrawn, and keeps what was known', async () => {
-    const { jobs, told } = running();
+  it('aborts when the request is withdrawn, and keeps the last result', async () => {
+    const { jobs, told: notified } = running();
     jobs.start(key, 'a');
     const run = jobs.reconcile(key, signal);
     jobs.start(key, undefined);
     expect(await run).toBe(done);
-    expect(told).toEqual([]);
+    expect(notified).toEqual([]);
     expect(jobs.start(key, undefined)).toBeUndefined();
   });
 
-  it('is broken off when the scenario is gone, and begins with nothing when one of its name comes', async () => {
-    const { jobs, letGo } = running();
+  it('aborts on cancel, and starts without a result when the key is reused', async () => {
+    const { jobs, letGo: release } = running();
     jobs.start(key, 'a');
     const run = jobs.reconcile(key, signal);
     jobs.cancel(key);
     expect(await run).toBe(done);
-    letGo();
+    release();
     expect(jobs.start(key, 'b')).toBeUndefined();
     await jobs.reconcile(key, signal);
     expect(jobs.start(key, 'b')).toBe('b after undefined');
   });
 
-  it('throws what the work throws, and the reason of an operator that stops', async () => {
+  it('rethrows errors from the work, and the abort reason when the operator stops', async () => {
     const broken = running({ work: () => Promise.reject(new Error('no such region')) });
     broken.jobs.start(key, 'a');
     await expect(broken.jobs.reconcile(key, signal)).rejects.toThrow('no such region');
@@ -108,12 +108,12 @@ describe('work beside the reconciles', () => {
     await expect(run).rejects.toThrow('stopping');
   });
 
-  it('comes again when its answer says so, and joins a request with the one before', async () => {
-    const { jobs, letGo } = running({
+  it('requeues according to the result, and merges a request with the previous one', async () => {
+    const { jobs, letGo: release } = running({
       next: (cache) => (cache === 'a+b after undefined' ? after(seconds(1)) : done),
       merged: (request, before) => (before === undefined ? request : `${before}+${request}`),
     });
-    letGo();
+    release();
     jobs.start(key, 'a');
     jobs.start(key, 'b');
     expect(await jobs.reconcile(key, signal)).toEqual(after(seconds(1)));

@@ -5,7 +5,7 @@ import { breakOff, LONGEST_READ, type LongRead, readBeside, unread } from './bac
 
 const never = new AbortController().signal;
 
-/** A store whose answers take their time; a read of it ignores its signal when told so. */
+/** A slow store. Its reads ignore the abort signal if `heeds` is false. */
 function store({ takes, heeds = true }: { readonly takes: number; readonly heeds?: boolean }) {
   const clock = manualClock();
   const life = new AbortController();
@@ -27,7 +27,7 @@ function store({ takes, heeds = true }: { readonly takes: number; readonly heeds
   const deps = { clock, lifetime: life.signal };
   const ask = (id = 'p1', pass = never) =>
     readBeside(slot, { id, what: `recovery point ${id}`, read: readFrom(id) }, deps, pass);
-  /** What is answered, at the latest when all patience is over. */
+  /** Runs one reconcile and advances the clock past its wait. */
   const pass = async (id?: string) => {
     const asked = ask(id).catch((error: unknown) => error);
     await clock.advance(seconds(10));
@@ -36,13 +36,13 @@ function store({ takes, heeds = true }: { readonly takes: number; readonly heeds
   return { clock, life, begun, ended, answers, slot, ask, pass };
 }
 
-describe('reading beside the passes', () => {
-  test('gives in the same pass what does not take long', async () => {
+describe('background reads', () => {
+  test('returns a fast read in the same reconcile', async () => {
     const { pass } = store({ takes: 1 });
     expect(await pass()).toEqual({ kind: 'read', value: 'what p1 holds' });
   });
 
-  test('goes on from pass to pass, and is begun once however many ask', async () => {
+  test('continues across reconciles, and starts once for all callers', async () => {
     const { clock, pass, begun, ask } = store({ takes: 150 });
     expect(await Promise.all([pass(), ask()])).toMatchObject([{ kind: 'reading' }, { kind: 'reading' }]);
     await clock.advance(minutes(3));
@@ -51,7 +51,7 @@ describe('reading beside the passes', () => {
     expect(begun).toEqual(['p1']);
   });
 
-  test('is not ended by the end of the pass that began it', async () => {
+  test('survives the end of the reconcile that started it', async () => {
     const { clock, ask, pass, begun } = store({ takes: 150 });
     const cut = new AbortController();
     const asked = ask('p1', cut.signal);
@@ -62,7 +62,7 @@ describe('reading beside the passes', () => {
     expect(begun).toEqual(['p1']);
   });
 
-  test('tells a failure to all who ask in a pass, is begun anew by the next, and says meanwhile what it came to', async () => {
+  test('throws to all callers in a reconcile, then restarts and reports the earlier error', async () => {
     const { clock, pass, ask, answers, begun } = store({ takes: 8 });
     answers.push(new Error('the bucket does not answer'));
     expect(await pass()).toEqual({ kind: 'reading', problem: undefined });
@@ -77,7 +77,7 @@ describe('reading beside the passes', () => {
     expect(begun).toEqual(['p1', 'p1']);
   });
 
-  test.each([true, false])('ends in a failure when it never ends (heeding its signal: %s)', async (heeds) => {
+  test.each([true, false])('times out when it never finishes (honours its signal: %s)', async (heeds) => {
     const { clock, pass, begun } = store({ takes: 100_000, heeds });
     expect(await pass()).toMatchObject({ kind: 'reading' });
     await clock.advance(LONGEST_READ);
@@ -85,19 +85,19 @@ describe('reading beside the passes', () => {
       code: 'ReadTimeout',
       message: expect.stringContaining('recovery point p1 was not read within 30m'),
     });
-    // Reads that heed no signal are not to pile up.
+    // Reads that ignore their signal must not accumulate.
     await pass();
     expect(begun).toHaveLength(heeds ? 2 : 1);
   });
 
-  test('of another point breaks off the one before', async () => {
+  test('cancels the previous read when another point is requested', async () => {
     const { pass, begun, ended } = store({ takes: 150 });
     await pass('p1');
     await pass('p2');
     expect({ begun, ended }).toEqual({ begun: ['p1', 'p2'], ended: ['p1'] });
   });
 
-  test('ends when nobody needs it any more, or the operator ends', async () => {
+  test('stops when it is cancelled or the operator stops', async () => {
     const unneeded = store({ takes: 150 });
     await unneeded.pass();
     breakOff(unneeded.slot);

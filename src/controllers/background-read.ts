@@ -1,66 +1,66 @@
 /**
- * Reading what may take longer than a pass: a large archive over a slow line. A
- * read goes on beside the passes of whoever needs it, each of which waits for it
- * a moment; it is begun once, however many ask, and not anew by the next pass.
+ * Runs a read that may take longer than one reconcile, such as a large archive over a slow link. The read continues in
+ * the background, and each reconcile waits for it briefly. All callers share one read, and the next reconcile does not
+ * restart it.
  */
 import { between, type Clock, formatDuration, millis, minutes, seconds, type Tick } from '../domain/time.ts';
 import { DeadlineExceededError, follow, withDeadline } from '../kube/deadline.ts';
 
-/** What has not been read by then never will be: that is a line of a megabit and an archive of 200 MB. */
+/** Enough for a 200 MB archive at 1 Mbit/s. A read that takes longer is considered stuck. */
 export const LONGEST_READ = minutes(30);
-/** What is read soon, or refused soon, is known in the pass that asked. */
-const PATIENCE = seconds(5);
-/** Who asks in the same pass is told of the same failure. */
-const SAME_PASS = millis(300);
+/** A read that succeeds or fails within this time is handled in the reconcile that requested it. */
+const WAIT_PER_RECONCILE = seconds(5);
+/** Callers within this time count as one reconcile, and get the same error. */
+const SAME_RECONCILE_WINDOW = millis(300);
 
-/** The store gives so little, or nothing at all, that reading was given up. */
+/** The read was abandoned because the store is too slow or does not respond. */
 export class ReadTimeoutError extends Error {
   override readonly name = 'ReadTimeoutError';
   readonly code = 'ReadTimeout';
   readonly retry = 'never';
 
-  /** @param what was being read */
+  /** @param what describes the data that was being read */
   constructor(what: string) {
     super(
-      `${what} was not read within ${formatDuration(LONGEST_READ)}: see that its store answers and is fast enough`,
+      `${what} was not read within ${formatDuration(LONGEST_READ)}: check that its store is reachable and fast enough`,
     );
   }
 }
 
-/** Kept by who reads, from one pass to the next. */
+/** State that the caller keeps between reconciles. */
 export interface LongRead<T> {
-  underWay: UnderWay<T> | undefined;
-  /** Why the last one came to nothing; undefined when none has. */
+  underWay: ActiveRead<T> | undefined;
+  /** The error of the last failed read, if any. */
   problem: Error | undefined;
 }
 
 export interface ReadRequest<T> {
-  /** Of another one, what is under way is broken off. */
+  /** Identifies the read. A request with a different ID cancels the read in progress. */
   readonly id: string;
-  /** For people: `recovery point …`. */
+  /** Describes the data in messages: `recovery point …`. */
   readonly what: string;
   readonly read: (signal: AbortSignal) => Promise<T>;
 }
 
 export interface ReadDeps {
   readonly clock: Clock;
-  /** What outlasts a pass ends with it. */
+  /** Aborts reads that outlive a reconcile. */
   readonly lifetime: AbortSignal;
 }
 
 export type Reading<T> =
   | { readonly kind: 'read'; readonly value: T }
-  /** `problem`: why an earlier one came to nothing; undefined for the first. */
+  /** `problem` is the error of an earlier attempt, if there was one. */
   | { readonly kind: 'reading'; readonly problem: Error | undefined };
 
-interface UnderWay<T> {
+interface ActiveRead<T> {
   readonly id: string;
-  readonly begunAt: Tick;
+  readonly startedAt: Tick;
   readonly stop: AbortController;
   outcome: Outcome<T> | undefined;
-  /** When its failure was told first. */
-  toldAt: Tick | undefined;
-  /** Resolves when the outcome is known; never rejects. */
+  /** When the error was first thrown to a caller. */
+  reportedAt: Tick | undefined;
+  /** Resolves when the outcome is known. Never rejects. */
   ended: Promise<void>;
 }
 
@@ -71,10 +71,10 @@ type Outcome<T> =
 export const unread = <T>(): LongRead<T> => ({ underWay: undefined, problem: undefined });
 
 /**
- * What `request` reads, if that is known in a moment; what was read stays known.
- * @param signal of the pass; the read itself outlasts it
- * @throws what reading throws, to all who ask in one pass; the next one begins it anew
- * @throws ReadTimeoutError after {@link LONGEST_READ}
+ * Starts or joins the read, and returns its value if it finishes soon. The value is cached for later calls.
+ * @param signal aborts the wait, not the read
+ * @throws the error of the read, to all callers in one reconcile; the next reconcile starts a new read
+ * @throws ReadTimeoutError after {@link MAX_READ_DURATION}
  */
 export async function readBeside<T>(
   read: LongRead<T>,
@@ -83,35 +83,35 @@ export async function readBeside<T>(
   signal: AbortSignal,
 ): Promise<Reading<T>> {
   if (read.underWay?.id !== request.id) breakOff(read);
-  if (isTold(read.underWay, deps.clock.tick())) read.underWay = undefined;
-  const underWay = (read.underWay ??= begin(request, deps));
-  if (underWay.outcome === undefined) await aMoment(underWay.ended, deps.clock, signal);
-  const { outcome, begunAt } = underWay;
+  if (isErrorReported(read.underWay, deps.clock.tick())) read.underWay = undefined;
+  const underWay = (read.underWay ??= startRead(request, deps));
+  if (underWay.outcome === undefined) await waitBriefly(underWay.ended, deps.clock, signal);
+  const { outcome, startedAt } = underWay;
   if (outcome?.kind === 'read') return outcome;
   if (outcome !== undefined) {
-    underWay.toldAt ??= deps.clock.tick();
+    underWay.reportedAt ??= deps.clock.tick();
     read.problem = outcome.error;
     throw outcome.error;
   }
-  // Not every file system heeds a signal.
-  if (between(begunAt, deps.clock.tick()) > LONGEST_READ) throw new ReadTimeoutError(request.what);
+  // Some file systems ignore the abort signal.
+  if (between(startedAt, deps.clock.tick()) > LONGEST_READ) throw new ReadTimeoutError(request.what);
   return { kind: 'reading', problem: read.problem };
 }
 
-const isTold = (read: UnderWay<unknown> | undefined, now: Tick): boolean =>
-  read?.toldAt !== undefined && between(read.toldAt, now) > SAME_PASS;
+const isErrorReported = (read: ActiveRead<unknown> | undefined, now: Tick): boolean =>
+  read?.reportedAt !== undefined && between(read.reportedAt, now) > SAME_RECONCILE_WINDOW;
 
-/** Of what nobody needs any more. */
+/** Cancels the read and discards its result. */
 export function breakOff(read: LongRead<unknown>): void {
-  read.underWay?.stop.abort(new Error('what is read is not needed any more'));
+  read.underWay?.stop.abort(new Error('the read is no longer needed'));
   read.underWay = undefined;
   read.problem = undefined;
 }
 
 /**
- * What `read` gives, if it does so within {@link LONGEST_READ}.
- * @param what for people: `recovery point …`
- * @throws ReadTimeoutError, and what `read` throws
+ * Runs `read` with {@link MAX_READ_DURATION} as its deadline.
+ * @param what describes the data in messages: `recovery point …`
+ * @throws ReadTimeoutError, or the error of `read`
  */
 export function readBounded<T>(
   what: string,
@@ -126,16 +126,16 @@ export function readBounded<T>(
   );
 }
 
-function begin<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: ReadDeps): UnderWay<T> {
+function startRead<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: ReadDeps): ActiveRead<T> {
   const stop = new AbortController();
   const unfollow = follow(lifetime, stop);
   const reading = readBounded(what, read, clock, stop.signal);
-  const underWay: UnderWay<T> = {
+  const underWay: ActiveRead<T> = {
     id,
-    begunAt: clock.tick(),
+    startedAt: clock.tick(),
     stop,
     outcome: undefined,
-    toldAt: undefined,
+    reportedAt: undefined,
     ended: Promise.resolve(),
   };
   const settle = (outcome: Outcome<T>): void => {
@@ -150,13 +150,13 @@ function begin<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: ReadD
   return underWay;
 }
 
-async function aMoment(ended: Promise<void>, clock: Clock, signal: AbortSignal): Promise<void> {
-  const over = new AbortController();
-  const unfollow = follow(signal, over);
+async function waitBriefly(ended: Promise<void>, clock: Clock, signal: AbortSignal): Promise<void> {
+  const timer = new AbortController();
+  const unfollow = follow(signal, timer);
   try {
-    await Promise.race([ended, clock.sleep(PATIENCE, over.signal)]);
+    await Promise.race([ended, clock.sleep(WAIT_PER_RECONCILE, timer.signal)]);
   } finally {
     unfollow();
-    over.abort(new Error('not waited for any more'));
+    timer.abort(new Error('the wait has ended'));
   }
 }

@@ -1,11 +1,11 @@
-/** The recovery point by which an application has left a region. */
+/** The departure point: the recovery point that was restored when the application left a region. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
 import type { Departure } from '../api/v1alpha1/placement.ts';
 import { inStoreOf } from '../domain/protection/point-store.ts';
 import type { Engine, OpenPoint } from '../replication/engine.ts';
 
 /**
- * @returns undefined when it is not in its store any more: nothing there is known to be the scenario's then but what is marked
+ * @returns undefined if the point is no longer in its store; only labelled objects are then known to be the scenario's
  * @throws PointDamagedError, StoreError
  */
 export async function openDeparture(
@@ -18,7 +18,7 @@ export async function openDeparture(
   return (await engine.manifest(recoveryPoint, signal)) && engine.open(recoveryPoint, signal);
 }
 
-/** Its name, while it may be needed: not when the region that was left is known to be one that Antipode only reads. */
+/** The name of the departure point while it may be needed. It is not needed if the previous region is read-only. */
 export function departurePoint({ placement, gates = [] }: DRScenarioStatus): string | undefined {
   const isReadOnly = gates.some(
     ({ region, closable }) => region === placement?.left?.region && closable === false,

@@ -20,24 +20,24 @@ const namespaceType = {
 
 let phase: string | undefined;
 let objective: string;
-let isAway: boolean;
+let isUnreachable: boolean;
 let removed: string[];
 
 beforeEach(() => {
   phase = 'Running';
   objective = 'here';
-  isAway = false;
+  isUnreachable = false;
   removed = [];
 });
 
-/** Of a region that has the namespace of one test. */
-function look() {
+/** Runs the cleanup on a region that has the namespace of one DR test. */
+function cleanUp() {
   const marks = marksOf('x1', { namespace: 'dr', name: 'audit', uid: 'uid-1', objective });
   const namespace = anObject('Namespace', 'drill-x1-shop', { metadata: { uid: 'n-1', ...marks } });
   const region = partialCluster('eu-north', {
     discover: async () => [namespaceType],
     list: async () => {
-      if (isAway) throw new KubeError('Unreachable', 'refused', { cluster: 'eu-north' });
+      if (isUnreachable) throw new KubeError('Unreachable', 'refused', { cluster: 'eu-north' });
       return { items: removed.length === 0 ? [namespace] : [], resourceVersion: '1' };
     },
     remove: async (_, { name }) => removed.push(name) > 0,
@@ -59,29 +59,32 @@ function look() {
 }
 
 it('a test that is running keeps its namespaces', async () => {
-  expect(await look()).toEqual({ kind: 'done' });
+  expect(await cleanUp()).toEqual({ kind: 'done' });
   expect(removed).toEqual([]);
 });
 
-it.each(['Failed', 'Succeeded', undefined])('what is left of one that is %s is removed', async (ended) => {
-  phase = ended;
-  expect((await look()).kind).toBe('after');
-  expect(removed).toEqual(['drill-x1-shop']);
-  expect(await look()).toEqual({ kind: 'done' });
-});
+it.each(['Failed', 'Succeeded', undefined])(
+  'the leftovers of a DR test that is %s are removed',
+  async (ended) => {
+    phase = ended;
+    expect((await cleanUp()).kind).toBe('after');
+    expect(removed).toEqual(['drill-x1-shop']);
+    expect(await cleanUp()).toEqual({ kind: 'done' });
+  },
+);
 
-it('the tests of another objective cluster are its own business', async () => {
+it('the DR tests of another objective cluster are left alone', async () => {
   phase = undefined;
   objective = 'elsewhere';
-  await look();
+  await cleanUp();
   expect(removed).toEqual([]);
 });
 
-it('a region that does not answer is asked again', async () => {
+it('an unreachable region is retried', async () => {
   phase = 'Failed';
-  isAway = true;
-  expect((await look()).kind).toBe('after');
-  isAway = false;
-  await look();
+  isUnreachable = true;
+  expect((await cleanUp()).kind).toBe('after');
+  isUnreachable = false;
+  await cleanUp();
   expect(removed).toEqual(['drill-x1-shop']);
 });

@@ -1,7 +1,6 @@
 /**
- * Removes from a region what tests have left there whose execution has ended, or is gone: the
- * region may not have answered when a test ended, a failover may have ended it, somebody may
- * have deleted its record. Asked of a region whenever a test may have left something.
+ * Deletes the leftovers of finished or deleted DR tests from a region. They remain if the region was unreachable when
+ * the test ended, a failover interrupted the test, or its DRExecution was deleted.
  */
 import type { KubeObject } from '../api/object.ts';
 import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
@@ -16,41 +15,42 @@ import { executionNamed } from './executions.ts';
 
 export interface DrillGarbageDeps {
   readonly clusters: Clusters;
-  /** Uid of the objective cluster: others may test in the same region. */
+  /** The UID of the objective cluster. Other installations may run tests in the same region. */
   readonly objectiveUid: string | undefined;
   readonly log: Log;
 }
 
-/** While something is going. */
-const SOON = seconds(5);
-/** While the region does not answer. */
-const LATER = seconds(30);
+/** The interval while a deletion is in progress. */
+const POLL_INTERVAL = seconds(5);
+/** The interval while the region is unreachable. */
+const RETRY_DELAY = seconds(30);
 
-/** Keys are names of regions. */
+/** The reconciler's keys are region names. */
 export function drillGarbage({ clusters, objectiveUid, log }: DrillGarbageDeps): Reconcile {
-  const isLeft = async (namespace: KubeObject, signal: AbortSignal): Promise<boolean> => {
-    const maker = drillExecution(namespace);
-    if (maker === undefined || maker.objective !== objectiveUid) return false;
-    const execution = await executionNamed(maker, clusters.objective, signal);
-    return execution === undefined || execution.uid !== maker.uid || execution.isEnded;
+  const isLeftover = async (namespace: KubeObject, signal: AbortSignal): Promise<boolean> => {
+    const owner = drillExecution(namespace);
+    if (owner === undefined || owner.objective !== objectiveUid) return false;
+    const execution = await executionNamed(owner, clusters.objective, signal);
+    return execution === undefined || execution.uid !== owner.uid || execution.isEnded;
   };
   return async ({ name: region }, signal) => {
     const access = clusters.region(region);
     if (access.kind === 'unavailable') return done;
     const { cluster } = access;
     try {
-      const left = new Set<string>();
+      const leftovers = new Set<string>();
       for (const namespace of await drillNamespaces(cluster, undefined, signal))
-        if (await isLeft(namespace, signal)) left.add(namespace.metadata.labels?.[DRILL_LABEL] ?? '');
-      for (const id of left) {
-        const going = await removeDrill(cluster, id, signal);
-        log.info({ cluster: region, drill: id, going }, 'removing what a test has left');
+        if (await isLeftover(namespace, signal))
+          leftovers.add(namespace.metadata.labels?.[DRILL_LABEL] ?? '');
+      for (const id of leftovers) {
+        const deleting = await removeDrill(cluster, id, signal);
+        log.info({ cluster: region, drill: id, going: deleting }, 'removing the leftovers of a DR test');
       }
-      return left.size === 0 ? done : after(SOON);
+      return leftovers.size === 0 ? done : after(POLL_INTERVAL);
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;
-      // Where nobody may list namespaces, nobody has made a test.
-      return error.denial === 'rbac' ? done : after(LATER);
+      // Without permission to list namespaces, no DR test can have run in this region.
+      return error.denial === 'rbac' ? done : after(RETRY_DELAY);
     }
   };
 }

@@ -35,7 +35,7 @@ test('a running execution needs the point of its plan', () => {
   expect(undecided).toBeUndefined();
 });
 
-test('one that was just created needs the point it names, before it was looked at', () => {
+test('a new execution needs the point that it names, even before it is reconciled', () => {
   expect([...useOf([execution('p1')], []).inUse.keys()]).toEqual(['p1']);
 });
 
@@ -49,7 +49,7 @@ test.each(['Succeeded', 'Failed', 'Refused'] as const)('one that is %s needs non
   expect(use).toEqual({ inUse: new Map(), offered: new Set(['p1']), undecided: undefined });
 });
 
-test('finds the executions of a scenario also where their definition lets nobody select by it', async () => {
+test('finds the executions of a scenario when the CRD does not support the field selector', async () => {
   const items = ['shop', 'crm'].map((scenario) => ({
     apiVersion: API_VERSION,
     kind: 'DRExecution',

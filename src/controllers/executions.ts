@@ -1,5 +1,4 @@
-/** The executions of a scenario, as other controllers see them, and what recovery points they need. */
-import { textAt } from '../api/fields.ts';
+/** Reads the executions of a scenario for other controllers, and determines which recovery points they need. */
 import type { KubeObject } from '../api/object.ts';
 import {
   type DRExecutionSpec,
@@ -9,6 +8,7 @@ import {
   drExecutionStatus,
 } from '../api/v1alpha1/dr-execution.ts';
 import { parseResource } from '../api/v1alpha1/parse.ts';
+import { storedExecution } from '../api/v1alpha1/stored.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { isPlannedMove } from '../domain/execution/move-kinds.ts';
 import type { Cluster } from '../kube/cluster.ts';
@@ -17,24 +17,24 @@ import type { Key } from '../kube/reconciler.ts';
 import type { PointUse } from '../replication/kept-points.ts';
 import { resourceOf } from './resources.ts';
 
-/** On tests that were made by schedule. */
+/** Marks scheduled DR tests. */
 export const SCHEDULED_LABEL = 'antipode.dev/scheduled';
 
 export interface ExecutionView {
   readonly name: string;
-  /** Default: somebody has asked for it, or a region has failed. */
+  /** False or absent for an execution that a user or a region failure started. */
   readonly isScheduled?: boolean;
   readonly spec: DRExecutionSpec;
   readonly status: DRExecutionStatus;
 }
 
-/** That moves the application, or is about to; what is put back where it runs holds up nothing. */
+/** Whether the execution is moving the application or is about to. A Restore in the active region blocks nothing. */
 export const isFailingOver = (execution: ExecutionView): boolean =>
   isPlannedMove(execution.spec.kind)
     ? execution.status.phase === 'Running'
     : execution.spec.kind === 'Failover' && !hasEnded(execution);
 
-/** Without those that cannot be read. @throws KubeError */
+/** Skips executions that cannot be parsed. @throws KubeError */
 export async function executionsOf(
   scenario: { readonly namespace: string; readonly name: string },
   objective: Cluster,
@@ -43,15 +43,17 @@ export async function executionsOf(
   const { namespace, name } = scenario;
   const inNamespace = namespace === '' ? {} : { namespace };
   const type = resourceOf(drExecutionKind);
-  // Else each scenario of a namespace reads the journals of all, again and again.
+  // Without the selector, every scenario would repeatedly read all journals in its namespace.
   const own = { ...inNamespace, fieldSelector: `spec.scenario=${name}` };
   const { items } = await objective.list(type, own, signal).catch((error: unknown) => {
-    // The definition of an older release has no such selector.
+    // The CRD of an older release does not support this selector.
     if (error instanceof KubeError && error.code === 'Invalid')
       return objective.list(type, inNamespace, signal);
     throw error;
   });
-  return items.filter((one) => textAt(one, 'spec', 'scenario') === name).flatMap(executionView);
+  return items
+    .filter((execution) => storedExecution(execution).spec?.scenario === name)
+    .flatMap(executionView);
 }
 
 function executionView(object: KubeObject): readonly ExecutionView[] {
@@ -68,7 +70,7 @@ function executionView(object: KubeObject): readonly ExecutionView[] {
       ];
 }
 
-/** One by its name; undefined when there is none. @throws KubeError */
+/** @returns undefined if the execution does not exist. @throws KubeError */
 export async function executionNamed(
   key: Key,
   objective: Cluster,
@@ -79,7 +81,7 @@ export async function executionNamed(
   return { uid: object.metadata.uid, isEnded: executionView(object).some(hasEnded) };
 }
 
-/** What executions of a scenario need, given the points they may choose from. */
+/** Determines which of the available points the unfinished executions need. */
 export function useOf(executions: readonly ExecutionView[], offered: readonly string[]): PointUse {
   const inUse = new Map<string, string>();
   let undecided: string | undefined;

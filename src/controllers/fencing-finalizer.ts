@@ -1,4 +1,4 @@
-/** Keeps a scenario or an execution from going before its gates are settled. */
+/** Manages the finalizer that delays the deletion of a scenario or an execution until its fences are reconciled. */
 import type { KubeObject } from '../api/object.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
 import { GATES_FINALIZER } from '../api/v1alpha1/placement.ts';
@@ -8,11 +8,11 @@ import { resourceOf } from './resources.ts';
 export const hasFinalizer = ({ metadata }: KubeObject): boolean =>
   metadata.finalizers?.includes(GATES_FINALIZER) === true;
 
-/** Deleted, with nothing left to settle. */
+/** Whether the object is deleted and has no fencing work left. */
 export const isGone = (object: KubeObject): boolean =>
   object.metadata.deletionTimestamp !== undefined && !hasFinalizer(object);
 
-/** Writes only when it is otherwise. @throws KubeError, Conflict when the object was changed since it was read */
+/** Writes only on a change. @throws KubeError, with code Conflict if the object changed since it was read */
 export async function setFinalizer(
   objective: Cluster,
   kind: KindDefinition,
@@ -24,7 +24,7 @@ export async function setFinalizer(
   const { finalizers: before = [], resourceVersion } = object.metadata;
   const finalizers = isWanted
     ? [...before, GATES_FINALIZER]
-    : before.filter((one) => one !== GATES_FINALIZER);
+    : before.filter((finalizer) => finalizer !== GATES_FINALIZER);
   await objective.mergePatch(
     resourceOf(kind),
     object.metadata,

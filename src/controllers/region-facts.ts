@@ -1,21 +1,21 @@
-/** What the status of a RegionHealth says, as decisions about scenarios and executions need it. */
+/** Extracts from a RegionHealth the facts that decisions about scenarios and executions need. */
 import type { RegionHealthSpec, RegionHealthStatus } from '../api/v1alpha1/region-health.ts';
 import { findCondition } from '../domain/conditions.ts';
 import type { RegionFacts } from '../domain/execution/admit.ts';
 import { fromRfc3339 } from '../domain/time.ts';
 
 /**
- * @param status empty while nothing was observed
- * @param spec undefined when there is no such region, or it cannot be understood
+ * @param status empty until the region has been observed
+ * @param spec undefined if the RegionHealth does not exist or is invalid
  */
 export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec | undefined): RegionFacts {
   const { verdict = 'Unknown', verdictSince, failingSince, lastServedAt, withheld } = status;
   const { message = 'not observed yet' } = status;
   return {
     verdict,
-    since: moment(verdictSince),
-    failingSince: moment(failingSince),
-    lastServed: moment(lastServedAt),
+    since: parseInstant(verdictSince),
+    failingSince: parseInstant(failingSince),
+    lastServed: parseInstant(lastServedAt),
     withheld,
     isUnproven: findCondition(status.conditions ?? [], 'Healthy')?.reason === 'NoProbePassedYet',
     message,
@@ -23,4 +23,4 @@ export function regionFactsOf(status: RegionHealthStatus, spec: RegionHealthSpec
   };
 }
 
-const moment = (text: string | undefined) => (text === undefined ? undefined : fromRfc3339(text));
+const parseInstant = (text: string | undefined) => (text === undefined ? undefined : fromRfc3339(text));

@@ -11,7 +11,7 @@ const object = {
 };
 
 test.each([
-  ['says the same in another order', 0, { phase: 'Protected', vanished: undefined, data: '1/1' }],
+  ['has the same fields in another order', 0, { phase: 'Protected', vanished: undefined, data: '1/1' }],
   ['has another value', 1, { phase: 'AtRisk', data: '1/1' }],
   ['lacks a field', 1, { phase: 'Protected', data: undefined }],
 ])('a status that %s is written %i times', async (_what, times, status) => {

@@ -1,4 +1,4 @@
-/** Resource types that controllers share, and publishing the status of Antipode's own kinds. */
+/** Helpers for Antipode's own kinds: their resource types, and publishing their status. */
 import { isDeepStrictEqual } from 'node:util';
 import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER } from '../api/ownership.ts';
@@ -19,9 +19,9 @@ export function resourceOf(definition: KindDefinition): ResourceType {
 }
 
 /**
- * Publishes a whole status by server-side apply: fields left out are removed.
- * One that is there already is not sent, for it costs the API server as much as another.
- * @param object as it was read
+ * Publishes a whole status by server-side apply, which removes omitted fields. Skips an unchanged status, because it
+ * costs the API server as much as a changed one.
+ * @param object the object as it was read
  * @throws KubeError
  */
 export async function publishStatus(
@@ -30,7 +30,7 @@ export async function publishStatus(
   status: object,
   signal: AbortSignal,
 ): Promise<void> {
-  // As it would be sent: without what is undefined.
+  // Compare the serialised form, which has no undefined values.
   if (isDeepStrictEqual(JSON.parse(JSON.stringify(status)), object['status'])) return;
   const { name, namespace } = object.metadata;
   const metadata = namespace === undefined ? { name } : { name, namespace };

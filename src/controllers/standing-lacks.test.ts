@@ -26,7 +26,7 @@ const point: OpenPoint = {
   object: () => settings,
 };
 
-test('what the recovery region has of its own is not missed there, and a host outside always is', async () => {
+test('a dependency that the recovery region has is not missing, and an external host always is', async () => {
   const memory = memoryCluster('eu-north', { '': ['Service'] });
   memory.put(anObject('Service', 'keys/vault'));
   const [type] = await memory.cluster.discover(signal);
@@ -37,6 +37,6 @@ test('what the recovery region has of its own is not missed there, and a host ou
   expect(missed.map(({ object }) => object)).toEqual(['Service/mail/smtp', 'db.corp.example']);
 });
 
-test('all is missed while the recovery region cannot be asked', async () => {
+test('all dependencies are missing while the recovery region is unavailable', async () => {
   expect(await standingLacks(point, places, undefined, signal)).toHaveLength(3);
 });

@@ -1,4 +1,4 @@
-/** Which of the things that an application will lack the recovery region has all the same: somebody has seen to them. */
+/** Checks a recovery point's missing dependencies against the recovery region, which may already provide them. */
 import { parseRefKey } from '../api/object.ts';
 import { missingHosts, type Places } from '../domain/feasibility/missing-dependencies/hosts.ts';
 import type { Lack } from '../domain/feasibility/missing-dependencies/lack.ts';
@@ -7,8 +7,8 @@ import { KubeError } from '../kube/errors.ts';
 import type { OpenPoint } from '../replication/engine.ts';
 
 /**
- * Everything that is missed of what a point brings, as it would be restored.
- * @param cluster of the recovery region; undefined while it cannot be asked, and then all is missed
+ * Lists the dependencies that would still be missing after the point is restored.
+ * @param cluster the recovery cluster; if it is unavailable (undefined), all dependencies count as missing
  */
 export async function standingLacks(
   point: OpenPoint,
@@ -17,25 +17,21 @@ export async function standingLacks(
   signal: AbortSignal,
 ): Promise<readonly Lack[]> {
   const { lacks = [], objects } = point.manifest;
-  const missed: Lack[] = [];
-  for (const lack of lacks) if (!(await isThere(lack, cluster, signal))) missed.push(lack);
-  const brought = objects.flatMap(({ key }) => point.object(key) ?? []);
-  const known = new Set(missed.map(({ object }) => object));
-  return [...missed, ...missingHosts(brought, places).filter(({ object }) => !known.has(object))];
+  const missing: Lack[] = [];
+  for (const dependency of lacks) if (!(await exists(dependency, cluster, signal))) missing.push(dependency);
+  const restored = objects.flatMap(({ key }) => point.object(key) ?? []);
+  const known = new Set(missing.map(({ object }) => object));
+  return [...missing, ...missingHosts(restored, places).filter(({ object }) => !known.has(object))];
 }
 
-async function isThere(
-  { object }: Lack,
-  cluster: Cluster | undefined,
-  signal: AbortSignal,
-): Promise<boolean> {
+async function exists({ object }: Lack, cluster: Cluster | undefined, signal: AbortSignal): Promise<boolean> {
   const ref = parseRefKey(object);
   if (cluster === undefined || ref === undefined) return false;
   try {
     const type = await cluster.typeFor(ref, signal);
     return type !== undefined && (await cluster.get(type, ref, signal)) !== undefined;
   } catch (error) {
-    // What may not be asked is missed: a word too many costs less than one too few.
+    // Report an unreadable dependency as missing: a needless warning costs less than a missed one.
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     return false;
   }

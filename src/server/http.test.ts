@@ -31,7 +31,7 @@ function statusAt(host: string, { address }: RunningServer): Promise<number | un
   });
 }
 
-/** What became of it, whichever machine this is. */
+/** The result or error as text, so that the assertion can depend on whether the machine has IPv6. */
 const outcomeOf = (asked: Promise<unknown>): Promise<string> =>
   asked.then(String, (error: unknown) => `refused: ${String(error)}`);
 
@@ -45,35 +45,35 @@ test.each([
   ['[::1]:8080', { host: '::1', port: 8080 }],
   ['[fe80::1%eth0]:8080', { host: 'fe80::1%eth0', port: 8080 }],
   [':8080', { host: undefined, port: 8080 }],
-])('%s is where to listen', (text, address) => {
+])('parses %s', (text, address) => {
   expect(parseListen(text)).toEqual(address);
 });
 
 test.each(['8080', '::1:8080', '[::1]', '[]:8080', 'localhost:', 'localhost:http', 'localhost:65536', ''])(
-  '"%s" is not',
+  'rejects "%s"',
   (text) => {
     expect(parseListen(text)).toBeUndefined();
   },
 );
 
-test('an address of IPv4 is listened on, and told as it is asked for', async () => {
+test('listens on an IPv4 address and reports it', async () => {
   const server = await listenOn('127.0.0.1:0');
   expect(server.address).toMatch(/^127\.0\.0\.1:\d+$/);
   expect(await statusAt('127.0.0.1', server)).toBe(200);
 });
 
-test('an address of IPv6 is listened on, and told as it is asked for; without IPv6 it is refused', async () => {
+test('listens on an IPv6 address and reports it, or fails without IPv6', async () => {
   const listened = listenOn('[::1]:0').then(
     async (server) => `${await statusAt('::1', server)} ${server.address}`,
   );
   expect(await outcomeOf(listened)).toMatch(hasIpv6 ? /^200 \[::1\]:\d+$/ : /^refused: .*::1/);
 });
 
-test('a port without a host is listened on at every address of IPv4', async () => {
+test('listens on all IPv4 addresses if no host is given', async () => {
   expect(await statusAt('127.0.0.1', await listenOn(':0'))).toBe(200);
 });
 
-test('a port without a host is listened on at every address of IPv6 too, where there are any', async () => {
+test('also listens on all IPv6 addresses if no host is given and IPv6 is available', async () => {
   const asked = statusAt('::1', await listenOn(':0'));
   expect(await outcomeOf(asked)).toMatch(hasIpv6 ? /^200$/ : /^refused: .*::1/);
 });

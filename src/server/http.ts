@@ -1,11 +1,11 @@
-/** The operator's own endpoint: liveness, readiness and metrics. Plain HTTP inside the cluster, read only. */
+/** Serves the operator's liveness, readiness and metrics endpoints, read-only over plain HTTP inside the cluster. */
 import { createServer, type Server } from 'node:http';
 import type { AddressInfo } from 'node:net';
 import type { Metrics } from '../metrics/metrics.ts';
 import { type ListenAddress, listenText } from './listen.ts';
 
 export interface Health {
-  /** What is still missing before this replica is of use; empty when ready. */
+  /** What this replica is still waiting for. Empty when it is ready. */
   missing(): readonly string[];
 }
 
@@ -15,7 +15,7 @@ export interface RunningServer {
 }
 
 /**
- * Resolves when it listens.
+ * Resolves once the server is listening.
  * @throws the system error when the address cannot be bound
  */
 export async function serve(
@@ -24,7 +24,7 @@ export async function serve(
   metrics: Metrics,
 ): Promise<RunningServer> {
   const server = createServer((request, response) => {
-    answer(request.url ?? '/', health, metrics).then(
+    handleRequest(request.url ?? '/', health, metrics).then(
       ({ status, contentType, body }) =>
         response.writeHead(status, { 'content-type': contentType }).end(body),
       (error: unknown) => response.writeHead(500, { 'content-type': 'text/plain' }).end(String(error)),
@@ -37,23 +37,23 @@ export async function serve(
   return { address: addressOf(server), close: () => closed(server) };
 }
 
-interface Answer {
+interface Reply {
   readonly status: number;
   readonly contentType: string;
   readonly body: string;
 }
 
-const plain = (status: number, body: string): Answer => ({
+const plain = (status: number, body: string): Reply => ({
   status,
   contentType: 'text/plain; charset=utf-8',
   body: `${body}\n`,
 });
 
-async function answer(path: string, health: Health, metrics: Metrics): Promise<Answer> {
+async function handleRequest(path: string, health: Health, metrics: Metrics): Promise<Reply> {
   const [route = '/'] = path.split('?');
   switch (route) {
     case '/healthz':
-      // Answering is all there is to it: only a process that hangs cannot.
+      // Responding is the whole check: only a hung process fails it.
       return plain(200, 'ok');
     case '/readyz': {
       const missing = health.missing();

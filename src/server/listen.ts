@@ -1,9 +1,9 @@
-/** Where the operator's own endpoint listens, as it is written on the command line. */
+/** Parses and formats the `--listen` address. */
 
 export interface ListenAddress {
-  /** Undefined: every address of the machine, IPv6 and IPv4, or IPv4 alone where the kernel knows no IPv6. */
+  /** Undefined means all IPv6 and IPv4 addresses, or only IPv4 if the kernel has no IPv6. */
   readonly host: string | undefined;
-  /** 0: any that is free. */
+  /** 0 means any free port. */
   readonly port: number;
 }
 
@@ -17,7 +17,7 @@ export function parseListen(text: string): ListenAddress | undefined {
   return { host: named === '' ? undefined : named, port: Number(port) };
 }
 
-/** As a URL has it: `127.0.0.1:8080`, `[::1]:8080`. */
+/** Formats the address as in a URL: `127.0.0.1:8080`, `[::1]:8080`. */
 export function listenText(host: string, port: number): string {
   return host.includes(':') ? `[${host}]:${port}` : `${host}:${port}`;
 }

@@ -1,4 +1,4 @@
-/** What each condition of a scenario says, one function a condition. Pure. */
+/** Builds the conditions of a scenario, with one function per condition. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
@@ -21,41 +21,45 @@ const condition = (
   message: string,
 ): ConditionUpdate => ({ type, status, reason, message });
 
-/** Limit of the schema. What is longer is cut; a circle of many objects is, and what follows it is not to be lost. */
-const MAX_MESSAGE = 4096;
+/** The schema's limit. A long message, such as a large cycle, is truncated so that the text after it still fits. */
+const MAX_MESSAGE_LENGTH = 4096;
 
-/** Undefined when the last word stands: that of a capture which refused the spec. */
+/** @returns undefined to keep the current condition, which an earlier capture set when it refused the spec */
 export function acceptedCondition(
   decision: Decision,
   capture: CaptureOutcome | undefined,
   { generation, status }: Pick<ScenarioWorld['parsed'], 'generation' | 'status'>,
 ): ConditionUpdate | undefined {
-  const { acceptance, inForce, acceptedGeneration, candidate } = decision;
-  const isOlder = inForce !== undefined && acceptedGeneration !== generation;
-  const kept = inForce === undefined ? '' : `; generation ${acceptedGeneration ?? '?'} stays in force`;
-  const refuse = (reason: DRScenarioReason, message: string, end = kept) =>
-    condition('Accepted', 'False', reason, `${message.slice(0, MAX_MESSAGE - end.length)}${end}`);
+  const { acceptance, effectiveSpec, acceptedGeneration, candidate } = decision;
+  const isOlder = effectiveSpec !== undefined && acceptedGeneration !== generation;
+  const fallbackNote =
+    effectiveSpec === undefined ? '' : `; generation ${acceptedGeneration ?? '?'} remains in effect`;
+  const refuse = (reason: DRScenarioReason, message: string, end = fallbackNote) =>
+    condition('Accepted', 'False', reason, `${message.slice(0, MAX_MESSAGE_LENGTH - end.length)}${end}`);
   if (acceptance.kind === 'rejected') return refuse(acceptance.reason, acceptance.message);
-  const judged = capture?.judged?.generation === generation ? capture.judged : undefined;
-  // What is selected may yet come, where nothing better is in force.
-  const isRefused = judged?.refused !== undefined && (isOlder || judged.refused.reason !== 'NothingSelected');
-  if (isRefused) return refuse(judged.refused.reason, judged.refused.message, isOlder ? kept : '');
-  if (judged === undefined && refusalIn(status.conditions ?? [], generation) !== undefined) return undefined;
+  const specCheck = capture?.specCheck?.generation === generation ? capture.specCheck : undefined;
+  // With no earlier spec to fall back on, accept an empty selection: the objects may be created later.
+  const isRefused =
+    specCheck?.refused !== undefined && (isOlder || specCheck.refused.reason !== 'NothingSelected');
+  if (isRefused)
+    return refuse(specCheck.refused.reason, specCheck.refused.message, isOlder ? fallbackNote : '');
+  if (specCheck === undefined && refusalIn(status.conditions ?? [], generation) !== undefined)
+    return undefined;
   if (candidate !== undefined) {
-    const message = `generation ${acceptedGeneration ?? '?'} is in force; generation ${generation} is tried with the next capture`;
+    const message = `generation ${acceptedGeneration ?? '?'} is in effect; generation ${generation} will be validated by the next capture`;
     return {
       ...condition('Accepted', 'True', 'SpecAccepted', message),
       observedGeneration: acceptedGeneration,
     };
   }
-  return condition('Accepted', 'True', 'SpecAccepted', 'the spec is in force');
+  return condition('Accepted', 'True', 'SpecAccepted', 'the spec is in effect');
 }
 
-/** Not while the active region is not known. */
+/** False while the active region is unknown. */
 export const isFailedOver = ({ activeRegion }: Decision, { source }: DRScenarioSpec): boolean =>
   activeRegion !== undefined && activeRegion !== source.region;
 
-/** @param whyNone why no point counts, when that can be said better than that there is none */
+/** @param whyNone a more specific message for when there is no usable recovery point */
 export function protectedCondition(
   decision: Decision,
   spec: DRScenarioSpec,
@@ -78,7 +82,7 @@ export function protectedCondition(
     );
   }
   if (state === 'ahead') {
-    const message = `the instant of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is not known until the next capture: synchronise the clocks of the operator's nodes`;
+    const message = `the timestamp of the newest verified recovery point, ${point.name}, is ahead of the operator's clock, so its age is unknown until the next capture. Synchronise the clocks of the operator's nodes`;
     return condition('Protected', 'Unknown', 'RecoveryPointAhead', message);
   }
   const where = inFormerStore(point, spec);
@@ -100,22 +104,22 @@ export function protectedCondition(
 const inFormerStore = ({ store }: PointStatus, { replication }: DRScenarioSpec): string =>
   store === undefined
     ? ''
-    : `; it is in ${describeStore(store)}, the store of before, since no point in ${describeStore(replication.store)} has been verified yet: see the condition Replicated`;
+    : `; it is in the previous store, ${describeStore(store)}, because no point in ${describeStore(replication.store)} has been verified yet. See the Replicated condition`;
 
-function wouldBe({ resources }: DRScenarioSpec, looked: Seen | undefined): string {
-  if (looked === undefined) return 'the source is being looked at';
-  const { length } = looked.record.objects;
+function describePreview({ resources }: DRScenarioSpec, preview: Seen | undefined): string {
+  if (preview === undefined) return 'a preview of the source is in progress';
+  const { length } = preview.record.objects;
   return resources.namespaces.length === 0
     ? `there are ${counted(length, 'namespace')} to choose from`
-    : `${counted(length, 'object')} would be`;
+    : `${counted(length, 'object')} would be replicated`;
 }
 
-/** Undefined when this run says nothing new about replication. */
+/** @returns undefined to keep the current condition */
 export function replicatedCondition(
   decision: Decision,
   spec: DRScenarioSpec,
   capture: CaptureOutcome | undefined,
-  looked: Look['found'] | undefined,
+  preview: Look['found'] | undefined,
 ): ConditionUpdate | undefined {
   if (capture?.kind === 'succeeded') {
     const { manifest } = capture.point;
@@ -128,9 +132,9 @@ export function replicatedCondition(
     return condition('Replicated', 'True', 'CaptureSucceeded', message);
   }
   if (capture?.kind === 'failed') return condition('Replicated', 'False', capture.reason, capture.message);
-  if (looked?.kind === 'failed') return condition('Replicated', 'False', looked.reason, looked.message);
+  if (preview?.kind === 'failed') return condition('Replicated', 'False', preview.reason, preview.message);
   if (decision.capture.kind === 'held' && decision.capture.reason === 'Suspended') {
-    const message = `nothing is copied, because spec.suspend is true; ${wouldBe(spec, looked)}`;
+    const message = `replication is suspended because spec.suspend is true; ${describePreview(spec, preview)}`;
     return condition('Replicated', 'Unknown', 'Suspended', message);
   }
   if (decision.capture.kind === 'held') {
@@ -139,11 +143,11 @@ export function replicatedCondition(
   return undefined;
 }
 
-/** @param elsewhere why points that were verified do not count for the recovery region; undefined when that is not so */
+/** @param elsewhere set if the verified points have their volume data in another region than the recovery region */
 export function volumesCondition(
   capture: CaptureOutcome | undefined,
   elsewhere: string | undefined,
-  ofStatus: ClaimsOfPoint | undefined,
+  pvcs: ClaimsOfPoint | undefined,
   { conditions = [] }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
   if (elsewhere !== undefined)
@@ -152,28 +156,26 @@ export function volumesCondition(
     // Restores succeed and fail between captures too.
     const reason = findCondition(conditions, 'VolumeDataProtected')?.reason;
     const isAllCopied = reason !== undefined && reason !== 'NoVolumes' && reason !== 'VolumeDataNotCopied';
-    return isAllCopied && ofStatus !== undefined && ofStatus.copied > 0
-      ? copiedCondition(ofStatus)
-      : undefined;
+    return isAllCopied && pvcs !== undefined && pvcs.copied > 0 ? copiedCondition(pvcs) : undefined;
   }
-  const { volumesWithoutData: claims, volumes = [] } = capture.point.manifest;
-  if (claims.length === 0 && volumes.length === 0)
-    return condition('VolumeDataProtected', 'True', 'NoVolumes', 'there are no volume claims');
-  if (claims.length === 0) return ofStatus && copiedCondition(ofStatus);
+  const { volumesWithoutData: uncopied, volumes = [] } = capture.point.manifest;
+  if (uncopied.length === 0 && volumes.length === 0)
+    return condition('VolumeDataProtected', 'True', 'NoVolumes', 'there are no PVCs');
+  if (uncopied.length === 0) return pvcs && copiedCondition(pvcs);
   const reasons = new Map(volumes.map(({ claim, reason }) => [claim, reason]));
-  const texts = claims.map((claim) => (reasons.has(claim) ? `${claim} (${reasons.get(claim)})` : claim));
+  const texts = uncopied.map((claim) => (reasons.has(claim) ? `${claim} (${reasons.get(claim)})` : claim));
   return condition(
     'VolumeDataProtected',
     'False',
     'VolumeDataNotCopied',
-    `${firstFew(texts, 10)}: the claim is restored, the data in it is not; replicate it by other means`,
+    `${firstFew(texts, 10)}: volume data is not replicated, so a recovery restores the PVC empty. Replicate the data by other means`,
   );
 }
 
 function copiedCondition({ copied, unprotected }: ClaimsOfPoint): ConditionUpdate {
   const [worst] = unprotected;
   if (worst === undefined) {
-    const message = `the data of ${counted(copied, 'volume claim')} is in the point, and the recovery region can read it`;
+    const message = `the data of ${counted(copied, 'PVC')} is in the recovery point, and the recovery region can read it`;
     return condition('VolumeDataProtected', 'True', 'VolumeDataCopied', message);
   }
   const alike = unprotected.filter(({ message }) => message === worst.message).map(({ claim }) => claim);
@@ -196,14 +198,14 @@ export function failoverCondition({ failover }: Decision): ConditionUpdate {
         'AutomaticFailover',
         'True',
         'Armed',
-        'a failure of the source region starts a failover',
+        'a failover starts automatically if the source region fails',
       );
     case 'withheld':
       return condition('AutomaticFailover', 'False', 'Withheld', failover.message);
     case 'start':
-      return started(failover.name, 'Pending', undefined);
+      return startedCondition(failover.name, 'Pending', undefined);
     case 'started':
-      return started(failover.name, failover.phase, failover.message);
+      return startedCondition(failover.name, failover.phase, failover.message);
     case 'denied':
       return condition(
         'AutomaticFailover',
@@ -214,10 +216,10 @@ export function failoverCondition({ failover }: Decision): ConditionUpdate {
   }
 }
 
-/** With what an execution waits for, or why it was refused; what it is doing otherwise is its own to say. */
-function started(name: string, phase: string, message: string | undefined): ConditionUpdate {
-  const isTold = message !== undefined && (phase === 'Pending' || phase === 'Refused');
-  const text = `DRExecution ${name} is ${phase}${isTold ? `: ${message}` : ''}`;
+/** Includes why the execution is waiting or was refused. Its own status reports any other progress. */
+function startedCondition(name: string, phase: string, message: string | undefined): ConditionUpdate {
+  const includesMessage = message !== undefined && (phase === 'Pending' || phase === 'Refused');
+  const text = `DRExecution ${name} is ${phase}${includesMessage ? `: ${message}` : ''}`;
   return phase === 'Refused'
     ? condition('AutomaticFailover', 'False', 'FailoverDenied', text)
     : condition('AutomaticFailover', 'True', 'FailoverStarted', text);

@@ -1,4 +1,4 @@
-/** The whole reconcile of a scenario, against an objective in memory and an engine that answers as told. */
+/** Tests the whole scenario reconcile against an in-memory objective cluster and a fake engine. */
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
 import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
@@ -51,28 +51,28 @@ const regionHealth = (name: string, verdict: string): KubeObject => ({
   status: { verdict },
 });
 
-/** What a test may change on the way. */
+/** The settings that a test may change between reconciles. */
 interface World {
   isGone: boolean;
   source: string;
-  /** Before a write of the scenario's status is answered. */
+  /** Runs before a status write returns. */
   meanwhile: () => Promise<unknown>;
-  /** Of the scenario's status; `lost` once, `refused` as long as it stands. */
+  /** The fate of status writes. `lost` applies once, and `refused` until it is changed. */
   writes: 'taken' | 'lost' | 'refused';
   proof: 'passed' | 'failed';
-  /** The API server of the source does not answer. */
+  /** The source's API server is unreachable. */
   isDead: boolean;
   /** Namespaces that the source does not have; without them nothing is selected. */
   absent: readonly string[];
   /** Names of points that the store has lost. */
   missing: readonly string[];
-  /** What the store has of a scenario that was lost. */
+  /** The points that an earlier, lost scenario left in the store. */
   found: readonly KeptPoint[];
-  /** Of the scenario's status. */
+  /** Overrides the scenario's status. */
   active: { readonly activeRegion?: string };
 }
 
-/** @param rehearse what the recovery cluster says, or throws */
+/** @param rehearse returns or throws the result of the dry run */
 function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsal>) {
   const clock = manualClock();
   let status: object = {};
@@ -239,7 +239,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
       discovery: finds,
       fencing: {
         start: () => undefined,
-        hasLooked: () => true,
+        hasChecked: () => true,
         cancel: ignore,
       },
       dnsChecks: { start: () => undefined, cancel: ignore },
@@ -259,7 +259,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     cleared,
     spared,
     stored: () => stored.map(({ manifest: { name } }) => name),
-    /** Of the scenario, by the kind it is of. */
+    /** Reads the scenario's RPO metric. */
     rpo: async (kind: 'target' | 'current') => {
       const line = new RegExp(`^antipode_rpo_seconds\\{.*kind="${kind}"\\} (\\S+)$`, 'm');
       return Number(line.exec(await registry.metrics())?.[1]);
@@ -271,7 +271,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     look: () => finds.reconcile(key, signal),
     lookForNamespaces: () => appearances.reconcile(key, signal),
     capture: () => captures.reconcile(key, signal),
-    /** One pass of the controller, some time after the one before; a capture it starts is ended and told of. */
+    /** Advances the clock and reconciles. A capture that this starts is finished and published. */
     pass: async (later = seconds(1)): Promise<DRScenarioStatus> => {
       await clock.advance(later);
       await reconcile(key, signal);
@@ -295,7 +295,7 @@ const everything: Rehearsal = {
 const feasible = ({ conditions = [] }: DRScenarioStatus) => findCondition(conditions, 'Feasible');
 const silence = (stop: AbortSignal): Promise<never> => orAborted(new Promise<never>(() => undefined), stop);
 
-it('captures first, has the recovery cluster asked, and says in a later pass what was answered', async () => {
+it('captures first, starts the dry run, and reports its result in a later reconcile', async () => {
   const { pass, review, predictions, woken } = running(() => everything);
 
   const captured = await pass();
@@ -310,12 +310,12 @@ it('captures first, has the recovery cluster asked, and says in a later pass wha
   expect(reviewed.rto).toMatchObject({ basis: 'prior' });
   expect(predictions.at(-1)).toBe(reviewed.rto?.predictedP50Millis);
 
-  // Nothing new to say, so the scenario is not woken again.
+  // The result is unchanged, so the scenario is not queued again.
   await review();
   expect(woken.scenarios).toBe(1);
 });
 
-it('stays protected, with feasibility unknown, when the recovery cluster cannot be asked', async () => {
+it('stays protected, with feasibility unknown, when the recovery cluster is unreachable', async () => {
   const { pass, review } = running(() => {
     throw new KubeError('Unreachable', 'eu-north: no answer', { cluster: 'eu-north' });
   });
@@ -333,7 +333,7 @@ it('stays protected, with feasibility unknown, when the recovery cluster cannot 
   });
 });
 
-it('goes on asking in the next reviews until all is rehearsed', async () => {
+it('continues the dry run across passes until it is complete', async () => {
   const answers = [{ ...everything, total: 3 }, { ...everything, done: 2, total: 3 }, everything];
   const { pass, review } = running(() => answers.shift() ?? everything);
 
@@ -348,24 +348,24 @@ it('goes on asking in the next reviews until all is rehearsed', async () => {
   ]);
 });
 
-it('reconciles without delay while a review is stuck at a recovery cluster that swallows everything', async () => {
+it('reconciles without delay while a feasibility check hangs on the recovery cluster', async () => {
   const { pass, review, clock } = running(silence);
   await pass();
   const stuck = review();
 
-  // The clock goes one second a pass and not further: a pass that waited for the review would never end.
+  // The clock advances only one second per reconcile, so one that waited for the check would never finish.
   for (const _ of [1, 2, 3]) expect((await pass()).phase).toBe('Protected');
   expect(feasible(await pass())?.reason).toBe('NotRehearsed');
 
   await clock.advance(seconds(10));
   await stuck;
-  expect(feasible(await pass())?.message).toContain('eu-north did not answer in time');
+  expect(feasible(await pass())?.message).toContain('eu-north did not respond in time');
 });
 
 it.each([
   ['the source may be lost', { source: 'Unreachable' }],
   ['the scenario is gone', { isGone: true }],
-])('breaks off a review that is under way when %s', async (_, change) => {
+])('aborts a running feasibility check when %s', async (_, change) => {
   const { pass, review, change: changeWorld, woken } = running(silence);
   await pass();
   const stuck = review();
@@ -381,7 +381,7 @@ it.each([
 it.each([
   ['it is gone', { isGone: true }],
   ['it is failed over', { active: { activeRegion: 'eu-north' } }],
-])('has what is remembered for the next capture of a scenario forgotten when %s', async (_, change) => {
+])('drops the capture cache of a scenario when %s', async (_, change) => {
   const { pass, change: changeWorld, forgotten } = running(() => everything);
   await pass();
   expect(forgotten).toEqual([]);
@@ -392,7 +392,7 @@ it.each([
   expect(new Set(forgotten)).toEqual(new Set(['dr/shop']));
 });
 
-it('tells of a point in the next pass when the first one could not write the status', async () => {
+it('publishes a point in the next reconcile after a failed status write', async () => {
   const { pass, change, stored } = running(() => everything);
   await pass();
   change({ writes: 'lost' });
@@ -405,7 +405,7 @@ it('tells of a point in the next pass when the first one could not write the sta
   expect(stored()).toEqual(['p2']);
 });
 
-it('tells of a capture that begins and ends while the status is being written', async () => {
+it('publishes a capture that starts and ends while the status is being written', async () => {
   const { pass, change, capture, stored } = running(() => everything);
   change({ meanwhile: capture });
 
@@ -416,7 +416,7 @@ it('tells of a capture that begins and ends while the status is being written', 
   expect(stored()).toEqual(['p1']);
 });
 
-it('goes on capturing, and says so in an Event, while the API server refuses its status', async () => {
+it('keeps capturing, and records an Event, while the API server rejects its status', async () => {
   const { pass, change, stored, events } = running(() => everything);
   await pass();
   change({ writes: 'refused' });
@@ -431,7 +431,7 @@ it('goes on capturing, and says so in an Event, while the API server refuses its
   expect(status.recoveryPoint?.name).toBe('p4');
 });
 
-it('prunes points that fail their proof, has what they leave removed, and keeps the newest verified one', async () => {
+it('prunes points that fail verification, collects their leftovers, and keeps the newest verified one', async () => {
   const { pass, change, stored, cleared } = running(() => everything);
   await pass();
   change({ proof: 'failed' });
@@ -444,7 +444,7 @@ it('prunes points that fail their proof, has what they leave removed, and keeps 
   expect(cleared).toEqual(expect.arrayContaining(['p1', 'p2', 'p3', 'p4', 'p5']));
 });
 
-it('keeps what is left of points that the store has lost, and says so: in status, and once as an Event', async () => {
+it('keeps the leftovers of missing points, and reports them in the status and in one Event', async () => {
   const { pass, change, events, spared } = running(() => everything);
   await pass();
   spared.clear();
@@ -461,7 +461,7 @@ it('keeps what is left of points that the store has lost, and says so: in status
   expect(events.filter((event) => event === 'Warning RecoveryPointsMissing')).toHaveLength(1);
 });
 
-it('says that the RPO is broken in condition, Event and metric, goes on trying, and says when it holds again', async () => {
+it('reports a missed RPO in the condition, an Event and the metric, keeps retrying, and reports recovery', async () => {
   const { pass, change, events, rpo } = running(() => everything);
   const breaches = () => events.filter((event) => event === 'Warning RecoveryPointTooOld').length;
   const protection = ({ conditions = [] }: DRScenarioStatus) => findCondition(conditions, 'Protected');
@@ -492,7 +492,7 @@ it('says that the RPO is broken in condition, Event and metric, goes on trying, 
   expect(await rpo('current')).toBeLessThan(await rpo('target'));
 });
 
-it('lists what the store has of a scenario that was made anew while its source is down, and says what that is good for', async () => {
+it('lists the stored points of a scenario recreated while its source is down, and explains their use', async () => {
   const { pass, look, change } = running(() => everything);
   const found = {
     name: 'of-lost',
@@ -517,14 +517,16 @@ it('lists what the store has of a scenario that was made anew while its source i
   expect(findCondition(status.conditions ?? [], 'Protected')).toMatchObject({
     status: 'False',
     reason: 'NoRecoveryPoint',
-    message: expect.stringMatching(/the store has of-lost of 2026-01-01.* created by hand takes/),
+    message: expect.stringMatching(
+      /store has of-lost from 2026-01-01.* manually created DRExecution can use it/,
+    ),
   });
 
   change({ source: 'Healthy', isDead: false, found: [] });
   expect(await pass(seconds(60))).toMatchObject({ phase: 'Protected', recoveryPoint: { name: 'p1' } });
 });
 
-it('protects a selected namespace within seconds of its appearance, however often it was missed before', async () => {
+it('protects a selected namespace within seconds of its creation, despite earlier backoff', async () => {
   const { pass, change, lookForNamespaces } = running(() => everything);
   change({ absent: ['shop'] });
   for (const pause of [1, 5, 20, 40]) await pass(seconds(pause));
@@ -537,7 +539,7 @@ it('protects a selected namespace within seconds of its appearance, however ofte
   expect((await pass()).phase).toBe('Protected');
 });
 
-it('captures as soon as the source is back, however long it was away', async () => {
+it('captures as soon as the source recovers, however long it was down', async () => {
   const { pass, change } = running(() => everything);
   await pass();
   change({ isDead: true, source: 'Unreachable' });
@@ -569,7 +571,7 @@ it('has an object for each recovery point, and none for what retention drops', a
   expect(named(points)).toEqual(['p2']);
 });
 
-it('knows its points by their objects when it was made anew, and makes those again that somebody has lost', async () => {
+it('recreates a lost RecoveryPoint object from the status', async () => {
   const { pass, points, change } = running(() => everything);
   await pass();
   change({ active: {}, isDead: true });

@@ -79,7 +79,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     const { world, conditions } = fencing.view;
 
     const history = jobs.namespacePoller.look(key, world, histories.get(keyText(key)));
-    const specCheck = jobs.captures.outcome(key)?.capture.judged;
+    const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const decision = decide(world, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
     const run = { key, world, decision };
 
@@ -127,9 +127,9 @@ async function reconcileFencing(
   const request = gateRequestOf(gathered);
   const view = gatesView(gathered, request, fencing.start(key, request));
   const { object, parsed } = view.world;
-  const isChecked = (): boolean => request === undefined || fencing.hasLooked(request);
+  const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
-  if (isDeleted || view.hasTurned) resetReplication(key, context);
+  if (isDeleted || view.hasReversed) resetReplication(key, context);
   if (isDeleted) return { kind: 'stop', next: await letGo(view, isChecked(), context, signal) };
   // A new scenario may be a recreated one. Only its fences then record that the application has left the source.
   const isNew = parsed.status.recoveryPoint === undefined && parsed.status.placement === undefined;
@@ -157,8 +157,8 @@ async function startExecutions(
  */
 function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEnd | undefined {
   const { key, world, decision } = run;
-  const { inForce, capture } = decision;
-  if (inForce === undefined || capture.kind === 'held') {
+  const { effectiveSpec, capture } = decision;
+  if (effectiveSpec === undefined || capture.kind === 'held') {
     jobs.captures.cancel(key);
     jobs.garbageCollection.start(key, undefined);
     // After a failover, the next capture reads from another region.
@@ -172,14 +172,14 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
     const listed = new Set([...points.map(({ name }) => name), ...missing]);
     jobs.garbageCollection.start(key, {
       scenario: identityOf(world),
-      spec: inForce,
+      spec: effectiveSpec,
       point: newest.name,
       listed,
     });
   }
   if (ended === undefined && capture.kind === 'now') {
     const { deadline, length } = capture;
-    jobs.captures.request(key, { ...captureSubject(run, inForce), deadline, length });
+    jobs.captures.request(key, { ...captureSubject(run, effectiveSpec), deadline, length });
   }
   return ended;
 }
@@ -211,9 +211,9 @@ function startJobs(
     announcements: ended?.announcements,
     feasibility: feasibilityView(world, decision, durations, feasibility),
     standby: standbyView(world, decision, standby),
-    looked: answerTo(previewRequest, jobs.preview.start(key, previewRequest)),
+    preview: answerTo(previewRequest, jobs.preview.start(key, previewRequest)),
     seen: jobs.dnsChecks.start(key, namesRequestOf(world, decision))?.names,
-    found: jobs.discovery.start(key, discoveryRequestOf(world, decision.inForce)),
+    found: jobs.discovery.start(key, discoveryRequestOf(world, decision.effectiveSpec)),
     replication: jobs.captures.state(key),
     maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(world, decision)),
     transfers: transfers.of(identityOf(world)),
@@ -242,15 +242,18 @@ async function publish(
     now,
     signal,
   );
-  await recordGraph(object, seenBy(outcome.capture, outcome.looked)?.record, deps, signal);
+  await recordGraph(object, seenBy(outcome.capture, outcome.preview)?.record, deps, signal);
   try {
     await publishStatus(deps.objective, object, status, signal);
     return status;
   } catch (error) {
     if (!(error instanceof KubeError) || error.retry !== 'never' || error.code === 'NotFound') throw error;
     const { namespace = '', name } = object.metadata;
-    const message = `the status of this scenario is older than it says, because a newer one is refused: ${error.message}`;
-    deps.log.error({ scenario: `${namespace}/${name}`, error: error.message }, 'the status is refused');
+    const message = `the status of this scenario is out of date, because the API server rejected the update: ${error.message}`;
+    deps.log.error(
+      { scenario: `${namespace}/${name}`, error: error.message },
+      'the API server rejected the status update',
+    );
     deps.events.record(object, 'Warning', 'StatusRefused' satisfies DRScenarioReason, message);
     return undefined;
   }

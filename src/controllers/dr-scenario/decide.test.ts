@@ -26,7 +26,7 @@ describe('a scenario', () => {
     expect(decideOn(aWorld(), cache).capture).toMatchObject({ kind: 'wait' });
   });
 
-  it('captures just before an exclusion window, waits while it lasts, and goes on when it ends', () => {
+  it('captures just before an exclusion window, waits during it, and resumes when it ends', () => {
     const exclusionWindows = [{ from: '12:03', to: '13:00' }];
     const objectives = { rpo: '5m', rto: '10m' };
     const world = aWorld({ spec: { objectives, replication: { schedule: { exclusionWindows } } } });
@@ -47,18 +47,18 @@ describe('a scenario', () => {
     expect(at('12:02:40', '12:00:00')).toMatchObject({ kind: 'now' });
     const within = at('12:02:50', '12:02:50');
     expect(within).toMatchObject({ kind: 'wait', delay: seconds(57 * 60 + 10) });
-    expect(within).toMatchObject({ because: 'an exclusion window ends then' });
+    expect(within).toMatchObject({ because: 'waiting for an exclusion window to end' });
     expect(at('12:30:00', '12:02:50')).toMatchObject({ kind: 'wait', delay: minutes(30) });
     expect(at('13:00:00', '12:02:50')).toMatchObject({ kind: 'now' });
   });
 
-  it('keeps the last accepted spec in force when an edit names an unknown region', () => {
+  it('keeps the last accepted spec in effect when an edit names an unknown region', () => {
     const status = { acceptedSpec: shopSpec, acceptedGeneration: 1 };
     const decision = decideOn(aWorld({ spec: { recovery: { region: 'mars' } }, status }));
     expect(decision).toMatchObject({
       acceptance: { kind: 'rejected', reason: 'RegionNotFound' },
       acceptedGeneration: 1,
-      inForce: { recovery: { region: 'eu-north' } },
+      effectiveSpec: { recovery: { region: 'eu-north' } },
       capture: { kind: 'now' },
     });
   });
@@ -66,7 +66,7 @@ describe('a scenario', () => {
   it('does nothing while no spec was ever accepted', () => {
     const decision = decideOn(aWorld({ spec: { recovery: { region: 'mars' } } }));
     expect(decision).toMatchObject({
-      inForce: undefined,
+      effectiveSpec: undefined,
       capture: { kind: 'held' },
       failover: { kind: 'manual' },
     });
@@ -77,7 +77,7 @@ describe('a scenario', () => {
     expect(decision.capture).toMatchObject({ kind: 'held', reason: 'ExecutionRunning' });
   });
 
-  it('that is suspended copies nothing and starts nothing, and an edit of it is in force at once', () => {
+  it('copies and starts nothing while suspended, and accepts an edit immediately', () => {
     const resources = { namespaces: ['crm'] };
     const failover = { mode: 'Automatic' };
     const status = { acceptedSpec: shopSpec, acceptedGeneration: 1 };
@@ -88,7 +88,7 @@ describe('a scenario', () => {
     expect(decideOn(aWorld({ spec: { suspend: true, resources, failover }, status, regions }))).toMatchObject(
       {
         acceptedGeneration: 2,
-        inForce: { resources },
+        effectiveSpec: { resources },
         capture: { kind: 'held', reason: 'Suspended' },
         failover: { kind: 'withheld' },
       },
@@ -100,7 +100,7 @@ describe('a scenario', () => {
     expect(decideOn(aWorld({ regions })).capture).toMatchObject({ kind: 'held', reason: 'SourceFailed' });
   });
 
-  it('still tries to capture from a source whose control plane was unreachable at the last look', () => {
+  it('still tries to capture from a source whose control plane was unreachable at the last probe', () => {
     const regions = new Map(aWorld().regions).set(
       'eu-west',
       aRegion('eu-west-1', { verdict: 'Unreachable' }),
@@ -141,7 +141,7 @@ describe('a scenario', () => {
       expect(decideOn(aWorld({ executions: [done] })).activeRegion).toBe('eu-west');
     });
 
-    it('is active in the recovery region when what users ask for serves there, though the execution failed', () => {
+    it('is active in the recovery region when the application serves there, although the execution failed', () => {
       const serving = {
         type: 'Serving',
         status: 'True' as const,

@@ -1,6 +1,6 @@
 /**
- * What to do about a scenario now: which spec is in force, which region is
- * active, whether to capture, whether a failover starts by itself. Pure.
+ * Decides what a scenario needs now: which spec is in effect, which region is active, whether to capture, and whether
+ * to start an automatic failover. Pure.
  */
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -23,70 +23,75 @@ import { rightsOf, type ScenarioWorld } from './world.ts';
 
 export interface Decision {
   readonly acceptance: Acceptance;
-  /** As it is written. Undefined until a first spec was accepted; everything below is then idle. */
+  /** The accepted spec as written. Until a spec has been accepted this is undefined and the scenario is idle. */
   readonly accepted: DRScenarioSpec | undefined;
-  /** The same, in the direction in which protection flows. */
-  readonly inForce: DRScenarioSpec | undefined;
+  /** The accepted spec with source and recovery in the current direction of replication. */
+  readonly effectiveSpec: DRScenarioSpec | undefined;
   readonly acceptedGeneration: number | undefined;
-  /** The newest spec, while only a capture can show whether it can come into force; `inForce` is then an earlier one. */
+  /** An edited spec that a capture has yet to validate. An earlier spec stays in effect meanwhile. */
   readonly candidate: DRScenarioSpec | undefined;
-  /** Undefined too while names answer with another region, and nothing is known of a failover. */
+  /** Also undefined while DNS records point to another region and no failover is known. */
   readonly activeRegion: string | undefined;
-  /** Names that have left the source, without a failover that ended well. */
+  /** DNS records that point away from the source although no failover has succeeded. */
   readonly away: readonly NameAway[];
   readonly running: ExecutionView | undefined;
   readonly capture: CaptureDecision;
   readonly failover: FailoverDecision;
 }
 
-/** @param judged what the capture that ended last has shown */
-export function decide(world: ScenarioWorld, cache: PastCaptures, now: Now, judged?: Judged): Decision {
+/** @param specCheck the result of the last capture's attempt to use a spec */
+export function decide(world: ScenarioWorld, history: PastCaptures, now: Now, specCheck?: Judged): Decision {
   const { parsed } = world;
-  const acceptance = judge(world);
+  const acceptance = checkAcceptance(world);
   const { acceptedSpec, acceptedGeneration, conditions = [] } = parsed.status;
   if (acceptance.kind !== 'accepted' || parsed.kind !== 'valid')
-    return decideBy(
+    return decideWithSpec(
       acceptedSpec,
       acceptedGeneration,
       { acceptance, candidate: undefined },
       world,
-      cache,
+      history,
       now,
     );
   const { spec, generation } = parsed;
-  const adopt = () => decideBy(spec, generation, { acceptance, candidate: undefined }, world, cache, now);
-  const isProven = judged?.generation === generation && judged.refused === undefined;
-  if (isProven || acceptedSpec === undefined || acceptedGeneration === generation) return adopt();
+  const adopt = () =>
+    decideWithSpec(spec, generation, { acceptance, candidate: undefined }, world, history, now);
+  const isValidated = specCheck?.generation === generation && specCheck.refused === undefined;
+  if (isValidated || acceptedSpec === undefined || acceptedGeneration === generation) return adopt();
   if (spec.suspend || !needsTrial(acceptedSpec, spec)) return adopt();
   const base = { acceptance, candidate: oriented(spec, parsed.status.placement) };
   const isRefused = refusalIn(conditions, generation) !== undefined;
-  const tried = decideBy(acceptedSpec, acceptedGeneration, base, world, cache, now, !isRefused);
-  // Nothing will be captured for as long as that lasts: what a person asks for meanwhile is not to wait for it.
+  const tried = decideWithSpec(acceptedSpec, acceptedGeneration, base, world, history, now, !isRefused);
+  // While captures are blocked, none can validate the edit. Accept it, so that the user's change takes effect.
   const { capture } = tried;
   return !isRefused && capture.kind === 'held' && capture.reason !== 'ExecutionRunning' ? adopt() : tried;
 }
 
-/** What a capture said of this generation, kept in status until the spec or the source is another. */
+/** The condition with which a capture refused this generation. It is kept until the spec or the source changes. */
 export function refusalIn(conditions: readonly Condition[], generation: number): Condition | undefined {
   const accepted = findCondition(conditions, 'Accepted');
-  const isOfIt = accepted?.status === 'False' && accepted.observedGeneration === generation;
-  return isOfIt && [...REFUSALS].some((reason) => reason === accepted.reason) ? accepted : undefined;
+  const isForGeneration = accepted?.status === 'False' && accepted.observedGeneration === generation;
+  return isForGeneration && [...REFUSALS].some((reason) => reason === accepted.reason) ? accepted : undefined;
 }
 
-function decideBy(
+function decideWithSpec(
   accepted: DRScenarioSpec | undefined,
   acceptedGeneration: number | undefined,
-  judgement: Pick<Decision, 'acceptance' | 'candidate'>,
+  acceptanceResult: Pick<Decision, 'acceptance' | 'candidate'>,
   world: ScenarioWorld,
-  cache: PastCaptures,
+  history: PastCaptures,
   now: Now,
   isUntried = false,
 ): Decision {
   const { placement } = world.parsed.status;
-  const inForce = accepted && oriented(accepted, placement);
-  const base = { ...judgement, accepted, inForce, acceptedGeneration };
-  if (inForce === undefined) {
-    const held: CaptureDecision = { kind: 'held', reason: 'InvalidSpec', message: 'no spec is in force yet' };
+  const effectiveSpec = accepted && oriented(accepted, placement);
+  const base = { ...acceptanceResult, accepted, effectiveSpec, acceptedGeneration };
+  if (effectiveSpec === undefined) {
+    const held: CaptureDecision = {
+      kind: 'held',
+      reason: 'InvalidSpec',
+      message: 'no spec has been accepted yet',
+    };
     return {
       ...base,
       activeRegion: undefined,
@@ -97,36 +102,37 @@ function decideBy(
     };
   }
   const move = lastMove(world.executions, world.object.metadata.uid, placement);
-  const elsewhere = namesAway(world, inForce);
-  const known = activeRegionOf(world, inForce, move, elsewhere);
-  const isDecided = known !== undefined && known !== inForce.source.region && move?.isWhole !== false;
+  const elsewhere = namesAway(world, effectiveSpec);
+  const known = activeRegionOf(world, effectiveSpec, move, elsewhere);
+  const isDecided = known !== undefined && known !== effectiveSpec.source.region && move?.isWhole !== false;
   const away = isDecided ? [] : elsewhere;
-  const activeRegion = known ?? (away.length === 0 ? inForce.source.region : undefined);
+  const activeRegion = known ?? (away.length === 0 ? effectiveSpec.source.region : undefined);
   const running = world.executions.find(isFailingOver);
-  // The recovery region was changed: it has nothing until one is made for it.
-  const isBare = elsewhereOnly(world.points.offered, inForce.recovery.region) !== undefined;
-  const plan = isUntried || isBare ? soonestCapture : nextCapture;
+  // After a change of recovery region, that region has no volume data until the next capture.
+  const hasNoRecoveryData = elsewhereOnly(world.points.offered, effectiveSpec.recovery.region) !== undefined;
+  const plan = isUntried || hasNoRecoveryData ? soonestCapture : nextCapture;
   return {
     ...base,
     activeRegion,
     away,
     running,
     capture:
-      holding(world, inForce, activeRegion, away, running) ?? scheduled(world, inForce, cache, now, plan),
-    failover: decideFailover(failoverFacts(world, inForce, activeRegion, now.instant)),
+      captureBlocker(world, effectiveSpec, activeRegion, away, running) ??
+      scheduled(world, effectiveSpec, history, now, plan),
+    failover: decideFailover(failoverFacts(world, effectiveSpec, activeRegion, now.instant)),
   };
 }
 
-function judge(world: ScenarioWorld): Acceptance {
+function checkAcceptance(world: ScenarioWorld): Acceptance {
   const { parsed, regions, objectiveRegion } = world;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
   const acceptance = accept(parsed.spec, { regions, objectiveRegion });
-  const denied = acceptance.kind === 'accepted' ? deniedTo(world, parsed.spec) : undefined;
+  const denied = acceptance.kind === 'accepted' ? accessDenial(world, parsed.spec) : undefined;
   return denied === undefined ? acceptance : { kind: 'rejected', reason: 'AccessDenied', message: denied };
 }
 
-/** Why the owners of the regions do not let a spec do what it says, as things are now. */
-const deniedTo = (world: ScenarioWorld, spec: DRScenarioSpec): string | undefined =>
+/** Why the regions' current access rules deny this spec, if they do. */
+const accessDenial = (world: ScenarioWorld, spec: DRScenarioSpec): string | undefined =>
   accessProblem(spec, {
     ...rightsOf(world),
     source: world.regions.get(spec.source.region)?.access,
@@ -134,8 +140,8 @@ const deniedTo = (world: ScenarioWorld, spec: DRScenarioSpec): string | undefine
   });
 
 /**
- * Where the last failover went that has brought up what users ask for; before any, what status remembers. Of one
- * that was only partly done a person may have given the names back to the source.
+ * The target of the last failover that brought up the user-facing workloads, or else the region in the status. After a
+ * partial failover, an administrator may have switched the DNS records back to the source.
  */
 function activeRegionOf(
   { parsed: { status } }: ScenarioWorld,
@@ -143,12 +149,12 @@ function activeRegionOf(
   move: Move | undefined,
   away: readonly NameAway[],
 ): string | undefined {
-  const isTakenBack = move?.isWhole === false && dns.records.length > 0 && away.length === 0;
-  return isTakenBack ? source.region : (move?.region ?? status.activeRegion);
+  const isSwitchedBack = move?.isWhole === false && dns.records.length > 0 && away.length === 0;
+  return isSwitchedBack ? source.region : (move?.region ?? status.activeRegion);
 }
 
-/** Why nothing is captured for now; undefined when something may be. */
-function holding(
+/** Why captures are blocked, or undefined if they are allowed. */
+function captureBlocker(
   world: ScenarioWorld,
   spec: DRScenarioSpec,
   activeRegion: string | undefined,
@@ -158,25 +164,26 @@ function holding(
   if (running !== undefined) {
     return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${running.name} is running` };
   }
-  const denied = deniedTo(world, spec);
+  const denied = accessDenial(world, spec);
   if (denied !== undefined) return { kind: 'held', reason: 'AccessDenied', message: denied };
   if (spec.suspend) return { kind: 'held', reason: 'Suspended', message: 'spec.suspend is true' };
   if (away.length > 0) {
-    const message = 'names answer with another region than the source: see the condition DNSReady';
+    const message =
+      'captures are paused because DNS records point away from the source region. See the DNSReady condition';
     return { kind: 'held', reason: 'NamesElsewhere', message };
   }
   if (activeRegion !== spec.source.region) {
-    const message = `the workload runs in ${activeRegion} since a failover and is not protected there`;
+    const message = `the workload has failed over to ${activeRegion} and is not protected there`;
     return { kind: 'held', reason: 'FailedOver', message };
   }
   if (world.regions.get(spec.source.region)?.verdict === 'Failed') {
-    return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} is failed` };
+    return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} has failed` };
   }
   if (isClosedIn(world.parsed.status, spec.source.region)) {
     return {
       kind: 'held',
       reason: 'GateClosed',
-      message: `${spec.source.region} is closed: see the condition Fenced`,
+      message: `${spec.source.region} is fenced. See the Fenced condition`,
     };
   }
   return undefined;

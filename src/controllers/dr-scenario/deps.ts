@@ -1,4 +1,4 @@
-/** What the parts of this controller are given. */
+/** Dependencies that the parts of the scenario controller share. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { Announcer } from '../../dns/external-dns.ts';
 import type { Clock } from '../../domain/time.ts';

@@ -1,4 +1,4 @@
-/** What is told of a look at the recovery cluster that came to nothing: what was to be expected in its own words. */
+/** Formats an error from a background job for a condition. Expected errors keep their own message. */
 
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { KubeError } from '../../kube/errors.ts';

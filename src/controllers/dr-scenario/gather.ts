@@ -1,4 +1,4 @@
-/** Reads everything a scenario's decision needs from the objective cluster, once. */
+/** Reads all inputs of one scenario reconcile from the objective cluster. */
 
 import type { KubeObject } from '../../api/object.ts';
 import {
@@ -25,10 +25,10 @@ import type { RegionView, ScenarioWorld } from './world.ts';
 
 export interface GatherDeps {
   readonly objective: Cluster;
-  /** The region the operator runs in, from its nodes' labels; undefined when they have none. */
+  /** The region that the operator runs in, from its node labels. Undefined if the nodes have none. */
   readonly objectiveRegion: (signal: AbortSignal) => Promise<string | undefined>;
   readonly accessPolicy: AccessPolicy;
-  /** Where a scenario's points are, said in full. */
+  /** Resolves a scenario's store, with defaults filled in. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
 }
 
@@ -46,7 +46,7 @@ export async function gather(
     objective.list(resourceOf(regionHealthKind), {}, signal),
     executionsOf(identity, objective, signal),
     readPointObjects(objective, identity, signal),
-    hasNames(parsed) ? announcedNames(objective, identity, signal) : [],
+    hasDnsRecords(parsed) ? announcedNames(objective, identity, signal) : [],
     objectiveRegion(signal),
   ]);
   return {
@@ -56,7 +56,7 @@ export async function gather(
     regions: new Map(regions.items.flatMap(regionView)),
     objectiveRegion: region,
     accessPolicy,
-    points: withProofs(
+    points: withDrTestResults(
       knownPoints(points, parsed.status, acceptedOf(specInForce(parsed.status), storePlace)),
       executions,
     ),
@@ -65,23 +65,23 @@ export async function gather(
   };
 }
 
-/** With what tests have shown of each. */
-function withProofs(known: KnownPoints, executions: readonly ExecutionView[]): KnownPoints {
-  const proofs = provenPoints(executions);
-  if (proofs.size === 0) return known;
+/** Adds the time of the last successful DR test to each point. */
+function withDrTestResults(known: KnownPoints, executions: readonly ExecutionView[]): KnownPoints {
+  const testedAtByDigest = provenPoints(executions);
+  if (testedAtByDigest.size === 0) return known;
   const offered = known.offered.map((point) => {
-    const provenAt = proofs.get(point.digest);
+    const provenAt = testedAtByDigest.get(point.digest);
     return provenAt === undefined ? point : { ...point, provenAt };
   });
   return { ...known, offered };
 }
 
-/** A newer spec may not come into force. */
+/** Uses the accepted spec, because a newer one may never take effect. */
 const acceptedOf = (acceptedSpec: DRScenarioSpec | undefined, storePlace: GatherDeps['storePlace']) =>
   acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: storePlace(acceptedSpec) };
 
-/** Most scenarios have none, and need not be asked for. */
-function hasNames(parsed: ScenarioWorld['parsed']): boolean {
+/** Most scenarios have no DNS records, which saves a request. */
+function hasDnsRecords(parsed: ScenarioWorld['parsed']): boolean {
   const specs = [parsed.status.acceptedSpec, parsed.kind === 'valid' ? parsed.spec : undefined];
   return specs.some((spec) => spec !== undefined && spec.dns.records.length > 0);
 }

@@ -71,10 +71,10 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
       createMaintenance(withQueue(queue)),
     ),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
-      const lookout = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
+      const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
         createLookout({ ...deps, queue: regions, callers: queue }),
       );
-      return createGateKeeper({ ...withQueue(queue), lookout });
+      return createGateKeeper({ ...withQueue(queue), poller });
     }),
   };
 }

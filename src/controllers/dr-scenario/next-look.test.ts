@@ -7,14 +7,14 @@ test.each([
   ['FailedOver', 3, 10],
   ['FailedOver', 100, 50],
   ['ExecutionRunning', 1000, 60],
-  // A rule that keeps its failover from starting may pass with time alone.
+  // A rule that blocks its failover may stop applying with time alone.
   ['SourceFailed', 1000, 10],
-] as const)('one that is held as %s among %i is looked at after %i s', (reason, scenarios, expected) => {
+] as const)('a scenario held as %s among %i is reconciled after %i s', (reason, scenarios, expected) => {
   const capture = { kind: 'held', reason, message: '' } as const;
-  expect(nextLook({ inForce: shopSpec, capture }, false, scenarios)).toBe(seconds(expected));
+  expect(nextLook({ effectiveSpec: shopSpec, capture }, false, scenarios)).toBe(seconds(expected));
 });
 
 test('a capture is not late because there are many scenarios', () => {
   const capture = { kind: 'wait', delay: seconds(3), because: '' } as const;
-  expect(nextLook({ inForce: shopSpec, capture }, false, 1000)).toBe(seconds(3));
+  expect(nextLook({ effectiveSpec: shopSpec, capture }, false, 1000)).toBe(seconds(3));
 });

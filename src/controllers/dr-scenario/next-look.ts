@@ -1,24 +1,31 @@
-/** When a scenario is looked at again, if nothing wakes it before. Pure. */
+/** Decides when a scenario is reconciled again if no event triggers it earlier. Pure. */
 import { type Millis, millis, seconds } from '../../domain/time.ts';
 import type { Decision } from './decide.ts';
 
-/** Without a capture due or a change seen. */
-const IDLE = seconds(10);
+/** The interval when no capture is due. */
+const IDLE_INTERVAL = seconds(10);
 /**
- * One that is being moved or was moved has nothing due, and its executions, regions and gates wake it. When
- * a region dies that is all of them, so the more there are the longer each rests, and the failovers have the time.
+ * A scenario that is failing over or has failed over has no periodic work, and events trigger it. When a region fails
+ * this applies to all scenarios, so the interval grows with their number to leave capacity for the failovers.
  */
-const REST = { forEach: millis(500), longest: seconds(60) };
+const FAILED_OVER_INTERVAL = { forEach: millis(500), longest: seconds(60) };
 
-/** @param scenarios how many the installation has */
+/** @param scenarios the number of scenarios in the installation */
 export function nextLook(
-  { inForce, capture }: Pick<Decision, 'inForce' | 'capture'>,
+  { effectiveSpec, capture }: Pick<Decision, 'effectiveSpec' | 'capture'>,
   hasCaptureEnded: boolean,
   scenarios: number,
 ): Millis {
-  if (inForce === undefined) return IDLE;
+  if (effectiveSpec === undefined) return IDLE_INTERVAL;
   if (hasCaptureEnded) return millis(200);
-  if (capture.kind === 'wait') return millis(Math.min(capture.delay, IDLE));
-  const rests = capture.kind === 'held' && ['ExecutionRunning', 'FailedOver'].includes(capture.reason);
-  return rests ? millis(Math.max(IDLE, Math.min(scenarios * REST.forEach, REST.longest))) : IDLE;
+  if (capture.kind === 'wait') return millis(Math.min(capture.delay, IDLE_INTERVAL));
+  const isDormant = capture.kind === 'held' && ['ExecutionRunning', 'FailedOver'].includes(capture.reason);
+  return isDormant
+    ? millis(
+        Math.max(
+          IDLE_INTERVAL,
+          Math.min(scenarios * FAILED_OVER_INTERVAL.forEach, FAILED_OVER_INTERVAL.longest),
+        ),
+      )
+    : IDLE_INTERVAL;
 }

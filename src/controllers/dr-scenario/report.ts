@@ -1,4 +1,4 @@
-/** Tells metrics, the log and Events what has changed with a scenario's status. */
+/** Reports changes in a scenario's status through metrics, logs and Events. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { isWell } from '../../domain/overview/well.ts';
@@ -31,11 +31,11 @@ export function report(
   deps: ReportDeps,
 ): void {
   const name = keyText(key);
-  const fields = { scenario: name, cluster: decision.inForce?.source.region };
+  const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
   deps.metrics.scenarioState(name, stateForMetrics(world.executions, status));
-  if (decision.inForce !== undefined) {
-    deps.metrics.scenario(name, factsOf(decision.inForce, status));
-    deps.metrics.proof(name, proofFacts(decision.inForce, status));
+  if (decision.effectiveSpec !== undefined) {
+    deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
+    deps.metrics.proof(name, proofFacts(decision.effectiveSpec, status));
   }
   if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
   if (outcome?.kind === 'succeeded') {
@@ -64,7 +64,7 @@ export function report(
   }
 }
 
-/** What is missing is an event once, and a line of the log with each capture. */
+/** Logs a store problem after every capture, but records an Event only once for each missing point. */
 function reportProblem(
   { object, points }: ScenarioWorld,
   { missing = [], problem = '' }: Stored,
@@ -72,8 +72,8 @@ function reportProblem(
   { log, events }: ReportDeps,
 ): void {
   log.warn(fields, problem);
-  const told = new Set(points.missing.map(({ name }) => name));
-  if (missing.some((name) => !told.has(name)))
+  const reported = new Set(points.missing.map(({ name }) => name));
+  if (missing.some((name) => !reported.has(name)))
     events.record(object, 'Warning', 'RecoveryPointsMissing', problem);
 }
 

@@ -26,6 +26,6 @@ test('the last execution is the newest that was started, tests aside', () => {
   expect(lastExecution).toEqual({ kind: 'Failover', phase: 'Failed' });
 });
 
-test('a scenario of which nothing is known yet is Pending', () => {
+test('a scenario without a status is Pending', () => {
   expect(stateForMetrics([], {})).toEqual({ phase: 'Pending', lastExecution: undefined, conditions: [] });
 });

@@ -1,4 +1,4 @@
-/** Whatever clusters, stores and commands say, and at whatever length, the API server takes the status that tells it. */
+/** The status must fit its schema, however long the messages from clusters, stores and commands are. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
 import { anExecution, aRegion, aWorld } from '../../../test/support/dr-scenario/world.ts';
@@ -11,7 +11,7 @@ import { statusFor } from './status.ts';
 const now = { tick: 0 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const anyText = fc.nat({ max: 12_000 }).map((length) => 'E'.repeat(length));
 
-it('is within its schema, however long the messages are that it is made from', () => {
+it('the status fits its schema for messages of any length', () => {
   fc.assert(
     fc.property(anyText, anyText, fc.boolean(), (message, problem, hasExecution) => {
       const regions = new Map(aWorld().regions).set(
@@ -32,7 +32,7 @@ it('is within its schema, however long the messages are that it is made from', (
           reason: 'CaptureFailed' as const,
           message,
           stored: { points: [], problem },
-          judged: { generation: 2, refused: { reason: 'InvalidRule' as const, message } },
+          specCheck: { generation: 2, refused: { reason: 'InvalidRule' as const, message } },
           startedAt: now.tick,
           took: millis(1),
         },

@@ -50,7 +50,7 @@ const captured = {
   took: millis(2000),
 };
 
-describe('the names of a scenario', () => {
+describe('the DNS records of a scenario', () => {
   const dnsReady = (...announcements: readonly Announcement[]) => {
     const world = aWorld({
       spec: { dns: { records: announcements.map(({ hostname }) => recordOf(hostname)) } },
@@ -65,7 +65,7 @@ describe('the names of a scenario', () => {
     recovery: { addresses: ['198.51.100.1'] },
   });
 
-  it('are not known to be ready when they are announced and nobody has asked their servers', () => {
+  it('have unknown readiness when they are published but not yet checked', () => {
     expect(dnsReady({ hostname: 'a.example.com' }, { hostname: 'b.example.com' })).toMatchObject({
       status: 'Unknown',
       reason: 'RecordsAnnounced',
@@ -73,16 +73,16 @@ describe('the names of a scenario', () => {
     });
   });
 
-  it('are not while a failover could not move one of them, though it is announced', () => {
+  it('are not ready while a failover could not switch one of them', () => {
     const stuck = 'b.example.com would change from CNAME to A';
     expect(dnsReady({ hostname: 'a.example.com' }, { hostname: 'b.example.com', stuck })).toMatchObject({
       status: 'False',
       reason: 'DNSTypesMixed',
-      message: `a failover could not move every name: ${stuck}`,
+      message: `a failover would be unable to switch some DNS records: ${stuck}`,
     });
   });
 
-  it('say both, where one could not be announced besides', () => {
+  it('report both problems when another record could not be published', () => {
     const stuck = 'b.example.com would change from CNAME to A';
     const failed = { hostname: 'a.example.com', problem: 'no address' };
     expect(dnsReady(failed, { hostname: 'b.example.com', stuck })).toMatchObject({
@@ -103,7 +103,7 @@ describe('the status of a scenario', () => {
     });
   });
 
-  it('is Protected by a verified point, with its instant and not the end of the transfer', () => {
+  it('is Protected by a verified point, dated by its capture and not the end of the transfer', () => {
     const world = aWorld();
     const status = statusFor(
       world,
@@ -123,7 +123,7 @@ describe('the status of a scenario', () => {
     });
   });
 
-  it('tells what a capture takes by the last run that made a point, and not by one that found nothing changed', () => {
+  it('takes the capture duration from the last run that created a point, not from an unchanged one', () => {
     const replication = { lastDurationMillis: 4000, lastCaptureMillis: 4000 };
     const world = aWorld({ status: { replication } });
     const { stored, startedAt } = captured;
@@ -148,20 +148,23 @@ describe('the status of a scenario', () => {
     expect(seen.map((run) => run?.lastCaptureMillis)).toEqual([4000, 4000, 2000]);
   });
 
-  it('says why older points are still there, though the capture succeeded', () => {
+  it('reports a prune problem although the capture succeeded', () => {
     const world = aWorld();
-    const stored = { points: [summary], problem: 'older points are not removed: access denied' };
+    const stored = {
+      points: [summary],
+      problem: 'older recovery points could not be removed: access denied',
+    };
     const capture = { ...captured, stored };
     const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
     expect(status.replication).toMatchObject({
       lastResult: 'Succeeded',
       lastMessage: expect.stringMatching(
-        /captured and verified; older points are not removed: access denied$/,
+        /captured and verified; older recovery points could not be removed: access denied$/,
       ),
     });
   });
 
-  it('tells what could not be seen of the point when it was proven, before what the point itself warns of', () => {
+  it('lists verification warnings before the warnings of the point itself', () => {
     const world = aWorld();
     const warned = { ...point, manifest: { ...point.manifest, warnings: ['a doubt'] } };
     const capture = { ...captured, point: warned, warnings: ['no volume was made of its snapshots'] };
@@ -169,7 +172,7 @@ describe('the status of a scenario', () => {
     expect(status.graph?.warnings).toEqual(['no volume was made of its snapshots', 'a doubt']);
   });
 
-  it('lists as many points as the schema takes, verified ones before others', () => {
+  it('lists as many points as the schema allows, preferring verified ones', () => {
     const others = Array.from({ length: 150 }, (_, index) => ({
       ...summary,
       name: `p${index}`,
@@ -185,7 +188,7 @@ describe('the status of a scenario', () => {
     expect(listed).toEqual(expect.arrayContaining(known.map(({ name }) => name)));
   });
 
-  it('says which claims would come back empty', () => {
+  it('names the PVCs that would be restored empty', () => {
     const world = aWorld();
     const status = statusFor(
       world,
@@ -237,7 +240,7 @@ describe('the status of a scenario', () => {
       return statusFor(world, decide(world, nothingRemembered, now), nothingDone, noon);
     };
 
-    it('is not Protected by a point of which another region has the data, and says which', () => {
+    it('is not Protected by a point whose data is in another region, and names that region', () => {
       const status = statusIn(south, there);
 
       const message = expect.stringMatching(/eu-south.*p2 is in eu-north/);
@@ -266,7 +269,7 @@ describe('the status of a scenario', () => {
     });
   });
 
-  it('takes up what is told of the data of a point that an earlier version has listed', () => {
+  it('adds volume data details to a point that an earlier version listed', () => {
     const { name, capturedAt, digest } = summary;
     const known = { name, capturedAt, objects: 1, bytes: 100, digest, verifiedAt: '2026-03-01T11:59:55Z' };
     const world = aWorld({ status: { recoveryPoints: [known] } });
@@ -280,7 +283,7 @@ describe('the status of a scenario', () => {
     ]);
   });
 
-  it('keeps what was listed of points that the store has lost, and lists them as before when they are back', () => {
+  it('keeps the details of missing points, and lists them as before when they return', () => {
     const { stored: _, ...run } = captured;
     const verifiedAt = '2026-03-01T11:00:01Z';
     const confirmedAt = '2026-03-01T11:00:00Z';
@@ -325,7 +328,7 @@ describe('the status of a scenario', () => {
     expect(findCondition(status.conditions ?? [], 'Protected')?.status).toBe('False');
   });
 
-  describe('of a point that a clock has dated ahead', () => {
+  describe('with a point dated in the future', () => {
     const ahead = {
       name: 'ahead',
       capturedAt: '2026-03-01T12:30:00.000Z',
@@ -342,7 +345,7 @@ describe('the status of a scenario', () => {
       return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
     };
 
-    it('is not Protected, since nobody knows how old the point is', () => {
+    it('is not Protected, because the age of the point is unknown', () => {
       const { phase, conditions = [] } = statusAfter(undefined);
       expect(phase).toBe('AtRisk');
       expect(findCondition(conditions, 'Protected')).toMatchObject({
@@ -377,7 +380,7 @@ describe('the status of a scenario', () => {
     });
   });
 
-  it('keeps the earlier point in force when a capture fails, and counts the failures', () => {
+  it('keeps the earlier point when a capture fails, and counts the failures', () => {
     const good = {
       name: 'p',
       capturedAt: '2026-03-01T11:59:30Z',
@@ -418,7 +421,7 @@ describe('the status of a scenario', () => {
     });
   });
 
-  it('tells when a capture that is under way started', () => {
+  it('reports when a running capture started', () => {
     const world = aWorld();
     const running = { kind: 'running' as const, since: instant(noon - 1000) };
     const status = statusFor(
@@ -430,7 +433,7 @@ describe('the status of a scenario', () => {
     expect(status.replication).toEqual({ lastStartedAt: '2026-03-01T11:59:59.000Z' });
   });
 
-  it('tells what a capture that is due waits for', () => {
+  it('reports why a due capture is waiting', () => {
     const world = aWorld();
     const waiting = { kind: 'waiting' as const, ahead: 3 };
     const status = statusFor(
@@ -439,10 +442,10 @@ describe('the status of a scenario', () => {
       { ...nothingDone, replication: waiting },
       noon,
     );
-    expect(status.replication?.nextReason).toContain('3 captures of the same region go first');
+    expect(status.replication?.nextReason).toContain('3 captures of the same region are queued ahead');
   });
 
-  it('tells when the next capture is planned, and why then', () => {
+  it('reports the time and reason of the next capture', () => {
     const world = aWorld();
     const cache = afterAttempt(
       nothingRemembered,
@@ -470,7 +473,7 @@ describe('the status of a scenario', () => {
     );
   });
 
-  describe('of which nothing has changed in the source', () => {
+  describe('with an unchanged source', () => {
     const protectedStatus = () => {
       const world = aWorld();
       return statusFor(
@@ -494,7 +497,7 @@ describe('the status of a scenario', () => {
       return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, later);
     };
 
-    it('has the same point, confirmed as of the look, and is Protected by it however old it is', () => {
+    it('confirms the same point, and is Protected by it however old it is', () => {
       const status = statusAfter(unchanged);
       expect(status.phase).toBe('Protected');
       expect(status.recoveryPoint).toEqual({
@@ -506,7 +509,7 @@ describe('the status of a scenario', () => {
       expect(status.graph).toEqual(protectedStatus().graph);
     });
 
-    it('confirms no other point, also none that has taken over its name', () => {
+    it('confirms no other point, even one with the same name', () => {
       const other = { ...unchanged, point: { manifest, digest: 'sha256:other' } };
       expect(statusAfter(other).recoveryPoint).toEqual(protectedStatus().recoveryPoint);
     });
@@ -524,7 +527,7 @@ describe('the status of a scenario', () => {
   });
 });
 
-describe('the data of volume claims', () => {
+describe('PVC data', () => {
   const claim = 'PersistentVolumeClaim/shop/data';
   const statusWith = (strategy: 'Exclude' | 'SnapshotHandle', volumes = {}, restored = [claim]) => {
     const volumesWithoutData = strategy === 'Exclude' ? [claim] : [];

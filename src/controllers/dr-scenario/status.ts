@@ -1,4 +1,4 @@
-/** The status of a scenario, built from what was known, decided and done. Pure. */
+/** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
 import { fitted } from '../../api/fitted.ts';
 import {
   type DRScenarioSpec,
@@ -42,19 +42,19 @@ import type { ScenarioWorld } from './world.ts';
 
 export interface Outcome extends NamesOutcome {
   readonly capture: CaptureOutcome | undefined;
-  /** What came of looking at the source of a suspended scenario. */
-  readonly looked?: Look['found'] | undefined;
-  /** Undefined when there is nothing new to say about it. */
+  /** The preview of a suspended scenario. */
+  readonly preview?: Look['found'] | undefined;
+  /** Undefined to keep the current status. */
   readonly feasibility?: FeasibilityView | undefined;
-  /** Undefined when there is nothing new to say about it. */
+  /** Undefined to keep the current status. */
   readonly standby?: StandbyView;
-  /** What the store has, while nothing is listed. Undefined when it was not asked, or has not answered. */
+  /** The points found in the store while none are listed. Undefined until a search has finished. */
   readonly found?: Discovered | undefined;
-  /** What is new of its gates. */
+  /** Updates to the fencing conditions. */
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
   readonly transfers?: readonly Transfer[];
-  /** What of replication is under way. */
+  /** Whether a capture is waiting or running. */
   readonly replication: CaptureState;
 }
 
@@ -65,20 +65,32 @@ export function statusFor(
   now: Instant,
 ): DRScenarioStatus {
   const before = world.parsed.status;
-  const { offered, missing } = pointsAfter(world.points, outcome, before.acceptedSpec, decision.inForce, now);
-  const points = asManyAsFit(offered);
+  const { offered, missing } = pointsAfter(
+    world.points,
+    outcome,
+    before.acceptedSpec,
+    decision.effectiveSpec,
+    now,
+  );
+  const points = limitPoints(offered);
   const vanished = vanishedAfter(world, outcome.capture);
-  const recoveryPoint = pointInForce(before, points, decision);
-  const proof = proofOf(world, decision, now);
-  const source = seenBy(outcome.capture, outcome.looked);
+  const recoveryPoint = currentPoint(before, points, decision);
+  const drTest = proofOf(world, decision, now);
+  const source = seenBy(outcome.capture, outcome.preview);
   const sampled = outcome.capture?.kind === 'succeeded' ? outcome.capture.restored : undefined;
-  const news = { seen: source, sampled, maintenance: outcome.maintenance, executions: world.executions };
-  const volumes = volumeStatuses(before.volumes, news, decision.inForce, now);
-  const claims = decision.inForce === undefined ? undefined : claimsOf({ volumes }, decision.inForce);
+  const observations = {
+    seen: source,
+    sampled,
+    maintenance: outcome.maintenance,
+    executions: world.executions,
+  };
+  const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
+  const claims =
+    decision.effectiveSpec === undefined ? undefined : claimsOf({ volumes }, decision.effectiveSpec);
   const updates = [
     ...conditionUpdates(world, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
     ...(outcome.gates ?? []),
-    ...(proof.condition === undefined ? [] : [proof.condition]),
+    ...(drTest.condition === undefined ? [] : [drTest.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
   return fitted(drScenarioStatus, {
@@ -100,41 +112,41 @@ export function statusFor(
     data: dataOf(claims),
     feasibility,
     ...standbyOf(outcome.standby),
-    proven: proof.proven,
+    proven: drTest.proven,
     ...lastExecution(world, { ...before, rto }),
     conditions: withConditions(before.conditions ?? [], updates, world.parsed.generation, now),
   });
 }
 
-/** Of the schema. */
+/** The schema's limit. */
 const MAX_POINTS = 100;
 
-/** Verified ones go first, as only they can be chosen. */
-function asManyAsFit(points: readonly PointStatus[]): PointStatus[] {
+/** Prefers verified points, because only they can be chosen for a recovery. */
+function limitPoints(points: readonly PointStatus[]): PointStatus[] {
   const others = points.filter((point) => !isVerified(point));
   const chosen = new Set([...points.filter(isVerified), ...others].slice(0, MAX_POINTS));
   return points.filter((point) => chosen.has(point));
 }
 
-/** The newest one that counts for the recovery region. */
-function pointInForce(
+/** The newest point that is verified for the recovery region. */
+function currentPoint(
   { recoveryPoint, acceptedSpec }: DRScenarioStatus,
   points: readonly PointStatus[],
-  { inForce }: Decision,
+  { effectiveSpec }: Decision,
 ): PointStatus | undefined {
-  // What is not listed is not to be had any more.
+  // A point that has dropped out of the list is no longer available.
   const candidates =
     points.length === 0 && recoveryPoint !== undefined
-      ? [placing(acceptedSpec, inForce)(recoveryPoint)]
+      ? [placing(acceptedSpec, effectiveSpec)(recoveryPoint)]
       : points;
   return newestFirst(candidates).find(
-    (point) => inForce === undefined || isVerifiedFor(point, inForce.recovery.region),
+    (point) => effectiveSpec === undefined || isVerifiedFor(point, effectiveSpec.recovery.region),
   );
 }
 
 interface Points {
   readonly points: readonly PointStatus[];
-  /** The one that counts, if any does. */
+  /** The newest point that is verified for the recovery region. */
   readonly recoveryPoint: PointStatus | undefined;
   readonly vanished: DRScenarioStatus['vanished'];
   readonly claims: ClaimsOfPoint | undefined;
@@ -149,13 +161,18 @@ function conditionUpdates(
 ): readonly ConditionUpdate[] {
   const update = acceptedCondition(decision, outcome.capture, world.parsed);
   const accepted = update === undefined ? [] : [update];
-  const { inForce } = decision;
-  if (inForce === undefined) return accepted;
-  const elsewhere = elsewhereOnly(points, inForce.recovery.region);
+  const { effectiveSpec } = decision;
+  if (effectiveSpec === undefined) return accepted;
+  const elsewhere = elsewhereOnly(points, effectiveSpec.recovery.region);
   const optional = [
-    replicatedCondition(decision, inForce, outcome.capture, outcome.looked),
-    volumesCondition(outcome.capture, elsewhere, inForce.suspend ? undefined : claims, world.parsed.status),
-    dnsCondition(world, decision, inForce, outcome),
+    replicatedCondition(decision, effectiveSpec, outcome.capture, outcome.preview),
+    volumesCondition(
+      outcome.capture,
+      elsewhere,
+      effectiveSpec.suspend ? undefined : claims,
+      world.parsed.status,
+    ),
+    dnsCondition(world, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
     intactCondition(world, vanished),
@@ -164,17 +181,17 @@ function conditionUpdates(
     ...accepted,
     protectedCondition(
       decision,
-      inForce,
+      effectiveSpec,
       point,
       ageOf(point, now),
-      elsewhere ?? whyNone(points, outcome, inForce),
+      elsewhere ?? noPointReason(points, outcome, effectiveSpec),
     ),
     failoverCondition(decision),
-    ...optional.filter((one) => one !== undefined),
+    ...optional.filter((condition) => condition !== undefined),
   ];
 }
 
-function whyNone(
+function noPointReason(
   points: readonly PointStatus[],
   { found }: Outcome,
   { recovery }: DRScenarioSpec,
@@ -182,7 +199,7 @@ function whyNone(
   const problem = points.length === 0 ? found?.problem : undefined;
   return problem === undefined
     ? unprovenOnly(points, recovery.region)
-    : `no recovery point has been captured and verified yet, and whether the store has any is not known: ${problem}`;
+    : `no recovery point has been captured and verified yet, and the store could not be searched for existing ones: ${problem}`;
 }
 
 const standbyOf = (view: StandbyView | undefined) => (view === undefined ? {} : { standby: view.status });
@@ -198,19 +215,19 @@ function phaseOf(
   claims: ClaimsOfPoint | undefined,
   vanished: DRScenarioStatus['vanished'],
 ): DRScenarioStatus['phase'] {
-  if (decision.inForce === undefined) return 'Pending';
+  if (decision.effectiveSpec === undefined) return 'Pending';
   if (decision.running !== undefined) return 'FailingOver';
-  if (isFailedOver(decision, decision.inForce)) return 'FailedOver';
-  if (decision.inForce.suspend) return 'Suspended';
+  if (isFailedOver(decision, decision.effectiveSpec)) return 'FailedOver';
+  if (decision.effectiveSpec.suspend) return 'Suspended';
   const protection = updates.find(({ type }) => type === 'Protected');
-  // To people Protected means with data; the condition goes on speaking of the point alone.
-  const isWhole =
+  // The Protected phase also requires volume data. The Protected condition only describes the recovery point.
+  const isFullyProtected =
     claims?.atRisk.length === 0 && claims.unprotected.length === 0 && vanished?.point === undefined;
-  if (protection?.status === 'True') return isWhole ? 'Protected' : 'AtRisk';
+  if (protection?.status === 'True') return isFullyProtected ? 'Protected' : 'AtRisk';
   return protection?.reason === 'NoRecoveryPoint' ? 'Protecting' : 'AtRisk';
 }
 
-/** Undefined when there is no claim with data that should be copied. */
+/** Undefined if no PVC has data that should be copied. */
 function dataOf(claims: ClaimsOfPoint | undefined): string | undefined {
   const { copied = 0, atRisk = [], unprotected = [] } = claims ?? {};
   const all = copied + atRisk.length;
@@ -230,7 +247,7 @@ function graphOf({ record, warnings }: Seen, generation: number | undefined): DR
   };
 }
 
-/** As many as the schema takes; the whole list is in the recovery point. */
+/** Truncates to the schema's limits. The recovery point has the full list. */
 function warningsOf(warnings: readonly string[]): { warnings?: string[] } {
   return warnings.length === 0
     ? {}

@@ -1,4 +1,4 @@
-/** What a scenario's reconcile knows, read once. */
+/** The inputs of one scenario reconcile, read once at its start. */
 
 import type { KubeObject } from '../../api/object.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
@@ -24,17 +24,17 @@ export interface ScenarioWorld {
   readonly objectiveRegion: string | undefined;
   readonly accessPolicy: AccessPolicy;
   readonly points: KnownPoints;
-  /** Of this scenario only. */
+  /** The executions of this scenario. */
   readonly executions: readonly ExecutionView[];
-  /** What the names of this scenario are announced with, by hostname; empty when it has none. */
+  /** The scenario's published DNS records, by hostname. */
   readonly names: ReadonlyMap<string, AnnouncedName>;
 }
 
-/** The newest verified point, whatever region has its data. */
+/** The newest verified point, whichever region has its volume data. */
 export const newestPointOf = ({ points, parsed }: ScenarioWorld): PointStatus | undefined =>
   newestVerified(points.offered) ?? parsed.status.recoveryPoint;
 
-/** By which a spec is held against what the owners of regions allow. */
+/** The inputs for checking a spec against the regions' access rules. */
 export const rightsOf = ({ object, accessPolicy }: ScenarioWorld) => ({
   namespace: object.metadata.namespace ?? '',
   policy: accessPolicy,

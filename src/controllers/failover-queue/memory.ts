@@ -1,42 +1,42 @@
 /**
- * What this process adds to what its watches show: the turns it has given, which they show late, and ages
- * by its own clock. The next process lists the former before it decides, and counts the ages anew.
+ * The in-memory state of the failover queue: the starts that this process has granted, which the watches show late,
+ * and ages on its monotonic clock. After a restart, starts are listed from the cluster and ages begin again at zero.
  */
 
 import { type Begun, HOUR, type LineFacts } from '../../domain/failover-queue/line.ts';
 import type { Sight, Start } from '../../domain/failover-queue/sight.ts';
 import { between, elapsed, type Instant, type Tick } from '../../domain/time.ts';
 
-/** By `namespace/name` of executions. */
+/** All keys are `namespace/name` of executions. */
 export interface Memory {
   readonly started: Map<string, Start & { readonly changed: Tick }>;
-  /** Since when it is its turn. */
+  /** When each execution was offered a slot. */
   readonly called: Map<string, Tick>;
-  /** Those that were let read their point. */
+  /** The executions that have been allowed to read their recovery point. */
   readonly preparing: Set<string>;
 }
 
 export const emptyMemory = (): Memory => ({ started: new Map(), called: new Map(), preparing: new Set() });
 
-/** Notes what has changed, and forgets what counts no more. */
+/** Records changes from the snapshot and drops entries that no longer matter. */
 export function remember(
   { started, called, preparing }: Memory,
-  sight: Sight,
+  snapshot: Sight,
   now: Instant,
   tick: Tick,
 ): void {
-  for (const [key, start] of sight.started) {
+  for (const [key, start] of snapshot.started) {
     const known = started.get(key);
-    const isStill = known !== undefined && known.progress === start.progress;
-    started.set(key, { ...start, changed: isStill ? known.changed : tick });
+    const isUnchanged = known !== undefined && known.progress === start.progress;
+    started.set(key, { ...start, changed: isUnchanged ? known.changed : tick });
   }
   for (const [key, { startedAt }] of started) {
-    const isPast = !sight.started.has(key) && elapsed(startedAt, now) >= HOUR;
-    if (isPast || sight.refused.has(key)) started.delete(key);
+    const isPast = !snapshot.started.has(key) && elapsed(startedAt, now) >= HOUR;
+    if (isPast || snapshot.refused.has(key)) started.delete(key);
   }
-  const inLine = new Set(sight.candidates.map(({ key }) => key));
-  for (const kept of [called, preparing])
-    for (const key of kept.keys()) if (!inLine.has(key)) kept.delete(key);
+  const queued = new Set(snapshot.candidates.map(({ key }) => key));
+  for (const entries of [called, preparing])
+    for (const key of entries.keys()) if (!queued.has(key)) entries.delete(key);
 }
 
 export function recall(
@@ -53,6 +53,6 @@ export function recall(
     ),
     candidates: candidates
       .filter(({ key }) => !started.has(key))
-      .map((one) => ({ ...one, calledFor: between(called.get(one.key) ?? tick, tick) })),
+      .map((candidate) => ({ ...candidate, calledFor: between(called.get(candidate.key) ?? tick, tick) })),
   };
 }

@@ -11,20 +11,20 @@ const denied = (rule: string) => ({
   conditions: [{ type: 'AutomaticFailover', reason: 'FailoverDenied', message: 'any text' }],
 });
 
-describe('the line of automatic failovers', () => {
-  it('keeps places for important ones that are yet to be created, even before the watch shows the verdict', () => {
+describe('the queue of automatic failovers', () => {
+  it('reserves slots for high-priority failovers not yet created, even before the watch shows the verdict', () => {
     const region = lostRegion(ONE, THREE);
     region.regions.pop();
 
     expect(region.toPrepare('wiki')).toMatchObject({
       reason: 'FailoversAtOnce',
       message:
-        'waits for its turn, in place 2 with priority -1: the installation allows 1 automatic failover at once (failovers.atOnce); a failover by hand begins at once: kubectl dr failover wiki -n dr',
+        'queued at position 2 with priority -1: the installation allows 1 automatic failover at once (failovers.atOnce); a manual failover starts immediately: kubectl dr failover wiki -n dr',
     });
     expect(region.toBegin('pay')).toBeUndefined();
   });
 
-  it('holds up neither a failover by hand nor the question for approval', () => {
+  it('delays neither a manual failover nor the request for approval', () => {
     const region = lostRegion(ONE, THREE);
 
     expect(region.toPrepare('wiki', {}, false)).toBeUndefined();
@@ -33,10 +33,10 @@ describe('the line of automatic failovers', () => {
   });
 
   it.each([
-    ['a safety rule holds', denied('MaxDataLoss')],
+    ['a safety rule blocks', denied('MaxDataLoss')],
     ['is suspended', { acceptedSpec: { ...automaticSpec, priority: 9, suspend: true } }],
     ['runs elsewhere', { activeRegion: 'eu-north' }],
-  ])('keeps no place for a scenario that %s', (_what, status) => {
+  ])('reserves no slot for a scenario that %s', (_what, status) => {
     const region = lostRegion(ONE, THREE);
     region.showScenario('pay', status);
 
@@ -48,21 +48,21 @@ describe('the line of automatic failovers', () => {
     region.showScenario('pay', denied('RecoveryRegionUnhealthy'));
     region.show('shop', pending('RecoveryRegionUnhealthy'));
 
-    expect(region.toBegin('wiki')?.message).toContain('in place 2');
+    expect(region.toBegin('wiki')?.message).toContain('at position 2');
   });
 
   it.each([
     ['waits for approval', pending('WaitsForApproval'), { approval: 'Required' }],
     ['waits for its store', pending('StoreUnavailable'), {}],
     ['was refused', { phase: 'Refused' }, {}],
-  ])('keeps no place for an execution that %s', (_what, status, spec) => {
+  ])('reserves no slot for an execution that %s', (_what, status, spec) => {
     const region = lostRegion(ONE, THREE);
     region.show('pay', status, spec);
 
     expect(region.toBegin('shop')).toBeUndefined();
   });
 
-  it('passes one that reads its point for long, which then is the next', async () => {
+  it('skips a failover that is slow to read its point, which is then next in the queue', async () => {
     const region = lostRegion(ONE, THREE);
     region.toPrepare('pay');
     region.show('pay', pending('ReadingRecoveryPoint'));
@@ -72,13 +72,13 @@ describe('the line of automatic failovers', () => {
     expect(region.toBegin('shop')).toBeDefined();
     await region.during(seconds(1));
     expect(region.toBegin('shop')).toBeUndefined();
-    expect(region.toBegin('pay')?.message).toContain('in place 1');
+    expect(region.toBegin('pay')?.message).toContain('at position 1');
   });
 
   it.each([
     ['has ended', 'Failed', {}],
     ['is paused', 'Running', { control: { paused: true } }],
-  ])('wakes the next one, and no other, when the one at work %s', async (_what, phase, spec) => {
+  ])('wakes only the next failover when the running one %s', async (_what, phase, spec) => {
     const region = lostRegion(ONE, THREE);
     region.toBegin('pay');
 
@@ -88,7 +88,7 @@ describe('the line of automatic failovers', () => {
     expect(region.woken).toEqual(['shop']);
   });
 
-  it('leaves one its place while it gets on, and not while it only tries', async () => {
+  it('lets a failover keep its slot while it progresses, but not while it only retries', async () => {
     const region = lostRegion(ONE, THREE);
     const { startedAt } = region;
     const at = (step: object) => {
@@ -110,7 +110,7 @@ describe('the line of automatic failovers', () => {
     expect(region.toBegin('pay')).toBeUndefined();
   });
 
-  it('counts the hour over a restart, and says when it has room', async () => {
+  it('applies the hourly limit across a restart, and reports when the next may start', async () => {
     const region = lostRegion({ atOnce: 0, perHour: 1 }, THREE);
     region.show('pay', { phase: 'Succeeded', startedAt: region.startedAt });
     const room = new Date(Date.parse(region.startedAt) + minutes(60)).toISOString();
@@ -125,7 +125,7 @@ describe('the line of automatic failovers', () => {
     expect(region.toBegin('shop')).toBeUndefined();
   });
 
-  it('lets exactly the most important begin, in whatever order they ask, with late watches and restarts', () => {
+  it('starts exactly the highest priorities, in any request order, with late watches and restarts', () => {
     const askers = fc.array(fc.record({ priority: fc.nat(5), isRestart: fc.boolean() }), { maxLength: 12 });
     const property = fc.property(askers, fc.nat(5), fc.nat(5), (all, atOnce, perHour) => {
       const priorities = Object.fromEntries(all.map(({ priority }, index) => [`s${index}`, priority]));

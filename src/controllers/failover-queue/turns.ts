@@ -1,6 +1,6 @@
 /**
- * Gives automatic failovers their turns, within the limits of the installation. Nothing here asks a cluster or
- * awaits anything: a turn is decided and noted in one go, so two reconciles never get the same place.
+ * Queues automatic failovers within the installation's limits. Nothing here queries a cluster or awaits: a slot is
+ * granted and recorded synchronously, so two reconciles never get the same one.
  */
 import type { AdmissionFacts } from '../../domain/execution/admit.ts';
 import {
@@ -22,67 +22,67 @@ export interface TurnDeps {
   readonly limits: FailoverLimits;
   readonly watched: Watched;
   readonly clock: Pick<Clock, 'now' | 'tick'>;
-  /** Told of those whose turn has come. */
+  /** Receives each execution that is offered a slot. */
   readonly executions: Pick<WorkQueue, 'add'>;
-  /** That of `reconcile`. */
+  /** The queue of `reconcile`. */
   readonly turns: Pick<WorkQueue, 'add'>;
 }
 
-type Asking = Pick<AdmissionFacts, 'automatic' | 'spec' | 'scenario' | 'source' | 'recovery'>;
+type SlotFacts = Pick<AdmissionFacts, 'automatic' | 'spec' | 'scenario' | 'source' | 'recovery'>;
 
-/** For an execution that every other rule has admitted. @returns what it waits for; undefined when it may go on */
-type Ask = (execution: Key, facts: Asking) => Waiting | undefined;
+/** Call after all other admission rules have passed. @returns why the execution waits, or undefined to proceed */
+type RequestSlot = (execution: Key, facts: SlotFacts) => Waiting | undefined;
 
 export interface FailoverTurns {
-  /** Before its point is read, so that the important ones have the store and the operator to themselves. */
-  readonly toPrepare: Ask;
-  /** Right before its start is published: it has a place then. */
-  readonly toBegin: Ask;
-  /** There is one key: it looks at the line for as long as somebody is in it. */
+  /** Call before reading the recovery point, so that high-priority failovers get the store and the operator first. */
+  readonly toPrepare: RequestSlot;
+  /** Call right before publishing the start. The execution then occupies a slot. */
+  readonly toBegin: RequestSlot;
+  /** Has a single key, and polls for as long as any failover is queued. */
   readonly reconcile: Reconcile;
 }
 
-const LOOK_EVERY = millis(250);
+const POLL_INTERVAL = millis(250);
 
 export function failoverTurns(deps: TurnDeps): FailoverTurns {
-  const memory = emptyMemory();
+  const state = emptyMemory();
   return {
     toPrepare(execution, facts) {
       const { approval, control } = facts.spec;
-      // A person is asked at once, and for what is known to be ready.
+      // Request approval immediately, and only once the failover is known to be ready.
       const isUnapproved = approval === 'Required' && control?.approved !== true;
-      if (!facts.automatic || isUnapproved || memory.preparing.has(keyText(execution))) return undefined;
-      const waiting = ask(execution, facts, memory, deps);
-      if (waiting === undefined) memory.preparing.add(keyText(execution));
+      if (!facts.automatic || isUnapproved || state.preparing.has(keyText(execution))) return undefined;
+      const waiting = requestSlot(execution, facts, state, deps);
+      if (waiting === undefined) state.preparing.add(keyText(execution));
       return waiting;
     },
     toBegin(execution, facts) {
       if (!facts.automatic) return undefined;
-      const waiting = ask(execution, facts, memory, deps);
+      const waiting = requestSlot(execution, facts, state, deps);
       const start = { startedAt: deps.clock.now(), progress: 0, changed: deps.clock.tick() };
-      if (waiting === undefined) memory.started.set(keyText(execution), start);
+      if (waiting === undefined) state.started.set(keyText(execution), start);
       return waiting;
     },
-    reconcile: () => Promise.resolve(callNext(memory, deps)),
+    reconcile: () => Promise.resolve(offerSlots(state, deps)),
   };
 }
 
-function callNext(memory: Memory, deps: TurnDeps): Next {
-  const { called, waiting } = look(memory, deps);
-  for (const key of called.filter((one) => !memory.called.has(one))) {
-    memory.called.set(key, deps.clock.tick());
+function offerSlots(state: Memory, deps: TurnDeps): Next {
+  const { called, waiting } = evaluateQueue(state, deps);
+  for (const key of called.filter((one) => !state.called.has(one))) {
+    state.called.set(key, deps.clock.tick());
     deps.executions.add(key);
   }
-  return called.length + waiting.length === 0 ? done : after(LOOK_EVERY);
+  return called.length + waiting.length === 0 ? done : after(POLL_INTERVAL);
 }
 
-function ask(execution: Key, facts: Asking, memory: Memory, deps: TurnDeps): Waiting | undefined {
+function requestSlot(execution: Key, facts: SlotFacts, state: Memory, deps: TurnDeps): Waiting | undefined {
   const key = keyText(execution);
   const spec = facts.scenario?.acceptedSpec;
-  // Who asks has not begun: the write of its start may have failed.
-  memory.started.delete(key);
-  memory.called.delete(key);
-  const asker: Asker = {
+  // The caller has not started, even if it was granted a slot before: writing its start may have failed.
+  state.started.delete(key);
+  state.called.delete(key);
+  const requester: Requester = {
     key,
     priority: spec?.priority ?? 0,
     verdicts: new Map(
@@ -92,29 +92,32 @@ function ask(execution: Key, facts: Asking, memory: Memory, deps: TurnDeps): Wai
       ],
     ),
   };
-  const hold = holdOf(asker, look(memory, deps, asker), deps.limits);
+  const hold = holdOf(requester, evaluateQueue(state, deps, requester), deps.limits);
   if (hold === undefined) return undefined;
   deps.turns.add('all');
-  const byHand = `kubectl dr failover ${facts.spec.scenario} -n ${execution.namespace}`;
-  const message = `${hold.message}; a failover by hand begins at once: ${byHand}`;
-  return { kind: 'waiting', reason: hold.rule, message, again: nextLook(hold.place) };
+  const manualCommand = `kubectl dr failover ${facts.spec.scenario} -n ${execution.namespace}`;
+  const message = `${hold.message}; a manual failover starts immediately: ${manualCommand}`;
+  return { kind: 'waiting', reason: hold.rule, message, again: requeueDelay(hold.place) };
 }
 
-/** It is woken for its turn. Were all to say their place equally often, a line twice as long would cost four times as much. */
-const nextLook = (place: number): Millis => seconds(Math.min(4 + place, 60));
+/**
+ * Only refreshes the reported position, because an execution is woken when its slot is free. The delay grows with the
+ * position, or the cost would be quadratic in the length of the queue.
+ */
+const requeueDelay = (place: number): Millis => seconds(Math.min(4 + place, 60));
 
-/** What it has just read may be newer than the watches. */
-interface Asker extends Candidate {
+/** The calling execution, with the verdicts that it has just read. They may be newer than the watches. */
+interface Requester extends Candidate {
   readonly verdicts: Verdicts;
 }
 
-function look(memory: Memory, { watched, limits, clock }: TurnDeps, asker?: Asker): Line {
-  const verdicts = new Map([...verdictsOf(watched.regions()), ...(asker?.verdicts ?? [])]);
-  const sight = sightOf(watched.scenarios(), watched.executions(), verdicts);
+function evaluateQueue(state: Memory, { watched, limits, clock }: TurnDeps, requester?: Requester): Line {
+  const verdicts = new Map([...verdictsOf(watched.regions()), ...(requester?.verdicts ?? [])]);
+  const snapshot = sightOf(watched.scenarios(), watched.executions(), verdicts);
   const [now, tick] = [clock.now(), clock.tick()];
-  remember(memory, sight, now, tick);
-  const { begun, candidates } = recall(memory, sight, tick);
-  const others = candidates.filter(({ key }) => key !== asker?.key);
-  const own = asker === undefined ? [] : [{ ...asker, calledFor: millis(0) }];
+  remember(state, snapshot, now, tick);
+  const { begun, candidates } = recall(state, snapshot, tick);
+  const others = candidates.filter(({ key }) => key !== requester?.key);
+  const own = requester === undefined ? [] : [{ ...requester, calledFor: millis(0) }];
   return lineOf({ limits, begun, candidates: [...others, ...own], now });
 }

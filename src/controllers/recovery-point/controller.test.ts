@@ -1,4 +1,4 @@
-/** What becomes of a RecoveryPoint that people keep or delete, against an objective in memory and an engine that answers as told. */
+/** Tests keeping and deleting a RecoveryPoint against an in-memory objective cluster and a fake engine. */
 import { beforeEach, describe, expect, it } from 'vitest';
 import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
@@ -27,7 +27,7 @@ const verified = (name: string) => ({
 
 let objective: MemoryCluster;
 let events: string[];
-/** Of the engine, with what it was asked. */
+/** The calls to the engine, with their arguments. */
 let calls: string[];
 let broken: Error | undefined;
 let left: string | undefined;
@@ -103,7 +103,7 @@ const message = () => Object(objective.objects.get(POINT)?.['status']).message;
 const RELEASED = ['example.com/other'];
 
 describe('a recovery point', () => {
-  it('is held in its store for the reason that somebody writes, once, and let go when they take it back', async () => {
+  it('is held in its store once when spec.keep is set, and released when it is removed', async () => {
     aPoint({}, { keep: 'audit' });
     await reconcile();
     await reconcile();
@@ -114,7 +114,7 @@ describe('a recovery point', () => {
     expect(calls).toEqual(['hold p1: audit', 'hold p1: undefined']);
   });
 
-  it('is held later when its store does not answer', async () => {
+  it('is held later when its store is unreachable', async () => {
     aPoint({}, { keep: 'audit' });
     broken = new StoreError('StoreUnavailable', 'no answer');
     expect(await reconcile()).toMatchObject({ kind: 'after' });
@@ -123,7 +123,7 @@ describe('a recovery point', () => {
     expect(calls).toEqual(['hold p1: audit']);
   });
 
-  it('goes with its data when somebody deletes it, and only that one', async () => {
+  it('is removed with its data, and no other data, when its object is deleted', async () => {
     aPoint({ deletionTimestamp });
     await reconcile();
 
@@ -134,7 +134,7 @@ describe('a recovery point', () => {
 
   it.each([
     ['its namespace is being deleted', 'Namespace', 'dr'],
-    ['the definition is being deleted', 'CustomResourceDefinition', 'recoverypoints.antipode.dev'],
+    ['the CRD is being deleted', 'CustomResourceDefinition', 'recoverypoints.antipode.dev'],
   ])('stays in its store when %s', async (_, kind, name) => {
     objective.put(anObject(kind, name, { metadata: { deletionTimestamp } }));
     aPoint({ deletionTimestamp });
@@ -155,7 +155,7 @@ describe('a recovery point', () => {
     ['an execution restores it', { phase: 'Running', plan: { recoveryPoint: 'p1' } }],
     ['an execution has yet to choose', { phase: 'Pending' }],
   ])(
-    'waits, and says so, while %s',
+    'waits, and reports why, while %s',
     async (_, { plan, ...status }: { readonly plan?: object; readonly phase: string }) => {
       const times = {
         pointDigest: 'd',
@@ -175,7 +175,7 @@ describe('a recovery point', () => {
     },
   );
 
-  it('waits without a word until its scenario offers it no more, and says so when it is the last', async () => {
+  it('waits silently until its scenario stops listing it, and reports when it is the last verified one', async () => {
     aPoint({ deletionTimestamp });
     objective.put(scenario([verified('p1'), verified('p2')]));
     await reconcile();
@@ -186,7 +186,7 @@ describe('a recovery point', () => {
     expect(message()).toContain('the last verified recovery point');
   });
 
-  it('goes too when its scenario is gone, once nothing is left of it in the regions', async () => {
+  it('is removed without its scenario, once its leftovers in the regions are gone', async () => {
     objective.take('DRScenario.antipode.dev/dr/shop');
     aPoint({ deletionTimestamp }, { dataRegion: 'eu-north' });
     left = 'eu-north does not answer';
@@ -198,7 +198,7 @@ describe('a recovery point', () => {
     expect(finalizers()).toEqual(RELEASED);
   });
 
-  it('stays when Velero has made it and no scenario tells how to reach that', async () => {
+  it('is kept when it is a Velero backup and its scenario is gone', async () => {
     objective.take('DRScenario.antipode.dev/dr/shop');
     aPoint({ deletionTimestamp });
     await reconcile(7);
@@ -206,7 +206,7 @@ describe('a recovery point', () => {
     expect(events[0]).toContain('velero backup delete p1');
   });
 
-  it('is tried again when its store does not let it go', async () => {
+  it('is retried when its store refuses the removal', async () => {
     aPoint({ deletionTimestamp });
     broken = new StoreError('StoreReadOnly', 'bucket points may not be used so');
     expect(await reconcile()).toMatchObject({ kind: 'after' });

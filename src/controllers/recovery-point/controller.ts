@@ -1,7 +1,4 @@
-/**
- * Does what people ask of one RecoveryPoint: holds it in its store when they
- * write a reason into spec.keep, and removes it when they delete it.
- */
+/** Reconciles a RecoveryPoint: applies `spec.keep` in the store, and removes the point when its object is deleted. */
 import { drScenarioKind, drScenarioSpec, drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import {
@@ -21,7 +18,7 @@ import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
 import { say } from './status.ts';
 
-const LATER = after(minutes(1));
+const RETRY_LATER = after(minutes(1));
 
 export function recoveryPointReconciler(deps: RemovalDeps): Reconcile {
   return async (key, signal) => {
@@ -59,7 +56,7 @@ async function scenarioOf(
   return { of, scenario };
 }
 
-/** The store is told of what is new only. */
+/** Writes the hold to the store only when `spec.keep` has changed. */
 async function hold(
   { object, status, scenario }: Point,
   reason: string | undefined,
@@ -72,8 +69,11 @@ async function hold(
     await engine(inStoreOf(scenario.spec, status.store)).hold(name, reason, signal);
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
-    log.warn({ point: `${namespace}/${name}`, error: error.message }, 'the store does not hold it yet');
-    return LATER;
+    log.warn(
+      { point: `${namespace}/${name}`, error: error.message },
+      'cannot apply spec.keep in the store, will retry',
+    );
+    return RETRY_LATER;
   }
   await say({ ...status, kept: reason }, object, objective, signal);
   return done;

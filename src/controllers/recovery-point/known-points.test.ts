@@ -32,11 +32,11 @@ const deleted = { deletionTimestamp: time(1) };
 const names = (points: readonly { readonly name: string }[]) => points.map(({ name }) => name);
 
 describe('the recovery points of a scenario', () => {
-  test('are those that have an object, in the words of its status', () => {
+  test('come from the status of their objects', () => {
     expect(knownPoints([objectOf(point('a'))], {}, accepted).offered).toEqual([point('a')]);
   });
 
-  test('are those of its status where the kind is not served, and where an object was lost', () => {
+  test('come from the scenario status if the CRD is not installed or an object was lost', () => {
     const status = { recoveryPoints: [point('a'), point('b')], missingPoints: [{ name: 'm' }] };
 
     expect(knownPoints(undefined, status, accepted)).toMatchObject({ offered: status.recoveryPoints });
@@ -55,20 +55,20 @@ describe('the recovery points of a scenario', () => {
     ]);
   });
 
-  test('say where they are when that is another store', () => {
+  test('record their store if it is not the current one', () => {
     const store = { filesystem: { path: '/former' } };
     expect(knownPoints([objectOf(point('a'), { store })], {}, accepted).offered).toEqual([
       point('a', { store }),
     ]);
   });
 
-  test('prove nothing once another region is the source', () => {
+  test('lose their verification once another region is the source', () => {
     const object = objectOf(point('a'), { sourceRegion: 'eu-north' });
     for (const status of [{}, { recoveryPoints: [point('a')] }])
       expect(knownPoints([object], status, accepted).offered[0]?.verifiedAt).toBeUndefined();
   });
 
-  test('are not those that somebody has deleted, but for the last that was verified', () => {
+  test('exclude deleted ones, except the last verified one', () => {
     const gone = ['a', 'b', 'c'].map((name, sequence) => objectOf(point(name, { sequence }), {}, deleted));
     const unproven = point('u', { verifiedAt: undefined });
 
@@ -76,7 +76,7 @@ describe('the recovery points of a scenario', () => {
     expect(names(knownPoints([...gone, objectOf(unproven)], {}, accepted).offered)).toEqual(['c', 'u']);
   });
 
-  test('are missing when their object says so, until somebody deletes that', () => {
+  test('are missing when their object says so, until it is deleted', () => {
     const status = { missingPoints: [{ name: 'a', claimsWithData: 1 }] };
     const missing = { missing: true };
 
@@ -87,7 +87,7 @@ describe('the recovery points of a scenario', () => {
     });
   });
 
-  test('are not known from an object that nobody has filled yet', () => {
+  test('exclude an object that has no status yet', () => {
     const bare = anObject('RecoveryPoint', 'dr/x', {
       apiVersion: 'antipode.dev/v1alpha1',
       spec: { scenario: 'shop' },
@@ -97,9 +97,9 @@ describe('the recovery points of a scenario', () => {
 });
 
 test.each<readonly [string, KubeErrorCode]>([
-  ['the definition is not there', 'NotFound'],
-  ['the role does not allow it', 'Forbidden'],
-])('objects are not known where %s, and everything else that goes wrong is', async (_, code) => {
+  ['the CRD is not installed', 'NotFound'],
+  ['RBAC denies access', 'Forbidden'],
+])('the objects are unknown when %s, and other errors are thrown', async (_, code) => {
   const failing = (with_: KubeErrorCode) =>
     partialCluster('objective', {
       list: async () => {

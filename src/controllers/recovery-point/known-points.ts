@@ -1,8 +1,7 @@
 /**
- * The recovery points of a scenario as the objective cluster knows them: each by
- * its object, and by the scenario's status what no object tells of. That is so
- * after an upgrade, where the kind is not served or may not be read, and when
- * somebody has lost the objects: a missing object is no deleted point.
+ * Lists a scenario's recovery points from its RecoveryPoint objects, and from its status for points without an object.
+ * Objects are absent after an upgrade, when the CRD is not installed or readable, or when they were lost. A missing
+ * object never means that the point was deleted.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
@@ -24,31 +23,31 @@ import { KubeError } from '../../kube/errors.ts';
 import { resourceOf } from '../resources.ts';
 
 export interface KnownPoints {
-  /** Those that may be recovered from, or will be once they are verified. */
+  /** The points that can be recovered from, now or once they are verified. */
   readonly offered: readonly PointStatus[];
-  /** Not whole in their store any more, though nothing here has removed them. */
+  /** The points that are no longer complete in their store, although Antipode did not remove them. */
   readonly missing: readonly MissingPoint[];
-  /** By name; undefined where the kind is not served, or may not be read. */
+  /** The RecoveryPoint objects by name. Undefined if the CRD is not installed or readable. */
   readonly objects: ReadonlyMap<string, PointObject> | undefined;
 }
 
 export interface PointObject {
   readonly object: KubeObject;
   readonly status: RecoveryPointStatus;
-  /** Why somebody wants it kept. */
+  /** The reason in `spec.keep`. */
   readonly keep: string | undefined;
-  /** Somebody has deleted it: it goes as soon as nothing needs it. */
+  /** The object was deleted. The point is removed as soon as nothing needs it. */
   readonly isDeleted: boolean;
 }
 
 export interface Accepted {
-  /** What was verified against another region proves nothing for this one. */
+  /** A verification against any other region does not count. */
   readonly sourceRegion: string;
-  /** Where its points are, said in full. */
+  /** The scenario's store, with defaults filled in. */
   readonly store: StoreSpec;
 }
 
-/** @returns undefined where the kind is not served, or may not be read. @throws KubeError */
+/** @returns undefined if the CRD is not installed or readable. @throws KubeError */
 export async function readPointObjects(
   objective: Pick<Cluster, 'list'>,
   scenario: { readonly namespace: string; readonly name: string },
@@ -66,13 +65,13 @@ export async function readPointObjects(
   }
 }
 
-/** By the definition, which is not there, or by a role that does not allow it. */
+/** Whether the CRD is missing or RBAC denies access. */
 export const isNotServed = (error: unknown): boolean =>
   error instanceof KubeError && (error.code === 'NotFound' || error.code === 'Forbidden');
 
 /**
- * @param objects undefined where the kind is not served
- * @param accepted the spec in force when they became known
+ * @param objects undefined if the CRD is not installed or readable
+ * @param accepted from the spec that was in effect when the points became known
  */
 export function knownPoints(
   objects: readonly KubeObject[] | undefined,
@@ -92,14 +91,14 @@ export function knownPoints(
         missing.push({ ...factsOf(point?.status, accepted?.store), ...lost.get(name), name });
       continue;
     }
-    const told = newer(listed.get(name), point && toldBy(name, point.status, accepted?.store));
-    if (told !== undefined)
-      offered.push(isOfSource(point?.status, accepted?.sourceRegion) ? told : unproven(told));
+    const merged = newer(listed.get(name), point && pointFromStatus(name, point.status, accepted?.store));
+    if (merged !== undefined)
+      offered.push(isOfSource(point?.status, accepted?.sourceRegion) ? merged : unproven(merged));
   }
   return { offered: withoutDeleted(offered, known), missing, objects: known };
 }
 
-/** What somebody has deleted is offered no more; but the last way back is one until there is another. */
+/** Drops deleted points, but keeps the last verified one until another is verified. */
 export function withoutDeleted(
   points: readonly PointStatus[],
   objects: KnownPoints['objects'],
@@ -119,21 +118,25 @@ function pointObject(object: KubeObject): PointObject {
   };
 }
 
-/** What a scenario's status lists too. */
-function factsOf(status: RecoveryPointStatus = {}, here: StoreSpec | undefined): Omit<MissingPoint, 'name'> {
+/** The fields that the scenario's status also lists. */
+function factsOf(
+  status: RecoveryPointStatus = {},
+  currentStore: StoreSpec | undefined,
+): Omit<MissingPoint, 'name'> {
   const { sourceRegion: _region, data: _data, size: _size, missing: _missing, ...rest } = status;
   const { kept: _kept, message: _message, store, ...facts } = rest;
-  const isHere = store === undefined || here === undefined || isSameStore(store, here);
-  return isHere ? facts : { ...facts, store };
+  const isCurrentStore =
+    store === undefined || currentStore === undefined || isSameStore(store, currentStore);
+  return isCurrentStore ? facts : { ...facts, store };
 }
 
-/** Undefined for an object that was made and not filled yet. */
-function toldBy(
+/** @returns undefined if the object has been created but has no status yet */
+function pointFromStatus(
   name: string,
   status: RecoveryPointStatus,
-  here: StoreSpec | undefined,
+  currentStore: StoreSpec | undefined,
 ): PointStatus | undefined {
-  const { capturedAt, objects, bytes, digest, ...facts } = factsOf(status, here);
+  const { capturedAt, objects, bytes, digest, ...facts } = factsOf(status, currentStore);
   if (capturedAt === undefined || objects === undefined || bytes === undefined || digest === undefined)
     return undefined;
   return { ...facts, name, capturedAt, objects, bytes, digest };
@@ -142,13 +145,13 @@ function toldBy(
 const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus = {}, sourceRegion: string | undefined) =>
   of === undefined || sourceRegion === undefined || of === sourceRegion;
 
-/** It was compared with a region that is not the source any more. */
+/** Clears the verification of a point that was compared with a former source region. */
 export const unproven = ({ verifiedAt: _at, confirmedAt: _until, ...point }: PointStatus): PointStatus =>
   point;
 
-/** Of the same point; either may have been written last. */
-function newer(listed: PointStatus | undefined, told: PointStatus | undefined): PointStatus | undefined {
-  if (listed === undefined || told === undefined) return listed ?? told;
-  if (listed.digest !== told.digest || listed.verifiedAt === undefined) return told;
-  return (told.confirmedAt ?? '') > (listed.confirmedAt ?? '') ? told : listed;
+/** Chooses between two records of one point. Either may have been written last. */
+function newer(listed: PointStatus | undefined, merged: PointStatus | undefined): PointStatus | undefined {
+  if (listed === undefined || merged === undefined) return listed ?? merged;
+  if (listed.digest !== merged.digest || listed.verifiedAt === undefined) return merged;
+  return (merged.confirmedAt ?? '') > (listed.confirmedAt ?? '') ? merged : listed;
 }

@@ -1,7 +1,7 @@
 /**
- * Keeps one RecoveryPoint for each point that a scenario has. What retention
- * drops loses its object first, so that nothing new chooses it, and its data with
- * a later prune; what somebody has deleted is the business of controller.ts.
+ * Maintains one RecoveryPoint object for each recovery point of a scenario. When retention drops a point, its object is
+ * deleted first, so that no new execution chooses it, and a later prune deletes its data. controller.ts handles objects
+ * that users delete.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { fitted } from '../../api/fitted.ts';
@@ -27,9 +27,9 @@ export interface PointsToTell {
   readonly scenario: { readonly namespace: string; readonly name: string };
   readonly offered: readonly PointStatus[];
   readonly missing: readonly MissingPoint[];
-  /** Where those are that do not say it. */
+  /** The store of the points that do not name one. */
   readonly store: StoreSpec;
-  /** Of those that have no object yet: the region they were captured in, and why the store holds them. */
+  /** The source region and hold reason from the store, for points that have no object yet. */
   readonly stored: ReadonlyMap<string, { readonly sourceRegion?: string; readonly held?: string }>;
 }
 
@@ -38,9 +38,9 @@ export interface PublishDeps {
   readonly log: Log;
 }
 
-const PARALLEL = 8;
+const CONCURRENCY = 8;
 
-/** Never the reason that a scenario's status is not written: what could not be told is told with the next pass. */
+/** Logs API errors instead of throwing, so that they never block the scenario's status. The next reconcile retries. */
 export async function publishPoints(
   { objects }: KnownPoints,
   wanted: PointsToTell,
@@ -48,23 +48,23 @@ export async function publishPoints(
   signal: AbortSignal,
 ): Promise<void> {
   if (objects === undefined) return;
-  const told = [
+  const desired = [
     ...wanted.offered,
     ...wanted.missing.map((point) => ({ ...point, missing: true as const })),
   ].map((point) => ({ name: point.name, known: objects.get(point.name), status: statusOf(point, wanted) }));
-  const names = new Set(told.map(({ name }) => name));
+  const names = new Set(desired.map(({ name }) => name));
   const dropped = [...objects.values()].filter(
     ({ object, isDeleted }) => !isDeleted && !names.has(object.metadata.name),
   );
   const steps = [
-    ...told.map(
+    ...desired.map(
       ({ name, known, status }) =>
         () =>
-          tell(name, known, status, wanted, deps, signal),
+          publishPoint(name, known, status, wanted, deps, signal),
     ),
     ...dropped.map((point) => () => drop(point, deps.objective, signal)),
   ];
-  await inParallel(steps, PARALLEL, async (step) => {
+  await inParallel(steps, CONCURRENCY, async (step) => {
     try {
       await step();
     } catch (error) {
@@ -72,13 +72,13 @@ export async function publishPoints(
       const { namespace, name } = wanted.scenario;
       deps.log.warn(
         { scenario: `${namespace}/${name}`, error: error.message },
-        'a RecoveryPoint is not written',
+        'cannot write a RecoveryPoint',
       );
     }
   });
 }
 
-async function tell(
+async function publishPoint(
   name: string,
   known: PointObject | undefined,
   status: RecoveryPointStatus,
@@ -101,24 +101,24 @@ async function tell(
   };
   if (known === undefined) await objective.create(object, signal);
   const region = known?.status.sourceRegion ?? sourceRegion;
-  const whole = fitted(recoveryPointStatus, {
+  const fittedStatus = fitted(recoveryPointStatus, {
     ...status,
     ...(region === undefined ? {} : { sourceRegion: region }),
   });
-  if (known === undefined || isNews(known.status, whole))
-    await publishStatus(objective, object, whole, signal);
+  if (known === undefined || needsUpdate(known.status, fittedStatus))
+    await publishStatus(objective, object, fittedStatus, signal);
 }
 
-/** That a source has not changed is said of the scenario each time, and of the point now and then. */
-function isNews(before: RecoveryPointStatus, now: RecoveryPointStatus): boolean {
+/** The scenario reports every confirmation of an unchanged source. The RecoveryPoint gets at most one a minute. */
+function needsUpdate(before: RecoveryPointStatus, now: RecoveryPointStatus): boolean {
   const { confirmedAt: last = '', kept: _kept, message: _message, ...known } = before;
-  const { confirmedAt = '', ...told } = now;
-  if (!isDeepStrictEqual(known, told)) return true;
+  const { confirmedAt = '', ...updated } = now;
+  if (!isDeepStrictEqual(known, updated)) return true;
   const [from, to] = [fromRfc3339(last), fromRfc3339(confirmedAt)];
   return from === undefined || to === undefined ? last !== confirmedAt : elapsed(from, to) >= minutes(1);
 }
 
-/** Its data goes with a prune, or stays in a store that is the scenario's no more. @throws KubeError */
+/** Deletes only the object. The data is pruned later, or stays in a previous store. @throws KubeError */
 async function drop({ object }: PointObject, objective: Cluster, signal: AbortSignal): Promise<void> {
   const { namespace = '', name, uid } = object.metadata;
   const type = resourceOf(recoveryPointKind);
@@ -130,11 +130,11 @@ function statusOf(
   point: MissingPoint & { readonly missing?: true },
   { store }: PointsToTell,
 ): RecoveryPointStatus {
-  const { name: _name, store: its, ...facts } = point;
+  const { name: _name, store: ownStore, ...facts } = point;
   const { claims = 0, claimsWithData = 0, bytes } = point;
   return {
     ...facts,
-    store: its ?? store,
+    store: ownStore ?? store,
     ...(claims === 0 ? {} : { data: `${claimsWithData}/${claims}` }),
     ...(bytes === undefined ? {} : { size: sizeOf(bytes) }),
   };
@@ -142,7 +142,7 @@ function statusOf(
 
 const UNITS = ['', 'Ki', 'Mi', 'Gi', 'Ti'] as const;
 
-/** As Kubernetes writes quantities: `812`, `1.2Mi`. */
+/** Formats a size as a Kubernetes quantity: `812`, `1.2Mi`. Rounds more coarsely than `formatAmount`. */
 export function sizeOf(bytes: number): string {
   let [value, unit] = [bytes, 0];
   for (; value >= 1024 && unit < UNITS.length - 1; unit += 1) value /= 1024;

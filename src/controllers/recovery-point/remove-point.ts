@@ -1,9 +1,7 @@
 /**
- * Removes a recovery point that somebody has deleted: nothing chooses it any more,
- * then nothing needs it, then it goes from its store and from both regions, and at
- * last the object. It goes only when somebody has deleted this one object, and not
- * with its namespace or the definition. In doubt it stays in the store: then the
- * object is made again, as one that was lost is.
+ * Removes a recovery point whose object was deleted. Waits until it can no longer be chosen and nothing needs it,
+ * deletes it from its store and both regions, and then releases the object. Data is deleted only if this one object
+ * was deleted, not its namespace or the CRD. If in doubt the data stays, and the object is recreated like a lost one.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { type DRScenarioSpec, drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -35,21 +33,21 @@ export interface RemovalDeps {
   readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'hold' | 'remove' | 'collectGarbage' | 'manifest'>;
   readonly events: EventRecorder;
   readonly log: Log;
-  /** Throws when this replica no longer leads. */
+  /** Throws when this replica is no longer the leader. */
   readonly assertLeading: () => void;
-  /** `namespace/name` of points that this process has removed: a look into the store may have been before that. */
+  /** `namespace/name` of the points that this process has removed. An earlier listing of the store may include them. */
   readonly removed: Set<string>;
 }
 
 export interface ScenarioView {
-  /** Name of the point by which the application has left a region. */
+  /** The name of the point that was restored when the application left a region. */
   readonly departure?: string | undefined;
   readonly uid: string;
-  /** The one in force; undefined while there is none. */
+  /** The accepted spec, if there is one. */
   readonly spec: DRScenarioSpec | undefined;
   /** Names of the points that its status lists. */
   readonly listed: ReadonlySet<string>;
-  /** Those that were verified. */
+  /** Names of the verified points. */
   readonly verified: ReadonlySet<string>;
 }
 
@@ -57,67 +55,71 @@ export interface Point {
   readonly object: KubeObject;
   readonly status: RecoveryPointStatus;
   readonly of: { readonly namespace: string; readonly name: string };
-  /** Undefined when it is gone. */
+  /** Undefined if the scenario has been deleted. */
   readonly scenario: ScenarioView | undefined;
 }
 
-const SOON = after(seconds(2));
-const LATER = after(seconds(15));
+const RETRY_SOON = after(seconds(2));
+const RETRY_LATER = after(seconds(15));
 
 export async function removePoint(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
   const { object, status } = point;
-  const kept = status.foreign === true ? FOREIGN : await deletedWith(object, deps.objective, signal);
+  const kept =
+    status.foreign === true ? FOREIGN_MESSAGE : await cascadeReason(object, deps.objective, signal);
   if (kept !== undefined) return release(point, 'DataKept', kept, deps, signal);
-  if (isOffered(point) && !isLast(point)) return SOON;
-  const needed = isOffered(point) ? LAST : await needOf(point, deps.objective, signal);
+  if (isOffered(point) && !isLast(point)) return RETRY_SOON;
+  const needed = isOffered(point) ? LAST_VERIFIED_MESSAGE : await reasonInUse(point, deps.objective, signal);
   if (needed !== undefined) return wait(point, needed, deps, signal);
   deps.assertLeading();
   try {
-    return await erase(point, deps, signal);
+    return await deleteData(point, deps, signal);
   } catch (error) {
     if (!(error instanceof StoreError) || signal.aborted) throw error;
     return wait(point, error.message, deps, signal);
   }
 }
 
-/** A scenario that looks at the object takes it from its list, unless there is no other way back. */
+/** The scenario drops a deleted point from its list at its next reconcile, unless it is the last verified one. */
 const isOffered = ({ object, scenario }: Point): boolean =>
   scenario?.listed.has(object.metadata.name) === true;
 const isLast = ({ object, scenario }: Point): boolean =>
   [...(scenario?.verified ?? [])].every((name) => name === object.metadata.name);
 
-const LAST = 'it is the last verified recovery point, and goes once there is another';
-const FOREIGN = 'it was made for another objective cluster, and is removed from there';
+const LAST_VERIFIED_MESSAGE =
+  'it is the last verified recovery point, and will be removed once another is verified';
+const FOREIGN_MESSAGE =
+  'the recovery point belongs to another objective cluster, so its data is kept. Delete it from that cluster';
 
-/** Why nobody may have meant this one object; undefined when somebody did. */
-async function deletedWith(
+/** Why the deletion may not have targeted this object. Undefined if it did. */
+async function cascadeReason(
   { metadata: { namespace = '' } }: KubeObject,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const definition = `${recoveryPointKind.plural}.antipode.dev`;
-  const ask = async (type: ResourceType, name: string): Promise<string | undefined> => {
+  const crdName = `${recoveryPointKind.plural}.antipode.dev`;
+  const checkParent = async (type: ResourceType, name: string): Promise<string | undefined> => {
     const parent = await objective.get(type, { name }, signal);
     return parent === undefined || parent.metadata.deletionTimestamp !== undefined
-      ? `${type.kind} ${name} is being deleted, and what is stored outlives it`
+      ? `${type.kind} ${name} is being deleted, so the stored data is kept`
       : undefined;
   };
   try {
-    return (await ask(NAMESPACES, namespace)) ?? (await ask(CRDS, definition));
+    return (await checkParent(NAMESPACES, namespace)) ?? (await checkParent(CRDS, crdName));
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
-    return `whether it was meant cannot be seen: ${error.message}`;
+    return `the data is kept, because Antipode cannot check whether the namespace or the CRD is being deleted: ${error.message}`;
   }
 }
 
-/** What needs the point still, asked of the objective cluster as it is now. */
-async function needOf(
+/** Why the point is still needed, according to the current state of the objective cluster. */
+async function reasonInUse(
   { object, of, scenario }: Point,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { name } = object.metadata;
-  if (scenario?.departure === name) return 'the way back needs it, until the next move';
+  if (scenario?.departure === name)
+    return 'a failback needs it, so it is kept until the application moves again';
   const { inUse, undecided } = useOf(await executionsOf(of, objective, signal), []);
   const user = inUse.get(name) ?? undecided;
   return user === undefined ? undefined : `${user} needs it`;
@@ -129,34 +131,34 @@ async function wait(
   { objective, events }: RemovalDeps,
   signal: AbortSignal,
 ): Promise<Next> {
-  if (status.message === message) return LATER;
+  if (status.message === message) return RETRY_LATER;
   await say({ ...status, message }, object, objective, signal);
   events.record(object, 'Warning', 'RemovalWaits' satisfies RecoveryPointReason, message);
-  return LATER;
+  return RETRY_LATER;
 }
 
 /** @throws StoreError, KubeError */
-async function erase(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
+async function deleteData(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
   const { object, of, scenario, status } = point;
   const { name } = object.metadata;
   const spec = inStoreOf(scenario?.spec ?? specOf(status), status.store);
   const engine = deps.engine(spec);
   const manifest = scenario === undefined ? await engine.manifest(name, signal) : undefined;
   if (manifest?.archive.objects !== undefined) {
-    const message = `Velero has made it, and DRScenario ${of.name} is gone: \`velero backup delete ${name}\` removes it`;
+    const message = `the data is kept, because it is a Velero backup and DRScenario ${of.name} no longer exists. Remove it with \`velero backup delete ${name}\``;
     return release(point, 'DataKept', message, deps, signal);
   }
   const uid = scenario?.uid ?? manifest?.scenario.uid ?? '';
   deps.removed.add(`${of.namespace}/${name}`);
   if (!(await engine.remove({ ...of, uid }, name, signal)))
-    return release(point, 'DataKept', FOREIGN, deps, signal);
-  const left = await clear(point, spec, { ...of, uid }, deps, signal);
-  // While there is a scenario, what is left is looked for with its captures.
+    return release(point, 'DataKept', FOREIGN_MESSAGE, deps, signal);
+  const left = await deleteVolumeData(point, spec, { ...of, uid }, deps, signal);
+  // If the scenario still exists, its garbage collection deletes the leftovers.
   if (left !== undefined && scenario === undefined) return wait(point, left, deps, signal);
   return release(point, 'PointRemoved', 'removed with its data', deps, signal);
 }
 
-/** Of a scenario that is gone: as much as an engine needs to know. */
+/** A minimal spec that lets an engine remove the point of a deleted scenario. */
 function specOf({ sourceRegion = 'unknown', dataRegion = 'none' }: RecoveryPointStatus): DRScenarioSpec {
   return drScenarioSpec.parse({
     source: { region: sourceRegion },
@@ -166,8 +168,8 @@ function specOf({ sourceRegion = 'unknown', dataRegion = 'none' }: RecoveryPoint
   });
 }
 
-/** @returns why some of what its volumes have left in the regions is still there */
-async function clear(
+/** Deletes the point's volume data from the regions. @returns why some of it remains */
+async function deleteVolumeData(
   { object, scenario, status }: Point,
   spec: DRScenarioSpec,
   identity: ScenarioIdentity,

@@ -1,7 +1,6 @@
 /**
- * What this controller says of a RecoveryPoint. The scenario's controller says all
- * the rest, so each writes its fields under a name of its own, and neither undoes
- * what the other says.
+ * Writes the RecoveryPoint status fields that this controller owns. The scenario controller writes the others. Each
+ * uses its own field manager, so that neither removes the other's fields.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';

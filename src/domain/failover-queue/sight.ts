@@ -1,12 +1,12 @@
 /**
- * What the objects of an installation say of its automatic failovers: which have begun, and which want to.
- * All of them are looked at for each decision, so the few fields that count are read without their schemas. Pure.
+ * Derives from the watched objects which automatic failovers have started and which are queued. Every decision scans
+ * all objects, so the few fields it needs are read without schema validation. Pure.
  */
-import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
 import { AUTOMATIC_LABEL } from '../execution/admit.ts';
 import { isEndPhase } from '../execution/ended.ts';
 import { executionName } from '../protection/automatic-failover.ts';
@@ -16,7 +16,7 @@ import type { Candidate } from './line.ts';
 
 export interface Start {
   readonly startedAt: Instant;
-  /** Changes whenever it gets on, and not by tries that fail; undefined when it is paused or over. */
+  /** Changes when the failover progresses, but not on failed attempts. Undefined if it is paused or has ended. */
   readonly progress: number | undefined;
 }
 
@@ -27,7 +27,7 @@ export interface Sight {
   readonly candidates: readonly Candidate[];
 }
 
-/** By name. */
+/** Keys are region names. */
 export type Verdicts = ReadonlyMap<
   string,
   { readonly verdict: string | undefined; readonly since?: Instant | undefined }
@@ -35,13 +35,10 @@ export type Verdicts = ReadonlyMap<
 
 export const verdictsOf = (regions: readonly KubeObject[]): Verdicts =>
   new Map(
-    regions.map((region) => [
-      region.metadata.name,
-      {
-        verdict: textAt(region, 'status', 'verdict'),
-        since: fromRfc3339(textAt(region, 'status', 'verdictSince') ?? ''),
-      },
-    ]),
+    regions.map((region) => {
+      const { verdict, verdictSince = '' } = storedRegion(region).status ?? {};
+      return [region.metadata.name, { verdict, since: fromRfc3339(verdictSince) }];
+    }),
   );
 
 export function sightOf(
@@ -50,72 +47,79 @@ export function sightOf(
   verdicts: Verdicts,
 ): Sight {
   const automatic = executions.filter(({ metadata }) => metadata.labels?.[AUTOMATIC_LABEL] === 'true');
-  const created = new Set(automatic.map((one) => keyOf(one)));
-  const byKey = new Map(scenarios.map((one) => [keyOf(one), one]));
-  const pending = automatic.flatMap((one) => {
-    const scenario = byKey.get(keyOf(one, textAt(one, 'spec', 'scenario')));
-    return scenario !== undefined && isInLine(one, scenario, verdicts)
-      ? [{ key: keyOf(one), priority: priorityOf(scenario) }]
+  const created = new Set(automatic.map((object) => keyOf(object)));
+  const byKey = new Map(scenarios.map((object) => [keyOf(object), object]));
+  const pending = automatic.flatMap((object) => {
+    const scenario = byKey.get(keyOf(object, storedExecution(object).spec?.scenario));
+    return scenario !== undefined && isQueued(object, scenario, verdicts)
+      ? [{ key: keyOf(object), priority: priorityOf(scenario) }]
       : [];
   });
-  const toCome = scenarios.flatMap((one) => expectedOf(one, verdicts)).filter(({ key }) => !created.has(key));
+  const expected = scenarios
+    .flatMap((object) => expectedOf(object, verdicts))
+    .filter(({ key }) => !created.has(key));
   return {
     started: new Map(automatic.flatMap(startOf)),
-    refused: new Set(automatic.filter((one) => phaseOf(one) === 'Refused').map((one) => keyOf(one))),
-    candidates: [...pending, ...toCome],
+    refused: new Set(
+      automatic.filter((object) => phaseOf(object) === 'Refused').map((object) => keyOf(object)),
+    ),
+    candidates: [...pending, ...expected],
   };
 }
 
-/** Scenarios create their executions in any order: an important one is in line before it has one. */
+/** Scenarios create their executions in any order, so a high-priority one is queued before its execution exists. */
 function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidate[] {
-  const spec = at(scenario, 'status', 'acceptedSpec');
+  const {
+    acceptedSpec: spec,
+    activeRegion,
+    conditions,
+    failoverDeniedBy,
+  } = storedScenario(scenario).status ?? {};
   const { source } = regionsOf(scenario);
   const { verdict, since } = verdicts.get(source) ?? {};
-  const { reason, message = '' } = conditionOf(scenario, 'AutomaticFailover');
+  const { reason, message = '' } = findCondition(conditions, 'AutomaticFailover') ?? {};
   const isDenied = reason === ('FailoverDenied' satisfies DRScenarioReason);
   const isExpected =
     verdict === 'Failed' &&
     since !== undefined &&
-    textAt(scenario, 'status', 'activeRegion') === source &&
-    textAt(spec, 'failover', 'mode') === 'Automatic' &&
-    at(spec, 'suspend') !== true &&
-    (!isDenied ||
-      hasPassed(denyingRule(storedScenario(scenario).status?.failoverDeniedBy, message), scenario, verdicts));
+    activeRegion === source &&
+    spec?.failover?.mode === 'Automatic' &&
+    spec.suspend !== true &&
+    (!isDenied || hasPassed(denyingRule(failoverDeniedBy, message), scenario, verdicts));
   if (!isExpected) return [];
   const key = keyOf(scenario, executionName(scenario.metadata.name, since));
   return [{ key, priority: priorityOf(scenario) }];
 }
 
-/** In the direction in which protection flows. */
-function regionsOf({ status }: KubeObject) {
-  const [home = '', away = ''] = ['source', 'recovery'].map((side) =>
-    textAt(status, 'acceptedSpec', side, 'region'),
-  );
-  const reversed = at(status, 'placement', 'reversed');
-  const isReversed = textAt(reversed, 'home') === home && textAt(reversed, 'away') === away;
-  return isReversed ? { source: away, recovery: home } : { source: home, recovery: away };
+/** The source and recovery regions in the current direction of replication. */
+function regionsOf(scenario: KubeObject): { readonly source: string; readonly recovery: string } {
+  const { acceptedSpec, placement } = storedScenario(scenario).status ?? {};
+  const [source, recovery] = [acceptedSpec?.source?.region ?? '', acceptedSpec?.recovery?.region ?? ''];
+  const isReversed = placement?.reversed?.home === source && placement.reversed.away === recovery;
+  return isReversed ? { source: recovery, recovery: source } : { source, recovery };
 }
 
-/** With any other reason it could not use a place. */
-const ON_ITS_WAY: ReadonlySet<string | undefined> = new Set<DRExecutionReason | undefined>([
+/** The `Admitted` reasons with which an execution could use a slot. */
+const QUEUED_REASONS: ReadonlySet<string | undefined> = new Set<DRExecutionReason | undefined>([
   undefined,
   'FailoversAtOnce',
   'FailoversPerHour',
   'ReadingRecoveryPoint',
-  // Still said for a moment after it was given.
+  // This reason remains briefly after approval.
   'WaitsForApproval',
 ]);
 
-function isInLine(execution: KubeObject, scenario: KubeObject, verdicts: Verdicts): boolean {
-  const { reason } = conditionOf(execution, 'Admitted');
+function isQueued(execution: KubeObject, scenario: KubeObject, verdicts: Verdicts): boolean {
+  const { spec, status } = storedExecution(execution);
+  const reason = findCondition(status?.conditions, 'Admitted')?.reason;
   return (
     phaseOf(execution) === 'Pending' &&
-    (ON_ITS_WAY.has(reason) || hasPassed(reason, scenario, verdicts)) &&
-    (at(execution, 'spec', 'approval') === undefined || at(execution, 'spec', 'control', 'approved') === true)
+    (QUEUED_REASONS.has(reason) || hasPassed(reason, scenario, verdicts)) &&
+    (spec?.approval === undefined || spec.control?.approved === true)
   );
 }
 
-/** A recovery region comes back for all at the same moment, and they notice in any order. */
+/** Whether the blocking rule no longer applies. A recovery region returns for all at once; they notice in any order. */
 function hasPassed(rule: string | undefined, scenario: KubeObject, verdicts: Verdicts): boolean {
   const { verdict } = verdicts.get(regionsOf(scenario).recovery) ?? {};
   return (
@@ -125,23 +129,19 @@ function hasPassed(rule: string | undefined, scenario: KubeObject, verdicts: Ver
 }
 
 function startOf(execution: KubeObject): readonly (readonly [string, Start])[] {
-  const startedAt = fromRfc3339(textAt(execution, 'status', 'startedAt') ?? '');
+  const { spec, status } = storedExecution(execution);
+  const startedAt = fromRfc3339(status?.startedAt ?? '');
   if (startedAt === undefined) return [];
-  const isIdle = isEndPhase(phaseOf(execution)) || at(execution, 'spec', 'control', 'paused') === true;
+  const isIdle = isEndPhase(phaseOf(execution)) || spec?.control?.paused === true;
   return [[keyOf(execution), { startedAt, progress: isIdle ? undefined : progressOf(execution) }]];
 }
 
 const progressOf = (execution: KubeObject): number =>
-  arrayAt(execution, 'status', 'steps').flatMap((step) =>
-    ['startedAt', 'appliedAt', 'finishedAt'].filter((moment) => at(step, moment) !== undefined),
-  ).length;
+  (storedExecution(execution).status?.steps ?? [])
+    .flatMap(({ startedAt, appliedAt, finishedAt }) => [startedAt, appliedAt, finishedAt])
+    .filter((timestamp) => timestamp !== undefined).length;
 
 const keyOf = ({ metadata }: KubeObject, name = metadata.name): string => `${metadata.namespace}/${name}`;
-const phaseOf = (execution: KubeObject): string => textAt(execution, 'status', 'phase') ?? 'Pending';
+const phaseOf = (execution: KubeObject): string => storedExecution(execution).status?.phase ?? 'Pending';
 export const priorityOf = (scenario: KubeObject): number =>
-  numberAt(scenario, 'status', 'acceptedSpec', 'priority') ?? 0;
-
-function conditionOf(object: KubeObject, type: string) {
-  const condition = arrayAt(object, 'status', 'conditions').find((one) => textAt(one, 'type') === type);
-  return { reason: textAt(condition, 'reason'), message: textAt(condition, 'message') };
-}
+  storedScenario(scenario).status?.acceptedSpec?.priority ?? 0;

@@ -1,4 +1,4 @@
-/** Builders of scenario worlds for tests: a protected shop, changed by what a test is about. */
+/** Builds the reconcile inputs of a protected `shop` scenario, with overrides for each test. */
 import { type DRScenarioStatus, drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import type { RegionView, ScenarioWorld } from '../../../src/controllers/dr-scenario/world.ts';
 import type { ExecutionView } from '../../../src/controllers/executions.ts';

@@ -1,4 +1,4 @@
-/** The turns of scenarios whose region has just been judged Failed. The watches show only what a test has them show. */
+/** A failover queue for scenarios whose region was just marked Failed. Its watches show only what a test adds. */
 import type { Fields } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
@@ -23,7 +23,7 @@ const objectOf = (kind: string, name: string, body: Fields): KubeObject => ({
   ...body,
 });
 
-/** @param priorities by name of the scenario, which also stands for its execution in all that is returned */
+/** @param priorities by scenario name; the returned helpers also use that name for the scenario's execution */
 export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<string, number>>) {
   const clock = manualClock();
   const since = clock.now();

@@ -1,7 +1,4 @@
-/**
- * One capture by one spec: made, proven against the source, and what is beyond
- * retention pruned. Which spec that is, is decided in capture.ts.
- */
+/** Captures a recovery point with one spec, verifies it against the source and prunes. capture.ts chooses the spec. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
@@ -24,9 +21,9 @@ export interface Failure {
   readonly reason: DRScenarioReason;
   readonly message: string;
   readonly stored?: Stored;
-  /** Selected namespaces, when the source has none of them. */
+  /** The selected namespaces, if the source has none of them. */
   readonly missing?: readonly string[];
-  /** The edge that names nothing. */
+  /** The dependency edge that refers to an unknown object. */
   readonly unknown?: DRScenarioSpec['dependencies']['edges'][number];
 }
 
@@ -43,7 +40,7 @@ export type CapturedBy =
       readonly point: PublishedPoint;
       readonly verifiedAt: Instant;
       readonly restored: readonly string[];
-      /** What could not be seen of the point when it was proven. */
+      /** Checks that verification could not perform. */
       readonly warnings: readonly string[];
       readonly stored: Stored;
       readonly vanished: Vanished | undefined;
@@ -76,24 +73,24 @@ async function captureAndVerify(
   const scenario = identityOf(world);
   const engine = deps.engine(spec);
   const result = await engine.capture(scenario, spec, regions, signal);
-  const retaining = { world, scenario, spec, engine, objective: deps.objective };
-  const prune = (proven?: PublishedPoint, vanished?: Vanished) =>
-    storedAfterPrune({ ...retaining, vanished }, proven && summaryOf(proven), signal);
-  if (result.kind === 'unchanged' && isInForce(world, spec, result.point))
+  const pruneInput = { world, scenario, spec, engine, objective: deps.objective };
+  const prune = (verifiedPoint?: PublishedPoint, vanished?: Vanished) =>
+    storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
+  if (result.kind === 'unchanged' && isNewestVerified(world, spec, result.point))
     return { ...result, stored: await prune(result.point) };
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const { point } = result;
-  const proof = await prove(point, spec, () => engine.verify(point, spec, regions, signal));
-  // What is not proven is pruned too: else such points would pile up with their snapshots.
-  if (proof.kind === 'failed') return { ...proof, stored: await prune() };
-  const { at: verifiedAt, warnings, restored } = proof;
-  const comparing = { world, spec, engine, outlines: deps.outlines, now: verifiedAt };
-  const vanished = await holdVanished(point.manifest, comparing, signal);
+  const verification = await verifyPoint(point, spec, () => engine.verify(point, spec, regions, signal));
+  // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
+  if (verification.kind === 'failed') return { ...verification, stored: await prune() };
+  const { at: verifiedAt, warnings, restored } = verification;
+  const comparison = { world, spec, engine, outlines: deps.outlines, now: verifiedAt };
+  const vanished = await holdVanished(point.manifest, comparison, signal);
   const stored = await prune(point, vanished);
   return { kind: 'succeeded', point, verifiedAt, restored, warnings, stored, vanished };
 }
 
-async function prove(
+async function verifyPoint(
   { manifest }: PublishedPoint,
   spec: DRScenarioSpec,
   verify: () => Promise<VerifyResult>,
@@ -102,7 +99,10 @@ async function prove(
     const verified = await verify();
     if (verified.kind === 'verified') return verified;
     const differences = verified.differences.slice(0, 5).join('; ');
-    return failure('VerificationFailed', `recovery point ${manifest.name} is not used: ${differences}`);
+    return failure(
+      'VerificationFailed',
+      `recovery point ${manifest.name} failed verification and will not be used: ${differences}`,
+    );
   } catch (error) {
     return explain(error, spec);
   }
@@ -119,15 +119,15 @@ const summaryOf = ({ manifest, digest }: PublishedPoint): StoredPoint => ({
   ...pointData(manifest),
 });
 
-/** Whether status knows the point as its newest verified one: else it is to be proven again before it counts. */
-function isInForce(
+/** Whether the status lists this point as the newest verified one. If not, it must be verified again. */
+function isNewestVerified(
   { parsed }: ScenarioWorld,
   spec: DRScenarioSpec,
   { manifest, digest }: PublishedPoint,
 ): boolean {
   const { recoveryPoint } = parsed.status;
   if (recoveryPoint?.name !== manifest.name || recoveryPoint.digest !== digest) return false;
-  // A copy in a store that is new to the scenario has yet to be read.
+  // A copy in a newly configured store has not been read back yet.
   return placing(parsed.status.acceptedSpec, spec)(recoveryPoint).store === undefined;
 }
 
@@ -138,7 +138,7 @@ export function refusedCapture(result: Exclude<CaptureResult, { kind: 'captured'
     const message =
       missing.length === 0
         ? 'no object matches spec.resources'
-        : `the source has no namespace ${missing.join(', ')}: correct spec.resources.namespaces, or, when it was deleted by mistake, put it back with a DRExecution of kind Restore`;
+        : `the source has no namespace ${missing.join(', ')}. Correct spec.resources.namespaces or, if the namespace was deleted by mistake, restore it with a DRExecution of kind Restore`;
     return { ...failure('NothingSelected', message), missing };
   }
   const { problem } = result;
@@ -152,15 +152,16 @@ export function refusedCapture(result: Exclude<CaptureResult, { kind: 'captured'
   }
 }
 
-/** What went wrong, for people; anything that is not an expected failure is rethrown and retried by the loop. */
+/** Converts an expected error into a failure. Rethrows any other error, which the worker loop retries. */
 export function explain(error: unknown, { source, recovery }: DRScenarioSpec): Failure {
   if (error instanceof StoreError) return failure('CaptureFailed', error.message);
   if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);
   if (error instanceof KubeError) {
-    const gone =
+    const isUnavailable =
       error.code === 'Unreachable' || error.code === 'UntrustedCertificate' || error.code === 'Unauthorized';
-    if (gone && error.cluster === source.region) return failure('SourceUnavailable', error.message);
-    if (gone && error.cluster === recovery.region) return failure('RecoveryUnavailable', error.message);
+    if (isUnavailable && error.cluster === source.region) return failure('SourceUnavailable', error.message);
+    if (isUnavailable && error.cluster === recovery.region)
+      return failure('RecoveryUnavailable', error.message);
     return failure('CaptureFailed', error.message);
   }
   throw error;

@@ -1,4 +1,4 @@
-/** When the next capture of a scenario is due. Pure. */
+/** Decides when the next capture of a scenario is due. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { Length } from '../../../domain/protection/earliest-deadline.ts';
@@ -26,31 +26,31 @@ import { type ScenarioWorld } from '../world.ts';
 import { rankOf } from './capture-rank.ts';
 
 export type CaptureDecision =
-  /** Due, with what decides who goes first. */
+  /** Due now. `deadline` and `length` determine its position in the queue. */
   | { readonly kind: 'now'; readonly deadline: Tick; readonly length: Length }
-  /** Why then, in a sentence. */
+  /** `because` explains the planned time in the status. */
   | { readonly kind: 'wait'; readonly delay: Millis; readonly because: string }
-  /** Not while this lasts; looked at again when the world changes. */
+  /** Blocked. Evaluated again when the scenario's inputs change. */
   | { readonly kind: 'held'; readonly reason: DRScenarioReason; readonly message: string };
 
 export interface Now {
-  /** For ages. */
+  /** Monotonic time, for ages. */
   readonly tick: Tick;
-  /** For records. */
+  /** Wall-clock time, for timestamps. */
   readonly instant: Instant;
 }
 
 export function scheduled(
   world: ScenarioWorld,
   spec: DRScenarioSpec,
-  cache: PastCaptures,
+  pastCaptures: PastCaptures,
   now: Now,
   plan: typeof nextCapture,
 ): CaptureDecision {
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
   const history = {
     rpo,
-    ...cache,
+    ...pastCaptures,
     spread: spreadOf(world.object.metadata.uid ?? ''),
     now: now.tick,
   };
@@ -58,7 +58,7 @@ export function scheduled(
   const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
   const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
-  return { kind: 'now', ...rankOf(world, cache, rpo, now) };
+  return { kind: 'now', ...rankOf(world, pastCaptures, rpo, now) };
 }
 
 function outsideWindows(
@@ -73,11 +73,14 @@ function outsideWindows(
   const before = closed === undefined ? undefined : captureBefore(elapsed(now, closed), history);
   if (before !== undefined) return before;
   const open = firstOpen(windows, moment);
-  if (open === undefined) return { delay: minutes(60), because: 'the exclusion windows leave no time open' };
-  return open > moment ? { delay: elapsed(now, open), because: 'an exclusion window ends then' } : due;
+  if (open === undefined)
+    return { delay: minutes(60), because: 'the exclusion windows leave no time for captures' };
+  return open > moment
+    ? { delay: elapsed(now, open), because: 'waiting for an exclusion window to end' }
+    : due;
 }
 
-/** 0 to 1, always the same for one scenario: FNV-1a of its uid. */
+/** A stable number from 0 to 1 that staggers scenarios: the FNV-1a hash of the UID. */
 function spreadOf(uid: string): number {
   let hash = 0x81_1c_9d_c5;
   for (const character of uid) hash = Math.imul(hash ^ (character.codePointAt(0) ?? 0), 0x01_00_01_93) >>> 0;

@@ -1,4 +1,4 @@
-/** Which of the captures that are due goes first: when the point in force expires, and how long the next one takes. Pure. */
+/** Ranks a due capture by when the current recovery point exceeds the RPO and by its expected duration. Pure. */
 
 import { claimOf, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
@@ -16,25 +16,25 @@ import type { ScenarioWorld } from '../world.ts';
 
 export function rankOf(
   world: ScenarioWorld,
-  cache: PastCaptures,
+  history: PastCaptures,
   rpo: Millis,
   now: { readonly tick: Tick; readonly instant: Instant },
 ): { readonly deadline: Tick; readonly length: Length } {
   const expires = tick(now.tick + rpo - ageOfPoint(world, rpo, now.instant));
-  return { deadline: claimOf(cache, rpo, expires), length: expectedLength(world, cache) };
+  return { deadline: claimOf(history, rpo, expires), length: expectedLength(world, history) };
 }
 
-/** For who goes first only: wall clocks will do. Without a point: as if the RPO had been broken from the beginning. */
+/** Only used for ranking, so wall-clock time will do. Without a point, the RPO counts as missed since creation. */
 function ageOfPoint({ object, parsed }: ScenarioWorld, rpo: Millis, now: Instant): Millis {
   const { recoveryPoint } = parsed.status;
   const current = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
-  // One that is dated ahead of now is not to put off the next, which shows how old it is.
+  // A point dated in the future must not delay the next capture, which will establish its real age.
   if (current !== undefined) return millis(Math.max(0, elapsed(current, now)));
   const created = fromRfc3339(object.metadata.creationTimestamp ?? '') ?? now;
   return millis(rpo + Math.max(0, elapsed(created, now)));
 }
 
-/** Before this process has made an attempt, what an earlier one has measured. */
+/** Until this process has attempted a capture, uses the durations that an earlier process wrote to the status. */
 function expectedLength({ parsed }: ScenarioWorld, { last, durations }: PastCaptures): Length {
   if (last !== undefined) return lengthOf(last.took, durations);
   const { lastDurationMillis, lastCaptureMillis } = parsed.status.replication ?? {};

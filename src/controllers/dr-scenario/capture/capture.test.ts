@@ -19,7 +19,7 @@ const published: PublishedPoint = {
 const TYPO = { before: 'Deployment/shop/typo', after: 'Deployment/shop/web' };
 const withEdge = drScenarioSpec.parse({ ...shopSpec, dependencies: { edges: [TYPO] } });
 
-/** A source without anything of the name `typo`. */
+/** A source that has no object named `typo`. */
 const ordered: Engine['capture'] = async (_, { dependencies: { edges } }) => {
   const [edge] = edges;
   return edge === undefined
@@ -27,7 +27,7 @@ const ordered: Engine['capture'] = async (_, { dependencies: { edges } }) => {
     : { kind: 'unorderable', problem: { kind: 'unknown-edge', key: edge.before, edge } };
 };
 
-function run(answer: Engine['capture'], subject: Partial<Subject> = {}, its: Partial<Engine> = {}) {
+function run(answer: Engine['capture'], subject: Partial<Subject> = {}, overrides: Partial<Engine> = {}) {
   const unexpected = (): never => {
     throw new Error('not part of this test');
   };
@@ -43,7 +43,7 @@ function run(answer: Engine['capture'], subject: Partial<Subject> = {}, its: Par
       restored: [],
     }),
     prune: async () => ({ kept: [], removed: [] }),
-    ...its,
+    ...overrides,
   });
   const objective = partialCluster('objective', {});
   const region = (name: string) => ({ kind: 'available' as const, cluster: partialCluster(name, {}) });
@@ -61,7 +61,7 @@ function run(answer: Engine['capture'], subject: Partial<Subject> = {}, its: Par
   );
 }
 
-/** What comes of a capture that a cluster breaks off. */
+/** The outcome of a capture during which a cluster fails. */
 const broken = (cluster: string, code: KubeErrorCode) =>
   run(async () => {
     throw new KubeError(code, `${cluster}: no answer`, { cluster });
@@ -72,13 +72,13 @@ const unknownEdge = {
   message: expect.stringContaining('Deployment/shop/typo'),
 };
 
-it('captures by the spec in force when an edited one cannot be ordered, and tells why it cannot', async () => {
+it('falls back to the accepted spec when an edited one cannot be ordered, and reports why', async () => {
   const outcome = await run(ordered, { candidate: { spec: withEdge, generation: 2 } });
 
-  expect(outcome).toMatchObject({ kind: 'succeeded', judged: { generation: 2, refused: unknownEdge } });
+  expect(outcome).toMatchObject({ kind: 'succeeded', specCheck: { generation: 2, refused: unknownEdge } });
 });
 
-it('captures by the edited spec when it can be ordered', async () => {
+it('uses the edited spec when it can be ordered', async () => {
   const edited = { ...shopSpec, resources: { ...shopSpec.resources, namespaces: ['shop', 'bank'] } };
   const seen: (readonly string[])[] = [];
   const outcome = await run(
@@ -90,27 +90,27 @@ it('captures by the edited spec when it can be ordered', async () => {
   );
 
   expect(seen).toEqual([['shop', 'bank']]);
-  expect(outcome).toMatchObject({ kind: 'succeeded', judged: { generation: 2 } });
-  expect(outcome.judged?.refused).toBeUndefined();
+  expect(outcome).toMatchObject({ kind: 'succeeded', specCheck: { generation: 2 } });
+  expect(outcome.specCheck?.refused).toBeUndefined();
 });
 
-it('makes nothing of a first spec that cannot be ordered', async () => {
+it('fails when the first spec cannot be ordered', async () => {
   expect(await run(ordered, { spec: withEdge })).toMatchObject({
     kind: 'failed',
-    judged: { generation: 1, refused: unknownEdge },
+    specCheck: { generation: 1, refused: unknownEdge },
   });
 });
 
-it('goes on without an edge of the spec in force when what it names has gone from the source, with a warning', async () => {
+it('ignores an accepted edge whose object was deleted from the source, with a warning', async () => {
   const { capturedAt } = published.manifest;
   const recoveryPoint = { name: 'p', capturedAt, objects: 1, bytes: 1, digest: 'd' };
   const outcome = await run(ordered, { spec: withEdge, world: aWorld({ status: { recoveryPoint } }) });
 
   expect(outcome).toMatchObject({ kind: 'succeeded', warnings: [unknownEdge.message] });
-  expect(outcome.judged?.refused).toBeUndefined();
+  expect(outcome.specCheck?.refused).toBeUndefined();
 });
 
-it('reads a copy of the newest point that is in a store which is new to the scenario before that counts', async () => {
+it('verifies a copy of the newest point in a newly configured store before using it', async () => {
   const { name, capturedAt } = published.manifest;
   const recoveryPoint = { name, capturedAt, objects: 1, bytes: 1, digest: published.digest };
   const store = { filesystem: { path: '/new' } };
@@ -137,7 +137,7 @@ it.each([
   ['eu-north', 'UntrustedCertificate', 'RecoveryUnavailable'],
   ['eu-north', 'Forbidden', 'CaptureFailed'],
   ['objective', 'Unreachable', 'CaptureFailed'],
-] as const)('when %s is the one that fails, with %s, the reason is %s', async (cluster, code, reason) => {
+] as const)('maps a failure of %s with %s to the reason %s', async (cluster, code, reason) => {
   const outcome = await broken(cluster, code);
 
   expect(outcome).toMatchObject({ kind: 'failed', reason, message: `${cluster}: no answer` });

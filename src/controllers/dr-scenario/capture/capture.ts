@@ -1,6 +1,6 @@
 /**
- * One capture of a scenario: by which spec, what that has shown of an edited
- * one, and what came of it. How a capture by one spec goes is in capture-by.ts.
+ * Runs one capture of a scenario: chooses between the accepted spec and an edited one, and reports whether the edited
+ * spec is usable. The capture itself is in capture-with-spec.ts.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { REFUSALS } from '../../../domain/protection/acceptance.ts';
@@ -10,23 +10,23 @@ import { newestPointOf, type ScenarioWorld } from '../world.ts';
 import { type CapturedBy, captureBy } from './capture-by.ts';
 import type { CaptureOutcome, Judged, Shown } from './outcome.ts';
 
-/** What is to be captured, and by which spec. */
+/** The scenario to capture, and the spec to use. */
 export interface Subject {
   readonly world: ScenarioWorld;
   readonly spec: DRScenarioSpec;
-  /** Of `spec`. */
+  /** The generation of `spec`. */
   readonly generation: number | undefined;
-  /** A newer one, in force as soon as a capture has shown that it can be. */
+  /** An edited spec, which is accepted once a capture shows that it is usable. */
   readonly candidate?: { readonly spec: DRScenarioSpec; readonly generation: number } | undefined;
 }
 
-/** Captures, verifies against the source, and prunes what is beyond retention, whether the point is proven or not. */
+/** Captures a point, verifies it against the source, and applies retention whether or not verification passed. */
 export async function capture(subject: Subject, deps: ActDeps, signal: AbortSignal): Promise<CaptureOutcome> {
-  const [begun, begunAt] = [deps.clock.tick(), deps.clock.now()];
+  const [startTick, startInstant] = [deps.clock.tick(), deps.clock.now()];
   const outcome = await captureSubject(subject, deps, signal);
-  // Counted from what the copy is of, which may be somewhat before the start: else the next would come too late.
-  const early = Math.max(0, begunAt - (asOf(outcome) ?? begunAt));
-  const [startedAt, took] = [tick(begun - early), between(begun, deps.clock.tick())];
+  // Schedule from the time of the captured state, which may precede the start, or the next capture would be late.
+  const early = Math.max(0, startInstant - (asOf(outcome) ?? startInstant));
+  const [startedAt, took] = [tick(startTick - early), between(startTick, deps.clock.tick())];
   return { ...outcome, missing: missingOf(outcome), startedAt, took };
 }
 
@@ -38,7 +38,7 @@ function asOf(outcome: CapturedBy): Instant | undefined {
   return outcome.kind === 'unchanged' ? outcome.asOf : fromRfc3339(outcome.point.manifest.capturedAt);
 }
 
-/** By the newer spec if it can be; else by the one in force, so that a bad edit costs no point. */
+/** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
   { world, spec, generation, candidate }: Subject,
   deps: ActDeps,
@@ -46,26 +46,30 @@ async function captureSubject(
 ): Promise<CapturedBy & Shown> {
   if (candidate !== undefined) {
     const tried = await captureBy(world, candidate.spec, deps, signal);
-    const judged = judgedBy(tried, candidate.generation);
-    if (judged?.refused === undefined) return { ...tried, judged };
+    const specCheck = checkSpec(tried, candidate.generation);
+    if (specCheck?.refused === undefined) return { ...tried, specCheck };
     const { missing } = tried.kind === 'failed' ? tried : {};
-    return { ...(await captureAsEver(world, spec, deps, signal)), judged, ...(missing && { missing }) };
+    return {
+      ...(await captureIgnoringDeletedEdges(world, spec, deps, signal)),
+      specCheck,
+      ...(missing && { missing }),
+    };
   }
-  const result = await captureAsEver(world, spec, deps, signal);
-  return generation === undefined ? result : { ...result, judged: judgedBy(result, generation) };
+  const result = await captureIgnoringDeletedEdges(world, spec, deps, signal);
+  return generation === undefined ? result : { ...result, specCheck: checkSpec(result, generation) };
 }
 
-function judgedBy(result: CapturedBy, generation: number): Judged | undefined {
+function checkSpec(result: CapturedBy, generation: number): Judged | undefined {
   if (result.kind !== 'failed' || result.stored !== undefined) return { generation };
   const { reason, message } = result;
   return REFUSALS.has(reason) ? { generation, refused: { reason, message } } : undefined;
 }
 
 /**
- * An edge that names nothing has been followed in earlier points, so what it
- * named has gone: no reason to protect nothing of what is left.
+ * Captures without the edges that refer to unknown objects, if the scenario already has a recovery point. Those objects
+ * existed earlier and have been deleted, which must not stop protection of the rest.
  */
-async function captureAsEver(
+async function captureIgnoringDeletedEdges(
   world: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: ActDeps,
@@ -76,8 +80,8 @@ async function captureAsEver(
   if (newestPointOf(world) === undefined) return result;
   const { unknown, message } = result;
   const { edges } = spec.dependencies;
-  const left = edges.filter(({ before, after }) => before !== unknown.before || after !== unknown.after);
-  const without = { ...spec, dependencies: { ...spec.dependencies, edges: left } };
-  const again = await captureAsEver(world, without, deps, signal);
-  return { ...again, warnings: [`${message}; it is not followed`, ...(again.warnings ?? [])] };
+  const remaining = edges.filter(({ before, after }) => before !== unknown.before || after !== unknown.after);
+  const reducedSpec = { ...spec, dependencies: { ...spec.dependencies, edges: remaining } };
+  const retried = await captureIgnoringDeletedEdges(world, reducedSpec, deps, signal);
+  return { ...retried, warnings: [`${message}; the edge is ignored`, ...(retried.warnings ?? [])] };
 }

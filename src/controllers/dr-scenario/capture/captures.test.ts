@@ -40,8 +40,8 @@ function running() {
       captures.request(key(name), { ...desired(name, deadline, region), length }),
     begin: (name: string) => captures.reconcile(key(name), signal),
     end: (name: string) => gates.get(name)?.(),
-    acknowledge: (name: string, told = captures.outcome(key(name))) => {
-      if (told !== undefined) captures.acknowledge(key(name), told);
+    acknowledge: (name: string, outcome = captures.outcome(key(name))) => {
+      if (outcome !== undefined) captures.acknowledge(key(name), outcome);
     },
   };
 }
@@ -51,7 +51,7 @@ function desired(name: string, deadline: number, region: string): DesiredCapture
   return { world: aWorld(), spec, generation: 2, deadline: tick(deadline), length: 'short' };
 }
 
-it('runs what was asked for, and gives the outcome until it is acknowledged', async () => {
+it('runs a requested capture and keeps its outcome until it is acknowledged', async () => {
   const { captures, request, begin, end, acknowledge, woken } = running();
   request('a', 1);
   expect(captures.state(key('a'))).toEqual({ kind: 'waiting', ahead: 0 });
@@ -78,15 +78,15 @@ it('keeps an outcome that came after the one that is acknowledged', async () => 
     await run;
     return captures.outcome(key('a'));
   };
-  const [told, next] = [await captured(), await captured()];
+  const [outcome, next] = [await captured(), await captured()];
 
-  acknowledge('a', told);
+  acknowledge('a', outcome);
 
-  expect(next).not.toBe(told);
+  expect(next).not.toBe(outcome);
   expect(captures.outcome(key('a'))).toBe(next);
 });
 
-it('lets the earliest deadlines of a region go first, and the others when a place is free', async () => {
+it('starts the earliest deadlines of a region first, and the others when a slot is free', async () => {
   const { captures, request, begin, end, started, queued } = running();
   const names = ['a', 'b', 'c', 'd', 'e', 'f'];
   names.forEach((name, index) => request(name, 10 - index));
@@ -117,7 +117,7 @@ it('never makes a region wait for another', () => {
   expect(started).toEqual(['a', 'b', 'c', 'd', 'alive']);
 });
 
-it('gives the places of captures that turn out to last to others of their region', () => {
+it('gives the slots of captures that turn out to be long to others in their region', () => {
   const { request, begin, started, pass } = running();
   for (const name of ['a', 'b', 'c', 'd']) request(name, 1, 'eu-west', 'unknown');
   request('e', 2);
@@ -130,7 +130,7 @@ it('gives the places of captures that turn out to last to others of their region
   expect(started).toEqual(['a', 'b', 'c', 'd', 'e']);
 });
 
-it('breaks off a capture that is withdrawn, tells nothing of it, and takes the next desired', async () => {
+it('aborts a cancelled capture without an outcome, and accepts the next request', async () => {
   const { captures, request, begin, started } = running();
   request('a', 1);
   const run = begin('a');
@@ -145,7 +145,7 @@ it('breaks off a capture that is withdrawn, tells nothing of it, and takes the n
   expect(started).toEqual(['a', 'a']);
 });
 
-it('forgets a desired that is taken back before it began', async () => {
+it('drops a request that is cancelled before it starts', async () => {
   const { captures, request, begin, started } = running();
   request('a', 1);
 

@@ -1,11 +1,10 @@
 /**
- * Runs the captures of all scenarios beside the scenarios' own reconciles, so
- * that a capture of minutes never delays a failover, and the scenario whose
- * point expires first goes first. A scenario's reconcile leaves here what is to be captured
- * and takes the outcome when there is one; everything else is the queue's.
+ * Schedules the captures of all scenarios in the background, so that a long capture never delays a failover. The
+ * scenario whose recovery point expires first is captured first. A reconcile requests a capture here and later collects
+ * its outcome.
  *
- *     request ──► waiting ──(a place in its region)──► running ──► outcome ──(published)──► idle
- *                    └──────────── withdraw ──────────────┘
+ *     request ──► waiting ──(a slot in its region)──► running ──► outcome ──(published)──► idle
+ *                    └──────────── cancel ───────────────┘
  */
 import {
   type CaptureRequest,
@@ -19,37 +18,37 @@ import type { JobQueues } from '../../background-jobs.ts';
 import type { Subject } from './capture.ts';
 import type { CaptureEnd } from './run-capture.ts';
 
-/** Captures of one source region at once that ask its API server: what a small one bears besides its own work. */
-const PER_REGION = 4;
+/** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
+const MAX_CAPTURES_PER_REGION = 4;
 
-/** What is to be captured, as the scenario saw it last. */
+/** The latest capture request of a scenario. */
 export interface DesiredCapture extends Subject {
-  /** By when it is to be verified. */
+  /** When the recovery point must be verified. */
   readonly deadline: Tick;
-  /** How long it is expected to be. */
+  /** The expected duration. */
   readonly length: Length;
 }
 
 export type CaptureState =
   | { readonly kind: 'idle' }
-  /** `ahead`: captures of the same source region that go first. */
+  /** `ahead` counts the captures of the same source region that are queued before this one. */
   | { readonly kind: 'waiting'; readonly ahead: number }
   | { readonly kind: 'running'; readonly since: Instant };
 
 export interface Captures {
-  /** Asks for a capture, or renews what was asked while it waits; nothing while one runs. */
+  /** Requests a capture, or updates a waiting request. Ignored while a capture is running. */
   request(key: Key, desired: DesiredCapture): void;
-  /** Takes the request back, and breaks off what runs: an execution goes before any capture. */
+  /** Withdraws the request and aborts a running capture. Executions take precedence over captures. */
   cancel(key: Key): void;
   state(key: Key): CaptureState;
   /** The outcome of the last capture, until it is acknowledged. */
   outcome(key: Key): CaptureEnd | undefined;
   /**
-   * To be called when an outcome is in status: a point that is not told of there would be lost. One that came
-   * while the status was written is not in it, and stays.
+   * Call once the outcome is in the status, because a point that is never published is lost. An outcome that arrived
+   * while the status was being written is kept for the next reconcile.
    */
-  acknowledge(key: Key, told: CaptureEnd): void;
-  /** For the loop of the queue `captures`. */
+  acknowledge(key: Key, published: CaptureEnd): void;
+  /** Called by the workers of the `captures` queue. */
   readonly reconcile: Reconcile;
 }
 
@@ -68,18 +67,18 @@ interface Slot {
 export function createCaptures(deps: CapturesDeps): Captures {
   const slots = new Map<string, Slot>();
   const outcomes = new Map<string, CaptureEnd>();
-  const choice = () => {
+  const schedule = () => {
     const all = [...slots].map(([key, { desired, running }]) => ({ key, desired, running }));
     const waiting = all.filter(({ running }) => running === undefined).map(requestOf);
     const now = deps.clock.tick();
-    const underWay = all.flatMap(({ desired, running }) =>
+    const active = all.flatMap(({ desired, running }) =>
       running === undefined
         ? []
         : { region: regionOf(desired), length: desired.length, lasted: between(running.startedAt, now) },
     );
-    return chooseCaptures(waiting, underWay, PER_REGION);
+    return chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION);
   };
-  const lookAgain = (region: string): void => {
+  const requeueWaiting = (region: string): void => {
     for (const [key, { desired, running }] of slots)
       if (running === undefined && regionOf(desired) === region) deps.queue.add(key);
   };
@@ -102,16 +101,16 @@ export function createCaptures(deps: CapturesDeps): Captures {
       const slot = slots.get(keyText(key));
       if (slot === undefined) return { kind: 'idle' };
       if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
-      return { kind: 'waiting', ahead: choice().ahead.get(keyText(key)) ?? 0 };
+      return { kind: 'waiting', ahead: schedule().ahead.get(keyText(key)) ?? 0 };
     },
     outcome: (key) => outcomes.get(keyText(key)),
-    acknowledge(key, told) {
-      if (outcomes.get(keyText(key)) === told) outcomes.delete(keyText(key));
+    acknowledge(key, published) {
+      if (outcomes.get(keyText(key)) === published) outcomes.delete(keyText(key));
     },
     async reconcile(key, signal) {
       const name = keyText(key);
       const slot = slots.get(name);
-      if (slot === undefined || slot.running !== undefined || !choice().start.includes(name)) return done;
+      if (slot === undefined || slot.running !== undefined || !schedule().start.includes(name)) return done;
       const stop = new AbortController();
       const unfollow = follow(signal, stop);
       slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
@@ -119,13 +118,13 @@ export function createCaptures(deps: CapturesDeps): Captures {
       try {
         outcomes.set(name, await deps.run(slot.desired, stop.signal));
       } catch (error) {
-        // Withdrawn: there is nothing to tell.
+        // A cancelled capture has no outcome.
         if (!stop.signal.aborted || signal.aborted) throw error;
       } finally {
         unfollow();
         slots.delete(name);
         deps.callers.add(name);
-        lookAgain(regionOf(slot.desired));
+        requeueWaiting(regionOf(slot.desired));
       }
       return done;
     },

@@ -1,4 +1,4 @@
-/** Compares a new recovery point with earlier ones, and holds the one that has what vanished from the source since. */
+/** Detects a mass deletion by comparing a new recovery point with earlier ones, and keeps the point from before it. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
 import {
@@ -14,10 +14,10 @@ import type { Engine } from '../../../replication/engine.ts';
 import { StoreError } from '../../../store/store.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
-/** By `namespace/name` of a scenario: the points that its next one is likely to be compared with. */
+/** Outlines of the points that the next one is likely to be compared with, by `namespace/name` of the scenario. */
 export type Outlines = Map<string, readonly Outline[]>;
 
-interface Compared {
+interface Comparison {
   readonly world: ScenarioWorld;
   readonly spec: DRScenarioSpec;
   readonly engine: Pick<Engine, 'manifest' | 'hold'>;
@@ -25,37 +25,39 @@ interface Compared {
   readonly now: Instant;
 }
 
-/** Before the prune that follows the capture: it might remove the last point that has it. */
+/** Must run before the prune that follows a capture, which might remove the last point with the deleted objects. */
 export async function holdVanished(
   manifest: PointManifest,
-  { world, spec, engine, outlines, now }: Compared,
+  { world, spec, engine, outlines, now }: Comparison,
   signal: AbortSignal,
 ): Promise<Vanished | undefined> {
   const { namespace, name } = identityOf(world);
   const key = `${namespace}/${name}`;
   const known = outlines.get(key) ?? [];
   const outline = outlineOf(manifest);
-  const { accepted = 0, point: asked } = world.parsed.status.vanished ?? {};
+  const { accepted = 0, point: flaggedPoint } = world.parsed.status.vanished ?? {};
   const earlier = world.points.offered.filter((point) => point.name !== manifest.name);
   const compared: Outline[] = [];
   let vanished: Vanished | undefined;
   try {
-    for (const one of comparedWith(earlier, accepted, asked, now)) {
-      const before = known.find((candidate) => candidate.name === one) ?? (await read(one, engine, signal));
+    for (const pointName of comparedWith(earlier, accepted, flaggedPoint, now)) {
+      const before =
+        known.find((candidate) => candidate.name === pointName) ??
+        (await readOutline(pointName, engine, signal));
       if (before === undefined) continue;
       compared.push(before);
       vanished ??= vanishedSince(before, outline, spec.resources);
     }
     if (vanished !== undefined) await engine.hold(vanished.point, MISTAKE, signal);
   } catch (error) {
-    // The new point is as good without; the fullest of a day is kept, and compared with the next one.
+    // The new point is still valid. Retention keeps the largest point of each day, and the next capture compares again.
     if (!(error instanceof StoreError)) throw error;
   }
   outlines.set(key, [outline, ...compared]);
   return vanished;
 }
 
-async function read(
+async function readOutline(
   name: string,
   engine: Pick<Engine, 'manifest'>,
   signal: AbortSignal,

@@ -1,4 +1,4 @@
-/** An edit of what is protected, or in which order, from pass to pass: what is in force, and what is said of it. */
+/** Follows an edit of the selection or the ordering across reconciles: which spec is in effect, and the status. */
 import { expect, it } from 'vitest';
 import { aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -11,26 +11,26 @@ import type { CaptureOutcome, Judged } from './outcome.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const edges = [{ before: 'Deployment/shop/typo', after: 'Deployment/shop/web' }];
-/** Generation 2, of which generation 1 is in force. */
+/** Generation 2, while generation 1 is in effect. */
 const edited = (status: DRScenarioStatus, changes: object = { dependencies: { edges } }) =>
   aWorld({ spec: changes, status });
 const first: DRScenarioStatus = { acceptedSpec: shopSpec, acceptedGeneration: 1 };
 const took = seconds(1);
 const cache = afterAttempt(nothingRemembered, { kind: 'succeeded', startedAt: tick(0), took }, tick(took));
 
-/** A capture that did not succeed for another reason, with what it has shown of the spec. */
-const ended = (judged: Judged | undefined): CaptureOutcome => ({
+/** A capture that failed for an unrelated reason, with its result for the spec. */
+const ended = (specCheck: Judged | undefined): CaptureOutcome => ({
   kind: 'failed',
   reason: 'CaptureFailed',
   message: 'the store is full',
   startedAt: tick(0),
   took,
-  judged,
+  specCheck,
 });
 
 function pass(status: DRScenarioStatus, capture?: CaptureOutcome): DRScenarioStatus {
   const world = edited(status);
-  const decision = decide(world, cache, now, capture?.judged);
+  const decision = decide(world, cache, now, capture?.specCheck);
   const outcome = { capture, announcements: undefined, replication: { kind: 'idle' as const } };
   return statusFor(world, decision, outcome, now.instant);
 }
@@ -41,7 +41,7 @@ const refused = {
   refused: { reason: 'UnknownDependency' as const, message: 'there is no Deployment/shop/typo' },
 };
 
-it('is tried as soon as the last capture allows, while the earlier one stays in force', () => {
+it('an edit is tried as soon as possible while the earlier spec stays in effect', () => {
   const decision = decide(edited(first), cache, now);
 
   expect(decision).toMatchObject({ acceptedGeneration: 1, candidate: { dependencies: { edges } } });
@@ -49,53 +49,53 @@ it('is tried as soon as the last capture allows, while the earlier one stays in 
   expect(decide(edited({ ...first, acceptedGeneration: 2 }), cache, now).capture.kind).toBe('wait');
 });
 
-it('stays refused from pass to pass, with the earlier one in force', () => {
-  const told = pass(first, ended(refused));
-  const later = pass(pass(told), ended(undefined));
+it('a refused edit stays refused across reconciles, with the earlier spec in effect', () => {
+  const rejected = pass(first, ended(refused));
+  const later = pass(pass(rejected), ended(undefined));
 
-  for (const status of [told, later]) {
+  for (const status of [rejected, later]) {
     expect(accepted(status)).toMatchObject({
       status: 'False',
       reason: 'UnknownDependency',
-      message: 'there is no Deployment/shop/typo; generation 1 stays in force',
+      message: 'there is no Deployment/shop/typo; generation 1 remains in effect',
       observedGeneration: 2,
     });
     expect(status).toMatchObject({ acceptedGeneration: 1, acceptedSpec: { dependencies: { edges: [] } } });
   }
 });
 
-it('comes into force when a later capture shows that it can, as when the missing object was made', () => {
+it('an edit takes effect when a later capture validates it, as after the missing object is created', () => {
   const status = pass(pass(first, ended(refused)), ended({ generation: 2 }));
 
   expect(accepted(status)).toMatchObject({ status: 'True', reason: 'SpecAccepted' });
   expect(status).toMatchObject({ acceptedGeneration: 2, acceptedSpec: { dependencies: { edges } } });
 });
 
-it('is judged by its own captures only', () => {
+it('an edit is only evaluated by captures of its own generation', () => {
   const status = pass(first, ended({ ...refused, generation: 1 }));
 
   expect(accepted(status)).toMatchObject({
     status: 'True',
     observedGeneration: 1,
-    message: 'generation 1 is in force; generation 2 is tried with the next capture',
+    message: 'generation 1 is in effect; generation 2 will be validated by the next capture',
   });
   expect(status.acceptedGeneration).toBe(1);
 });
 
-it('is in force at once when it changes nothing of that', () => {
+it('an edit that changes neither selection nor ordering takes effect immediately', () => {
   const world = edited(first, { failover: { mode: 'Automatic' } });
 
   expect(decide(world, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
 });
 
-it('is in force at once while nothing is captured that could show anything', () => {
+it('an edit takes effect immediately while captures are blocked', () => {
   const regions = new Map(aWorld().regions).set('eu-west', aRegion('eu-west-1', { verdict: 'Failed' }));
   const world = { ...edited(first), regions };
 
   expect(decide(world, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
 });
 
-it('gets its point as soon as the last capture allows when it names another recovery region and none has its data there', () => {
+it('a new recovery region without volume data gets a capture as soon as possible', () => {
   const at = '2026-03-01T11:59:58Z';
   const point = { name: 'p', capturedAt: at, verifiedAt: at, objects: 1, bytes: 1, digest: 'd' };
   const status = { ...first, acceptedGeneration: 2 };

@@ -40,7 +40,7 @@ function objectiveWith(present?: KubeObject, refusal?: KubeError) {
 }
 
 describe('the published graph', () => {
-  it('is a ConfigMap beside the scenario, owned by it, from which the graph can be read', async () => {
+  it('is a readable ConfigMap that the scenario owns', async () => {
     const { state, deps } = objectiveWith();
 
     expect(await recordGraph(scenario, captured(), deps, signal)).toEqual({ kind: 'written' });
@@ -72,7 +72,7 @@ describe('the published graph', () => {
     expect(state.writes).toBe(2);
   });
 
-  it('is written again when somebody deleted it', async () => {
+  it('is recreated after it was deleted', async () => {
     const { state, deps } = objectiveWith();
     await recordGraph(scenario, captured(), deps, signal);
     state.configMap = undefined;
@@ -86,10 +86,12 @@ describe('the published graph', () => {
     expect(await recordGraph(scenario, captured(), deps, signal)).toMatchObject({ kind: 'not-written' });
 
     expect(state.writes).toBe(0);
-    expect(log.lines).toMatchObject([{ level: 'warn', message: expect.stringContaining("somebody else's") }]);
+    expect(log.lines).toMatchObject([
+      { level: 'warn', message: expect.stringContaining('is not managed by this scenario') },
+    ]);
   });
 
-  it('is no reason for a capture to fail: what stops it is logged', async () => {
+  it('logs a write error instead of failing the capture', async () => {
     const refusal = new KubeError('Forbidden', 'may not patch configmaps', { cluster: 'objective' });
     const { deps, log } = objectiveWith(undefined, refusal);
 

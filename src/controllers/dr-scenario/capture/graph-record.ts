@@ -1,8 +1,7 @@
 /**
- * Publishes the graph of a scenario in a ConfigMap beside it, where its users
- * can read it: the manifest itself is in a store that only the operator sees.
- * Written only when the graph changed. Apart from status because it is large,
- * and because protection does not depend on it: what goes wrong is logged.
+ * Publishes a scenario's dependency graph in a ConfigMap in its namespace, because users cannot read the manifest in
+ * the store. The graph is too large for the status, and is written only when it changes. Protection does not depend on
+ * it, so errors are only logged.
  */
 import { createHash } from 'node:crypto';
 import type { KubeObject } from '../../../api/object.ts';
@@ -22,7 +21,7 @@ import type { Log } from '../../../kube/log.ts';
 export interface GraphRecordDeps {
   readonly objective: Cluster;
   readonly log: Log;
-  /** Throws when this replica no longer leads. */
+  /** Throws when this replica is no longer the leader. */
   readonly assertLeading: () => void;
 }
 
@@ -30,12 +29,12 @@ export type GraphRecordOutcome =
   | { readonly kind: 'nothing-new' }
   | { readonly kind: 'unchanged' }
   | { readonly kind: 'written' }
-  /** The scenario is protected all the same; `message` is for people. */
+  /** The scenario is still protected. `message` explains the failure. */
   | { readonly kind: 'not-written'; readonly message: string };
 
 /**
- * Publishes a graph, and logs why when it cannot.
- * @param record undefined when nothing new was found
+ * Publishes the graph, or logs why it cannot be published.
+ * @param record undefined if there is no new graph
  */
 export async function recordGraph(
   scenario: KubeObject,
@@ -47,7 +46,10 @@ export async function recordGraph(
   const outcome = await publishGraph(scenario, record, deps, signal);
   const { namespace = '', name } = scenario.metadata;
   if (outcome.kind === 'not-written')
-    deps.log.warn({ scenario: `${namespace}/${name}` }, `the graph is not published: ${outcome.message}`);
+    deps.log.warn(
+      { scenario: `${namespace}/${name}` },
+      `cannot publish the dependency graph: ${outcome.message}`,
+    );
   return outcome;
 }
 
@@ -63,7 +65,9 @@ async function publishGraph(
   try {
     const present = await objective.get(CONFIG_MAPS, key, signal);
     if (present !== undefined && !isOurs(present, { namespace, name }))
-      return notWritten(`ConfigMap ${namespace}/${key.name} is somebody else's: rename or delete it`);
+      return notWritten(
+        `ConfigMap ${namespace}/${key.name} is not managed by this scenario: rename or delete it`,
+      );
     if (present?.metadata.annotations?.[GRAPH_DIGEST_ANNOTATION] === digest) return { kind: 'unchanged' };
     const packed = await pack(record);
     if (packed.kind === 'too-large')
@@ -91,7 +95,7 @@ function configMapOf(scenario: KubeObject, digest: string, graph: string): KubeO
       namespace,
       labels: { [SCENARIO_LABEL]: scenarioLabel({ namespace, name }) },
       annotations: { [GRAPH_DIGEST_ANNOTATION]: digest },
-      // It goes with its scenario.
+      // Kubernetes deletes the ConfigMap with its scenario.
       ...(uid === undefined ? {} : { ownerReferences: [{ ...owner, uid }] }),
     },
     data: { [GRAPH_KEY]: graph },

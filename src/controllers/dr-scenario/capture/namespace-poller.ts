@@ -1,7 +1,6 @@
 /**
- * Looks every few seconds for selected namespaces that the source does not have
- * yet, so that what appears is protected at once and not after a backoff of
- * minutes. Asks for these names alone, and for nothing while none is missing.
+ * Polls every few seconds for selected namespaces that do not exist in the source yet, so that a new namespace is
+ * protected immediately instead of after minutes of backoff. Queries only the missing names.
  */
 
 import { oriented } from '../../../domain/fencing/reverse.ts';
@@ -15,10 +14,10 @@ import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { ScenarioWorld } from '../world.ts';
 
 export interface Appearances {
-  /** What is remembered of the captures of a scenario, with what has changed in the source since. */
-  look(key: Key, world: ScenarioWorld, cache: PastCaptures | undefined): PastCaptures;
+  /** Updates the polling request, and returns the capture history with the changes seen in the source. */
+  look(key: Key, world: ScenarioWorld, history: PastCaptures | undefined): PastCaptures;
   cancel(key: Key): void;
-  /** For the loop of the queue `appearances`. */
+  /** Called by the workers of the `appearances` queue. */
   readonly reconcile: Reconcile;
 }
 
@@ -26,32 +25,32 @@ export interface AppearancesDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
 }
 
-interface Awaited {
+interface PollRequest {
   readonly region: string;
   readonly names: readonly string[];
 }
 
-const PAUSE = seconds(3);
+const POLL_INTERVAL = seconds(3);
 
 export function createAppearances({ queue, callers, clusters }: AppearancesDeps): Appearances {
-  const jobs = createBackgroundJobs<Awaited, readonly string[]>({
+  const jobs = createBackgroundJobs<PollRequest, readonly string[]>({
     queue,
     callers,
     work: async (awaited, before = [], signal) => {
-      const present = await presentOf(awaited, clusters, signal);
+      const present = await existingNamespaces(awaited, clusters, signal);
       return present.join() === before.join() ? before : present;
     },
-    next: (present) => (present === undefined ? done : after(PAUSE)),
+    next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    look: (key, world, cache = nothingRemembered) => {
+    look: (key, world, history = nothingRemembered) => {
       const region = sourceOf(world);
       const verdict = region === undefined ? undefined : world.regions.get(region)?.verdict;
-      const isAway = verdict === 'Unreachable' || verdict === 'Failed';
-      const { missing: names = [] } = cache;
-      const isAwaited = region !== undefined && names.length > 0 && !isAway;
-      const present = jobs.start(key, isAwaited ? { region, names } : undefined) ?? [];
-      return afterLook(cache, { isUnreachable: isAway, present });
+      const isDown = verdict === 'Unreachable' || verdict === 'Failed';
+      const { missing: names = [] } = history;
+      const shouldPoll = region !== undefined && names.length > 0 && !isDown;
+      const present = jobs.start(key, shouldPoll ? { region, names } : undefined) ?? [];
+      return afterLook(history, { isUnreachable: isDown, present });
     },
     cancel: (key) => jobs.cancel(key),
     reconcile: jobs.reconcile,
@@ -63,9 +62,9 @@ function sourceOf({ parsed }: ScenarioWorld): string | undefined {
   return spec && oriented(spec, parsed.status.placement).source.region;
 }
 
-/** Those of the names that the source has; none while it cannot be asked. */
-async function presentOf(
-  { region, names }: Awaited,
+/** The names that exist in the source. Empty while the source is unavailable. */
+async function existingNamespaces(
+  { region, names }: PollRequest,
   clusters: Pick<Clusters, 'region'>,
   signal: AbortSignal,
 ): Promise<readonly string[]> {

@@ -1,48 +1,48 @@
-/** What came of one capture of a scenario. */
+/** The outcome of one capture of a scenario. */
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import type { Vanished } from '../../../domain/protection/vanished.ts';
 import type { Instant, Millis, Tick } from '../../../domain/time.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
 import type { Stored } from '../points/stored.ts';
 
-/** What a capture has shown of the spec of a generation: `refused` when the source has nothing it could be replayed with. */
+/** The result of trying one generation of the spec. `refused` is set if the spec cannot be applied to the source. */
 export interface Judged {
   readonly generation: number;
   readonly refused?: { readonly reason: DRScenarioReason; readonly message: string };
 }
 
 export interface Shown {
-  /** Undefined when the capture ended before that was known. */
-  readonly judged?: Judged | undefined;
-  /** Edges that are not followed, because what they name has gone from the source; what could not be seen of the point when it was proven. */
+  /** Undefined if the capture ended before the spec could be evaluated. */
+  readonly specCheck?: Judged | undefined;
+  /** Edges ignored because their objects were deleted, and checks that verification could not perform. */
   readonly warnings?: readonly string[];
-  /** Selected namespaces that the source does not have; of an edited spec that was refused, its. */
+  /** Selected namespaces that the source does not have. If an edited spec was refused, these are from that spec. */
   readonly missing?: readonly string[] | undefined;
 }
 
-export type CaptureOutcome = Shown & Ended;
+export type CaptureOutcome = Shown & CaptureResultByKind;
 
-type Ended =
+type CaptureResultByKind =
   | {
       readonly kind: 'succeeded';
       readonly point: PublishedPoint;
       readonly verifiedAt: Instant;
       /** Keys of the PVCs for whose method the recovery region has restored a volume. Default: none. */
       readonly restored?: readonly string[];
-      /** What has vanished from the source since an earlier point. Default: not much. */
+      /** A mass deletion since an earlier point, if one was detected. */
       readonly vanished?: Vanished | undefined;
       readonly stored: Stored;
-      /** What the point is of, on our clock: the start of the capture or somewhat before. */
+      /** The monotonic time of the captured state: the start of the capture or slightly earlier. */
       readonly startedAt: Tick;
       readonly took: Millis;
     }
-  /** The newest verified point is still what the source has, as it was found `asOf` then. */
+  /** The source still matched the newest verified point at `asOf`. */
   | {
       readonly kind: 'unchanged';
       readonly point: PublishedPoint;
       readonly asOf: Instant;
       readonly stored: Stored;
-      /** `asOf` on our clock. */
+      /** `asOf` in monotonic time. */
       readonly startedAt: Tick;
       readonly took: Millis;
     }
@@ -50,7 +50,7 @@ type Ended =
       readonly kind: 'failed';
       readonly reason: DRScenarioReason;
       readonly message: string;
-      /** With a point that was published and is not proven. */
+      /** Set if a point was stored but failed verification. */
       readonly stored?: Stored;
       readonly startedAt: Tick;
       readonly took: Millis;

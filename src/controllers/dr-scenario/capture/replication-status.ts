@@ -1,4 +1,4 @@
-/** What a scenario's status says of its captures: the last one, and when and why the next. Pure. */
+/** Builds status.replication: the result of the last capture, and the time and reason of the next. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
@@ -28,15 +28,15 @@ export function replicationStatus(
       break;
   }
   if (plan.kind !== 'wait') return known;
-  // To the second: a status that differs by milliseconds each time would be written each time.
+  // Round to seconds, or the status would differ and be written on every reconcile.
   const nextAt = instant(Math.round((now + plan.delay) / 1000) * 1000);
   return { ...known, nextAt: toRfc3339(nextAt), nextReason: plan.because };
 }
 
 const waitingReason = (ahead: number): string =>
   ahead === 0
-    ? 'it starts now'
-    : `${ahead} captures of the same region go first: their points expire earlier`;
+    ? 'starting now'
+    : `${ahead} captures of the same region are queued ahead, because their recovery points expire earlier`;
 
 function lastRun(
   before: DRScenarioStatus['replication'],

@@ -11,7 +11,7 @@ import { runCapture } from './run-capture.ts';
 const { signal } = new AbortController();
 const service = { namespace: 'shop', name: 'web' };
 
-/** What comes of announcing a name whose source is a load balancer with that ingress. */
+/** Publishes a DNS record whose source is a load balancer with the given ingress. */
 async function announcing(ingress: object, recovery: object) {
   const records = [{ hostname: 'shop.example.com', source: { service }, recovery }];
   const spec = drScenarioSpec.parse({ ...shopSpec, dns: { records } });
@@ -39,7 +39,7 @@ async function announcing(ingress: object, recovery: object) {
 
 const balancer = { hostname: 'shop-1.eu-west-1.elb.amazonaws.com' };
 
-it('announces the host name of a load balancer, and says that a failover could not put addresses in its place', async () => {
+it('publishes a load balancer hostname, and reports that a failover could not replace it with addresses', async () => {
   expect(await announcing(balancer, { addresses: ['198.51.100.1'] })).toEqual({
     announcements: [
       {
@@ -51,7 +51,7 @@ it('announces the host name of a load balancer, and says that a failover could n
   });
 });
 
-it('has nothing to say against a name that goes from one load balancer to another', async () => {
+it('accepts a record that switches from one load balancer to another', async () => {
   const { announcements } = await announcing(balancer, { service });
   expect(announcements).toEqual([{ hostname: 'shop.example.com' }]);
 });

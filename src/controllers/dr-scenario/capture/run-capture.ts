@@ -1,7 +1,6 @@
 /**
- * One run of replication: capture and proof of a point, and beside it the DNS
- * records announced. Whatever goes wrong is an outcome, so that the schedule
- * counts it as an attempt and waits before the next.
+ * Runs one replication cycle: captures and verifies a recovery point, and publishes the DNS records in parallel. Every
+ * error becomes a failed outcome, so that the schedule counts the attempt and backs off.
  */
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { moveProblem } from '../../../domain/dns/desired.ts';
@@ -21,11 +20,11 @@ export interface CaptureEnd {
 
 export interface RunCaptureDeps extends ActDeps {
   readonly log: Log;
-  /** Throws when this replica no longer leads. */
+  /** Throws when this replica is no longer the leader. */
   readonly assertLeading: () => void;
 }
 
-/** Rejects only when it is aborted, or this replica no longer leads. */
+/** Rejects only when it is aborted or this replica is no longer the leader. */
 export async function runCapture(
   subject: Subject,
   deps: RunCaptureDeps,
@@ -39,7 +38,7 @@ export async function runCapture(
     const message = describeError(error);
     deps.log.error(
       { scenario: world.object.metadata.name, error: message },
-      'a capture failed in a way that is not foreseen',
+      'capture failed with an unexpected error',
     );
     return {
       kind: 'failed',
@@ -49,12 +48,12 @@ export async function runCapture(
       took: between(startedAt, deps.clock.tick()),
     };
   });
-  const [outcome, announcements] = await Promise.all([captured, announce(world, spec, deps, signal)]);
+  const [outcome, announcements] = await Promise.all([captured, publishRecords(world, spec, deps, signal)]);
   return { capture: outcome, announcements };
 }
 
-/** Tells external-dns the source's addresses of every record; repeating it mends what somebody changed. */
-function announce(
+/** Publishes the source addresses of every record to external-dns. Repeating this reverts outside changes. */
+function publishRecords(
   world: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: ActDeps,
@@ -63,7 +62,7 @@ function announce(
   const { region: regionName } = spec.source;
   const region = deps.clusters.region(regionName);
   const scenario = identityOf(world);
-  const announceOne = async (record: DnsRecordSpec): Promise<Announcement> => {
+  const publishRecord = async (record: DnsRecordSpec): Promise<Announcement> => {
     const { hostname } = record;
     try {
       const request = { scenario, record, side: 'source', regionName, region } as const;
@@ -76,5 +75,5 @@ function announce(
       return { hostname, problem: error.message };
     }
   };
-  return Promise.all(spec.dns.records.map(announceOne));
+  return Promise.all(spec.dns.records.map(publishRecord));
 }

@@ -15,7 +15,7 @@ function answering(first: string) {
   const served = { address: first };
   let asked = 0;
   const clock = manualClock();
-  const looks = createNameLooks({
+  const checks = createNameLooks({
     queue: { add: () => undefined },
     callers: { add: () => undefined },
     authority: {
@@ -26,10 +26,10 @@ function answering(first: string) {
       },
       claims: async () => [],
     },
-    resolveHost: async () => ({ kind: 'unresolved', message: 'nobody asks for hosts here' }),
+    resolveHost: async () => ({ kind: 'unresolved', message: 'this test resolves no hosts' }),
     clock,
   });
-  /** What is known after a look, of names that are announced with `address`. */
+  /** Checks a record that is published with `address`, and returns the resulting states. */
   const look = async (address: string, region = 'eu-west') => {
     const name: AnnouncedName = {
       hostname,
@@ -39,15 +39,15 @@ function answering(first: string) {
     };
     const world = aWorld({ spec: { dns: { records: [record] } }, names: new Map([[hostname, name]]) });
     if (world.parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
-    const request = namesRequestOf(world, { inForce: world.parsed.spec, running: undefined });
-    looks.start(key, request);
-    await looks.reconcile(key, signal);
-    return looks.start(key, request)?.names.map(({ state }) => state);
+    const request = namesRequestOf(world, { effectiveSpec: world.parsed.spec, running: undefined });
+    checks.start(key, request);
+    await checks.reconcile(key, signal);
+    return checks.start(key, request)?.names.map(({ state }) => state);
   };
   return { look, clock, served, asked: () => asked };
 }
 
-test('servers are asked once a minute while all is well, and soon again while it is not', async () => {
+test('DNS servers are queried once a minute while records are ready, and sooner while they are not', async () => {
   const { look, clock, served, asked } = answering('192.0.2.1');
   expect(await look('192.0.2.1')).toEqual(['ready']);
   await clock.advance(seconds(20));
@@ -63,7 +63,7 @@ test('servers are asked once a minute while all is well, and soon again while it
   expect(asked()).toBe(3);
 });
 
-test('what was answered before a name was moved says nothing of it afterwards', async () => {
+test('a result from before a record was switched is not reused', async () => {
   const { look, served, asked } = answering('192.0.2.1');
   await look('192.0.2.1');
   served.address = '198.51.100.1';

@@ -1,6 +1,6 @@
 /**
- * Asks the authoritative servers of a scenario's names, beside its reconciles and
- * long before a disaster, whether they answer what is announced and could be moved.
+ * Queries the authoritative DNS servers in the background, to find out before a disaster whether they serve the
+ * scenario's published records and whether a failover could switch them.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Authority } from '../../../dns/authoritative.ts';
@@ -15,16 +15,16 @@ import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../..
 import type { ScenarioWorld } from '../world.ts';
 
 export interface NamesRequest {
-  /** Of the scenario. */
+  /** The namespace of the scenario. */
   readonly namespace: string;
   readonly spec: DRScenarioSpec;
   readonly names: readonly AnnouncedName[];
 }
 
-/** The last look at all names of a scenario. */
+/** The result of the last check of a scenario's DNS records. */
 export interface NamesLook {
   readonly names: readonly SeenName[];
-  /** Tells looks at other answers apart. */
+  /** Identifies the records and settings that were checked. */
   readonly question: string;
 }
 
@@ -36,54 +36,61 @@ export interface NameLooksDeps extends JobQueues {
   readonly clock: Clock;
 }
 
-const REST = minutes(1);
-/** external-dns publishes within a minute; then it is to be seen soon. */
-const REST_WHILE_NOT_READY = seconds(10);
+const READY_INTERVAL = minutes(1);
+/** external-dns applies a change within a minute, and the condition should follow soon after. */
+const NOT_READY_INTERVAL = seconds(10);
 
-/** @returns undefined while nothing is announced, and while an execution asks by itself */
+/** @returns undefined while no record is published, or while an execution runs its own checks */
 export function namesRequestOf(
   { object, names }: ScenarioWorld,
-  { inForce, running }: { readonly inForce: DRScenarioSpec | undefined; readonly running: unknown },
+  {
+    effectiveSpec,
+    running,
+  }: { readonly effectiveSpec: DRScenarioSpec | undefined; readonly running: unknown },
 ): NamesRequest | undefined {
-  if (inForce === undefined || running !== undefined || names.size === 0) return undefined;
-  return { namespace: object.metadata.namespace ?? '', spec: inForce, names: [...names.values()] };
+  if (effectiveSpec === undefined || running !== undefined || names.size === 0) return undefined;
+  return { namespace: object.metadata.namespace ?? '', spec: effectiveSpec, names: [...names.values()] };
 }
 
 export function createNameLooks(deps: NameLooksDeps): NameLooks {
   const jobs = createBackgroundJobs<NamesRequest, NamesLook>({
     queue: deps.queue,
     callers: deps.callers,
-    work: (request, _last, signal) => look(request, deps, signal),
+    work: (request, _last, signal) => checkRecords(request, deps, signal),
     cache: {
       clock: deps.clock,
-      inputKey: questionOf,
+      inputKey: inputKeyOf,
       refreshAfter: ({ names }) =>
-        names.every(({ state }) => state === 'ready') ? REST : REST_WHILE_NOT_READY,
+        names.every(({ state }) => state === 'ready') ? READY_INTERVAL : NOT_READY_INTERVAL,
     },
   });
   return {
     ...jobs,
     start: (key, request) => {
       const last = jobs.start(key, request);
-      // What was asked before a name was moved says nothing of it now.
-      return request !== undefined && last?.question === questionOf(request) ? last : undefined;
+      // A result from before the records were switched no longer applies.
+      return request !== undefined && last?.question === inputKeyOf(request) ? last : undefined;
     },
   };
 }
 
-const questionOf = ({ spec, names }: NamesRequest): string => JSON.stringify([spec.dns, names]);
+const inputKeyOf = ({ spec, names }: NamesRequest): string => JSON.stringify([spec.dns, names]);
 
-async function look(request: NamesRequest, deps: NameLooksDeps, signal: AbortSignal): Promise<NamesLook> {
-  const seen = await Promise.all(
+async function checkRecords(
+  request: NamesRequest,
+  deps: NameLooksDeps,
+  signal: AbortSignal,
+): Promise<NamesLook> {
+  const results = await Promise.all(
     request.spec.dns.records.map(async (record) => {
       const name = request.names.find(({ hostname }) => hostname === record.hostname);
-      return name === undefined ? [] : [await lookAt(record, name, request, deps, signal)];
+      return name === undefined ? [] : [await checkRecord(record, name, request, deps, signal)];
     }),
   );
-  return { names: seen.flat(), question: questionOf(request) };
+  return { names: results.flat(), question: inputKeyOf(request) };
 }
 
-async function lookAt(
+async function checkRecord(
   record: DnsRecord,
   { targets, region, service }: AnnouncedName,
   { namespace, spec }: NamesRequest,

@@ -18,7 +18,7 @@ const name = (hostname: string, state: SeenName['state']): SeenName => ({
 });
 
 function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isAnnounced = true) {
-  const told =
+  const conditions =
     before === undefined
       ? []
       : [
@@ -32,7 +32,7 @@ function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isA
         ];
   const world = aWorld({
     spec: { dns: { records: [record('a.test'), record('b.test')] } },
-    status: { conditions: told },
+    status: { conditions },
   });
   const decision = decide(world, nothingRemembered, { tick: tick(0), instant: instant(0) });
   const { parsed } = world;
@@ -44,21 +44,21 @@ function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isA
 test.each([
   ['all are served', ['ready', 'ready'], 'True', 'RecordsServed', 'a.test is ready; b.test is ready'],
   ['one is not', ['unclear', 'not-served'], 'False', 'RecordsNotServed', 'b.test is not-served'],
-  ['one could not be moved', ['stuck', 'ready'], 'False', 'DNSTypesMixed', 'a.test is stuck'],
-  ['one cannot be asked for', ['ready', 'unclear'], 'Unknown', 'RecordsUnclear', 'b.test is unclear'],
-] as const)('names are as ready as the worst of them: %s', (_what, [a, b], status, reason, message) => {
+  ['one could not be switched', ['stuck', 'ready'], 'False', 'DNSTypesMixed', 'a.test is stuck'],
+  ['one cannot be queried', ['ready', 'unclear'], 'Unknown', 'RecordsUnclear', 'b.test is unclear'],
+] as const)('DNSReady reflects the worst record: %s', (_what, [a, b], status, reason, message) => {
   const condition = conditionOf([name('a.test', a), name('b.test', b)]);
 
   expect(condition).toMatchObject({ status, reason, message });
 });
 
-test('what the servers have answered stands after a restart, until they are asked again', () => {
+test('the result of a DNS check survives a restart until the next check', () => {
   expect(conditionOf(undefined, 'RecordsServed')).toBeUndefined();
   expect(conditionOf(undefined, 'RecordsServed', false)).toBeUndefined();
   expect(conditionOf(undefined, 'RecordsAnnounced')).toMatchObject({ status: 'Unknown' });
 });
 
-test('a record that could not be announced stays told until it is, whatever its servers answer', () => {
+test('a publication failure is reported until the record is published, whatever the servers return', () => {
   const seen = [name('a.test', 'ready')];
   expect(conditionOf(seen, 'AnnouncementFailed', false)).toBeUndefined();
   expect(conditionOf(seen, 'AnnouncementFailed')).toMatchObject({ reason: 'RecordsServed' });

@@ -1,4 +1,4 @@
-/** What the condition `DNSReady` says: that the names of a scenario answer with its active region and can be moved. Pure. */
+/** Builds the `DNSReady` condition: whether the DNS records resolve to the active region and can be switched. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
@@ -9,19 +9,19 @@ import type { Decision } from '../decide.ts';
 import { describeAway } from '../failover/names-away.ts';
 import type { ScenarioWorld } from '../world.ts';
 
-/** What came of announcing a record of the scenario. */
+/** The result of publishing one DNS record. */
 export interface Announcement {
   readonly hostname: string;
-  /** Why it could not be announced. */
+  /** Why the record could not be published. */
   readonly problem?: string | undefined;
-  /** Why a failover could not move it from what it is announced with. */
+  /** Why a failover could not switch the record from its published targets. */
   readonly stuck?: string | undefined;
 }
 
 export interface NamesOutcome {
-  /** Undefined when announcing was not due in this run. */
+  /** Undefined if no records were published since the last reconcile. */
   readonly announcements: readonly Announcement[] | undefined;
-  /** What the servers of the names answer; undefined while nobody has asked. */
+  /** The responses of the DNS servers. Undefined until they have been queried. */
   readonly seen?: readonly SeenName[] | undefined;
 }
 
@@ -31,36 +31,34 @@ const ready = (
   message: string,
 ): ConditionUpdate => ({ type: 'DNSReady', status, reason, message });
 
-/** Reasons that only the next announcement can take back. */
-const TOLD_BY_ANNOUNCING: ReadonlySet<string> = new Set<DRScenarioReason>([
+/** Reasons that are only cleared when the records are published again. */
+const PUBLISH_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
   'AnnouncementFailed',
   'DNSTypesMixed',
 ]);
 
-/**
- * Undefined when what was said last stands: nothing new is known, or an execution moves the names.
- */
+/** @returns undefined to keep the current condition: there is no new result, or an execution is switching DNS */
 export function dnsCondition(
   world: ScenarioWorld,
   decision: Decision,
   spec: DRScenarioSpec,
-  { announcements, seen }: NamesOutcome,
+  { announcements, seen: checkedRecords }: NamesOutcome,
 ): ConditionUpdate | undefined {
   const { away, running, activeRegion } = decision;
   if (running !== undefined) return undefined;
   if (away.length > 0) return ready('False', 'NamesElsewhere', describeAway(away, world, spec));
   const hostnames = hostnamesOf(spec);
-  if (hostnames.length === 0) return ready('True', 'NoRecords', 'the scenario has no records');
+  if (hostnames.length === 0) return ready('True', 'NoRecords', 'the scenario has no DNS records');
   const before = findCondition(world.parsed.status.conditions ?? [], 'DNSReady')?.reason;
   if (isFailedOver(decision, spec)) {
-    const isMoved = (hostname: string) => world.names.get(hostname)?.region === activeRegion;
-    return hostnames.every(isMoved) ? servedCondition(hostnames, seen, before) : undefined;
+    const isSwitched = (hostname: string) => world.names.get(hostname)?.region === activeRegion;
+    return hostnames.every(isSwitched) ? servedCondition(hostnames, checkedRecords, before) : undefined;
   }
   if (announcements !== undefined)
-    return problemOf(announcements) ?? servedCondition(hostnames, seen, before);
-  return before === undefined || TOLD_BY_ANNOUNCING.has(before)
+    return problemOf(announcements) ?? servedCondition(hostnames, checkedRecords, before);
+  return before === undefined || PUBLISH_REASONS.has(before)
     ? undefined
-    : servedCondition(hostnames, seen, before);
+    : servedCondition(hostnames, checkedRecords, before);
 }
 
 function problemOf(announcements: readonly Announcement[]): ConditionUpdate | undefined {
@@ -70,11 +68,15 @@ function problemOf(announcements: readonly Announcement[]): ConditionUpdate | un
   const stuck = announcements.flatMap((announcement) => announcement.stuck ?? []);
   if (problems.length > 0) return ready('False', 'AnnouncementFailed', [...problems, ...stuck].join('; '));
   if (stuck.length === 0) return undefined;
-  return ready('False', 'DNSTypesMixed', `a failover could not move every name: ${stuck.join('; ')}`);
+  return ready(
+    'False',
+    'DNSTypesMixed',
+    `a failover would be unable to switch some DNS records: ${stuck.join('; ')}`,
+  );
 }
 
-/** Reasons that a look has given: they stand until the next one, also after a restart. */
-const TOLD_BY_SERVERS: ReadonlySet<string> = new Set<DRScenarioReason>([
+/** Reasons that come from a DNS check. They are kept until the next check, even across a restart. */
+const CHECK_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
   'RecordsServed',
   'RecordsNotServed',
   'RecordsUnclear',
@@ -82,20 +84,20 @@ const TOLD_BY_SERVERS: ReadonlySet<string> = new Set<DRScenarioReason>([
 
 function servedCondition(
   hostnames: readonly string[],
-  seen: readonly SeenName[] | undefined,
+  checkedRecords: readonly SeenName[] | undefined,
   before: string | undefined,
 ): ConditionUpdate | undefined {
-  if (seen === undefined) {
-    if (before !== undefined && TOLD_BY_SERVERS.has(before)) return undefined;
-    const message = `${hostnames.join(', ')}: announced to external-dns; what the DNS servers answer is not known yet`;
+  if (checkedRecords === undefined) {
+    if (before !== undefined && CHECK_REASONS.has(before)) return undefined;
+    const message = `${hostnames.join(', ')}: published to external-dns; the DNS servers have not been checked yet`;
     return ready('Unknown', 'RecordsAnnounced', message);
   }
-  const worst = WORST_FIRST.find(({ state }) => seen.some((name) => name.state === state));
+  const worst = WORST_FIRST.find(({ state }) => checkedRecords.some((name) => name.state === state));
   if (worst === undefined)
-    return ready('True', 'RecordsServed', seen.map(({ message }) => message).join('; '));
+    return ready('True', 'RecordsServed', checkedRecords.map(({ message }) => message).join('; '));
   const { state, status, reason } = worst;
-  const told = seen.filter((name) => name.state === state).map(({ message }) => message);
-  return ready(status, reason, told.join('; '));
+  const messages = checkedRecords.filter((name) => name.state === state).map(({ message }) => message);
+  return ready(status, reason, messages.join('; '));
 }
 
 const WORST_FIRST = [

@@ -1,4 +1,4 @@
-/** Tests of a scenario: what they have proven, and those that are made by schedule. */
+/** Starts the scheduled DR tests of a scenario and summarises the test results. */
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -23,15 +23,15 @@ import type { ScenarioWorld } from '../world.ts';
 
 export interface ProofView {
   readonly proven: Proven | undefined;
-  /** Undefined while nobody has asked for a proof. */
+  /** Undefined if no DR test has been run or scheduled. */
   readonly condition: ConditionUpdate | undefined;
 }
 
-export function proofOf(world: ScenarioWorld, { inForce }: Decision, now: Instant): ProofView {
+export function proofOf(world: ScenarioWorld, { effectiveSpec }: Decision, now: Instant): ProofView {
   const { uid } = world.object.metadata;
   const proven = newestProof(world.executions, uid, world.parsed.status.proven);
-  const every = inForce && intervalOf(inForce);
-  return { proven, condition: provenCondition(world.executions, uid, proven, every, now) };
+  const interval = effectiveSpec && intervalOf(effectiveSpec);
+  return { proven, condition: provenCondition(world.executions, uid, proven, interval, now) };
 }
 
 export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DRScenarioStatus): ProofFacts {
@@ -43,22 +43,24 @@ export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DR
   };
 }
 
-/** Makes the test that is due, and removes the records of those that are long over. @throws KubeError */
+/** Creates the DR test that is due, and deletes the DRExecutions of old ones. @throws KubeError */
 export async function startDueTest(
   world: ScenarioWorld,
-  { inForce, capture }: Decision,
+  { effectiveSpec, capture }: Decision,
   objective: Cluster,
   now: Instant,
   signal: AbortSignal,
 ): Promise<void> {
-  if (inForce === undefined) return;
+  if (effectiveSpec === undefined) return;
   const { namespace = '', name: scenarioName, uid: scenarioUid } = world.object.metadata;
-  const isPoint = world.points.offered.some((point) => isVerifiedFor(point, inForce.recovery.region));
-  // What keeps the source from being copied is no time for a test: it is lost, left, or about to be.
-  const isReady = isPoint && capture.kind !== 'held';
+  const hasVerifiedPoint = world.points.offered.some((point) =>
+    isVerifiedFor(point, effectiveSpec.recovery.region),
+  );
+  // Do not test while captures are blocked: the source may have failed, or a failover is running or has happened.
+  const isReady = hasVerifiedPoint && capture.kind !== 'held';
   const due = dueTest({
     scenarioName,
-    spec: inForce,
+    spec: effectiveSpec,
     executions: world.executions,
     scenarioUid,
     isReady,

@@ -13,7 +13,7 @@ const name = executionName('shop', failedAt);
 const failover = { mode: 'Automatic', stepTimeout: '5m' } as const;
 const acceptedSpec = drScenarioSpec.parse({ ...shopSpec, failover });
 
-/** What the condition says while the source is failed and its automatic failover is so far. */
+/** The condition while the source has failed and its automatic failover has the given status. */
 function conditionOf(status: DRExecutionStatus) {
   const source = aRegion('eu-west-1', { verdict: 'Failed', since: failedAt });
   const world = aWorld({
@@ -28,7 +28,7 @@ function conditionOf(status: DRExecutionStatus) {
   return failoverCondition(decide(world, nothingRemembered, { tick: tick(0), instant: failedAt }));
 }
 
-test('an automatic failover is told with its phase, and with what it waits for', () => {
+test('the condition reports the phase of an automatic failover and why it waits', () => {
   expect(conditionOf({})).toMatchObject({ status: 'True', message: `DRExecution ${name} is Pending` });
   expect(conditionOf({ phase: 'Pending', message: 'eu-north is Unreachable' })).toMatchObject({
     status: 'True',
@@ -40,7 +40,7 @@ test('an automatic failover is told with its phase, and with what it waits for',
   });
 });
 
-test('an automatic failover that was refused is not told as one that has started', () => {
+test('a refused automatic failover is not reported as started', () => {
   expect(conditionOf({ phase: 'Refused', message: 'refused (MaxDataLoss): too much' })).toMatchObject({
     status: 'False',
     reason: 'FailoverDenied',

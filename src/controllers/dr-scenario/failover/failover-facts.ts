@@ -1,4 +1,4 @@
-/** What an automatic failover is judged on, as a scenario's reconcile knows it. Pure. */
+/** Collects the inputs of the automatic failover decision. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { lastEndedMove } from '../../../domain/execution/wait-period.ts';
@@ -17,10 +17,10 @@ export function failoverFacts(
 ): FailoverFacts {
   const { placement, conditions = [] } = world.parsed.status;
   const fenced = findCondition(conditions, 'Fenced');
-  const mayServeThere =
+  const mayRunInRecovery =
     placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
   return {
-    undecided: mayServeThere ? fenced.message : undefined,
+    undecided: mayRunInRecovery ? fenced.message : undefined,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
     scenarioName: world.object.metadata.name,
     spec,
@@ -41,5 +41,5 @@ export function failoverFacts(
 const unknownRegion = {
   verdict: 'Unknown',
   since: undefined,
-  message: 'there is no RegionHealth of that name',
+  message: 'no RegionHealth with this name exists',
 } as const;

@@ -1,4 +1,4 @@
-/** Names that a failover has moved never go back by themselves, and nothing is captured of a source they have left. */
+/** DNS records that a failover switched never revert automatically, and captures pause while they point elsewhere. */
 import { describe, expect, it } from 'vitest';
 import { anExecution, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
@@ -22,7 +22,7 @@ const record = {
 };
 const protectedThere = { acceptedSpec: shopSpec, activeRegion: 'eu-west' };
 
-/** An execution that moved the name, or tried to, and then ended. */
+/** A finished execution that switched the record, or tried to. */
 function aFailover(
   phase: 'Succeeded' | 'Failed',
   dns: Partial<StepStatus> = { phase: 'Succeeded' },
@@ -46,7 +46,7 @@ function aFailover(
   });
 }
 
-/** The names of the world, each with a Service that says this. */
+/** The published record, with a Service that has this region and these targets. */
 function announcing(region: string | undefined, ...targets: readonly string[]): ScenarioWorld['names'] {
   const name: AnnouncedName = {
     hostname,
@@ -57,7 +57,7 @@ function announcing(region: string | undefined, ...targets: readonly string[]): 
   return new Map([[hostname, name]]);
 }
 
-function look(changes: Parameters<typeof aWorld>[0]) {
+function reconcile(changes: Parameters<typeof aWorld>[0]) {
   const world = aWorld({ spec: { dns: { records: [record] } }, ...changes });
   const decision: Decision = decide(world, nothingRemembered, now);
   const nothing = { capture: undefined, announcements: undefined, replication: { kind: 'idle' as const } };
@@ -65,41 +65,41 @@ function look(changes: Parameters<typeof aWorld>[0]) {
   return { decision, phase, dns: findCondition(conditions, 'DNSReady') };
 }
 
-describe('after a failover that moved names and ended Failed', () => {
+describe('after a failover that switched DNS and ended Failed', () => {
   const executions = [aFailover('Failed')];
   const names = announcing('eu-north', '198.51.100.1');
 
-  it('nothing is captured, so nothing announced, and DNSReady says how to go on and how to go back', () => {
-    const { decision, dns } = look({ executions, names, status: protectedThere });
+  it('nothing is captured or published, and DNSReady explains how to continue or go back', () => {
+    const { decision, dns } = reconcile({ executions, names, status: protectedThere });
 
     expect(decision).toMatchObject({
       activeRegion: 'eu-west',
       capture: { kind: 'held', reason: 'NamesElsewhere' },
     });
     expect(dns).toMatchObject({ status: 'False', reason: 'NamesElsewhere' });
-    expect(dns?.message).toContain('shop.example.com answers with eu-north since DRExecution fire');
+    expect(dns?.message).toContain('shop.example.com points to eu-north since DRExecution fire');
     expect(dns?.message).toContain('create another DRExecution');
     expect(dns?.message).toContain(
       'kubectl -n dr annotate service -l antipode.dev/scenario=dr.shop --overwrite antipode.dev/region=eu-west',
     );
   });
 
-  it('so it is when the record of the execution has been deleted', () => {
-    expect(look({ names, status: protectedThere }).decision.capture).toMatchObject({
+  it('captures stay paused when the DRExecution has been deleted', () => {
+    expect(reconcile({ names, status: protectedThere }).decision.capture).toMatchObject({
       reason: 'NamesElsewhere',
     });
   });
 
-  it('so it is when the name was announced elsewhere and its step ran out of time', () => {
+  it('the record counts as switched when its step was applied and then timed out', () => {
     const timedOut = aFailover('Failed', { phase: 'Failed', appliedAt: '2026-03-01T11:05:00Z' });
 
-    const { decision } = look({ executions: [timedOut], status: protectedThere });
+    const { decision } = reconcile({ executions: [timedOut], status: protectedThere });
 
     expect(decision.away).toEqual([{ hostname, region: 'eu-north', service: undefined, execution: 'fire' }]);
   });
 
-  it('the source is captured again once a person has set the names back', () => {
-    const { decision, dns } = look({
+  it('captures resume once an administrator has switched DNS back', () => {
+    const { decision, dns } = reconcile({
       executions,
       names: announcing('eu-west', '198.51.100.1'),
       status: protectedThere,
@@ -109,16 +109,16 @@ describe('after a failover that moved names and ended Failed', () => {
     expect(dns).toBeUndefined();
   });
 
-  it('and the Service of the name is gone, it is the record of the execution that has to go', () => {
-    const { decision, dns } = look({ executions, status: protectedThere });
+  it('the DRExecution must be deleted if the Service of the record is gone', () => {
+    const { decision, dns } = reconcile({ executions, status: protectedThere });
 
     expect(decision.capture).toMatchObject({ kind: 'held', reason: 'NamesElsewhere' });
     expect(dns?.message).toContain('then delete DRExecution fire.');
-    expect(look({ status: protectedThere }).decision.capture.kind).toBe('now');
+    expect(reconcile({ status: protectedThere }).decision.capture.kind).toBe('now');
   });
 
-  it('the names are where they belong as soon as another one has succeeded', () => {
-    const { decision, dns, phase } = look({
+  it('the records are no longer a problem once another failover has succeeded', () => {
+    const { decision, dns, phase } = reconcile({
       executions: [...executions, { ...aFailover('Succeeded'), name: 'again' }],
       names,
       status: protectedThere,
@@ -129,28 +129,32 @@ describe('after a failover that moved names and ended Failed', () => {
     expect(dns).toMatchObject({ status: 'Unknown', reason: 'RecordsAnnounced' });
   });
 
-  it('nothing is said of names while another one is running', () => {
+  it('DNSReady is not updated while another failover is running', () => {
     const running = anExecution('again', { phase: 'Running' });
 
-    const { decision, dns } = look({ executions: [...executions, running], names, status: protectedThere });
+    const { decision, dns } = reconcile({
+      executions: [...executions, running],
+      names,
+      status: protectedThere,
+    });
 
     expect(decision.capture).toMatchObject({ kind: 'held', reason: 'ExecutionRunning' });
     expect(dns).toBeUndefined();
   });
 });
 
-it('a failover that failed before it moved a name holds nothing', () => {
+it('a failover that failed before it switched DNS does not pause captures', () => {
   const executions = [aFailover('Failed', { phase: 'Skipped' })];
   const names = announcing('eu-west', '192.0.2.1');
 
-  expect(look({ executions, names, status: protectedThere }).decision.capture.kind).toBe('now');
+  expect(reconcile({ executions, names, status: protectedThere }).decision.capture.kind).toBe('now');
 });
 
-it('one name of two that was moved holds the source as a whole', () => {
+it('one switched record out of two pauses all captures', () => {
   const other = { ...record, hostname: 'api.example.com' };
   const names = announcing('eu-north', '198.51.100.1');
 
-  const { decision, dns } = look({
+  const { decision, dns } = reconcile({
     spec: { dns: { records: [other, record] } },
     names,
     status: protectedThere,
@@ -161,24 +165,24 @@ it('one name of two that was moved holds the source as a whole', () => {
   expect(dns?.message).not.toContain('api.example.com');
 });
 
-describe('a scenario that was created anew, or has lost its status', () => {
+describe('a scenario that was recreated or has lost its status', () => {
   const executions = [aFailover('Succeeded', { phase: 'Succeeded' }, 'uid-0')];
   const names = announcing('eu-north', '198.51.100.1');
 
-  it('claims no active region and touches no name that answers with another region', () => {
-    const { decision, dns, phase } = look({ executions, names });
+  it('reports no active region and leaves records that point to another region unchanged', () => {
+    const { decision, dns, phase } = reconcile({ executions, names });
 
     expect(decision).toMatchObject({
       activeRegion: undefined,
       capture: { kind: 'held', reason: 'NamesElsewhere' },
     });
     expect(phase).toBe('Protecting');
-    expect(dns?.message).toContain('exchange source and recovery in its spec');
+    expect(dns?.message).toContain('swap source and recovery in the spec');
     expect(dns?.message).toContain('--overwrite antipode.dev/region=eu-west');
   });
 
-  it('protects the region that names answer with once source and recovery are exchanged', () => {
-    const { decision } = look({
+  it('protects the region that DNS points to once source and recovery are swapped', () => {
+    const { decision } = reconcile({
       names,
       spec: {
         source: { region: 'eu-north' },
@@ -190,16 +194,16 @@ describe('a scenario that was created anew, or has lost its status', () => {
     expect(decision).toMatchObject({ activeRegion: 'eu-north', away: [], capture: { kind: 'now' } });
   });
 
-  it('believes the journal of its predecessor where the Service of the name is gone', () => {
-    expect(look({ executions }).decision.capture).toMatchObject({ reason: 'NamesElsewhere' });
+  it('uses the journal of its predecessor if the Service of the record is gone', () => {
+    expect(reconcile({ executions }).decision.capture).toMatchObject({ reason: 'NamesElsewhere' });
   });
 
-  it('starts as ever where no name was announced yet', () => {
-    expect(look({}).decision).toMatchObject({ activeRegion: 'eu-west', capture: { kind: 'now' } });
+  it('starts normally if no record has been published yet', () => {
+    expect(reconcile({}).decision).toMatchObject({ activeRegion: 'eu-west', capture: { kind: 'now' } });
   });
 });
 
-it('a source that was captured after the failover has its names, also when the Service is gone', () => {
+it('a capture after the failover shows that DNS is back at the source, even if the Service is gone', () => {
   const recoveryPoint = {
     name: 'p2',
     capturedAt: '2026-03-01T11:20:00Z',
@@ -208,7 +212,7 @@ it('a source that was captured after the failover has its names, also when the S
     digest: 'd',
   };
 
-  const { decision } = look({
+  const { decision } = reconcile({
     executions: [aFailover('Failed')],
     status: { ...protectedThere, recoveryPoint },
   });
@@ -216,17 +220,17 @@ it('a source that was captured after the failover has its names, also when the S
   expect(decision.away).toEqual([]);
 });
 
-it('a name whose Service does not say any more whose answer it is, is where the journal says, or at the source', () => {
+it('a record whose Service has no region points where the journal says, or else to the source', () => {
   const names = announcing(undefined, '192.0.2.1');
-  expect(look({ names, status: protectedThere }).decision.away).toEqual([]);
-  const moved = look({ names, status: protectedThere, executions: [aFailover('Failed')] });
+  expect(reconcile({ names, status: protectedThere }).decision.away).toEqual([]);
+  const moved = reconcile({ names, status: protectedThere, executions: [aFailover('Failed')] });
   expect(moved.decision.away).toMatchObject([{ hostname, region: 'eu-north' }]);
 });
 
-it('such a name is left alone by a scenario that was created anew', () => {
-  const { decision, dns } = look({ names: announcing(undefined, '192.0.2.1') });
+it('a recreated scenario leaves a record without a region unchanged', () => {
+  const { decision, dns } = reconcile({ names: announcing(undefined, '192.0.2.1') });
 
   expect(decision.away).toMatchObject([{ hostname, region: undefined }]);
-  expect(dns?.message).toContain('shop.example.com answers with an unknown region');
+  expect(dns?.message).toContain('shop.example.com points to an unknown region');
   expect(dns?.message).toContain('--overwrite antipode.dev/region=eu-west');
 });

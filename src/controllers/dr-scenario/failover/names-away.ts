@@ -1,9 +1,8 @@
 /**
- * Which names of a scenario answer with another region than its source: a
- * failover has moved them and did not end well, or was before this scenario
- * was created. Nobody but a person can say where the workload is to be then, so
- * such names are left alone, and nothing is captured of a source that they have
- * left. What a name's Service says goes before what journals say. Pure.
+ * Finds DNS records that point away from a scenario's source region, because a failover switched them and then failed,
+ * or ran before the scenario was created. Only an administrator can decide where the workload should then run, so the
+ * records are left unchanged and captures are paused. A record's Service takes precedence over execution journals.
+ * Pure.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
@@ -19,19 +18,19 @@ import type { ScenarioWorld } from '../world.ts';
 
 export interface NameAway {
   readonly hostname: string;
-  /** The region it answers with; undefined when nothing tells. */
+  /** The region that the record points to, if known. */
   readonly region: string | undefined;
-  /** Name of its Service; undefined when that is gone. */
+  /** The name of the record's Service, if it still exists. */
   readonly service: string | undefined;
-  /** The execution that has moved it, when that is still there. */
+  /** The execution that switched the record, if it still exists. */
   readonly execution: string | undefined;
 }
 
 export function namesAway(world: ScenarioWorld, { dns, source }: DRScenarioSpec): readonly NameAway[] {
   return dns.records.flatMap(({ hostname }) => {
     const announced = world.names.get(hostname);
-    const move = newestMove(world, hostname);
-    // Somebody has taken the region off the Service: the next announcement puts it there again.
+    const move = newestSwitch(world, hostname);
+    // If the region annotation was removed from the Service, the next publication restores it.
     const isDoubtful = announced !== undefined && world.parsed.status.activeRegion === undefined;
     const region = announced?.region ?? move?.region ?? (isDoubtful ? undefined : source.region);
     if (region === source.region) return [];
@@ -39,15 +38,15 @@ export function namesAway(world: ScenarioWorld, { dns, source }: DRScenarioSpec)
   });
 }
 
-interface Move {
+interface DnsSwitch {
   readonly name: string;
   readonly region: string;
 }
 
-/** The newest execution that has announced the name elsewhere, by its journal. */
-function newestMove(world: ScenarioWorld, hostname: string): Move | undefined {
+/** The newest execution whose journal shows that it switched the record. */
+function newestSwitch(world: ScenarioWorld, hostname: string): DnsSwitch | undefined {
   return world.executions
-    .filter((execution) => counts(execution, world) && hasMoved(execution, hostname))
+    .filter((execution) => stillApplies(execution, world) && hasSwitched(execution, hostname))
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
     .flatMap(({ name, status: { plan } }) =>
       plan === undefined ? [] : [{ name, region: plan.recoveryRegion }],
@@ -55,53 +54,59 @@ function newestMove(world: ScenarioWorld, hostname: string): Move | undefined {
     .at(-1);
 }
 
-const hasMoved = ({ status }: ExecutionView, hostname: string): boolean =>
+const hasSwitched = ({ status }: ExecutionView, hostname: string): boolean =>
   status.steps?.some(
     ({ id, phase, appliedAt }) =>
       id === dnsStepId(hostname) && (phase === 'Succeeded' || appliedAt !== undefined),
   ) === true;
 
-/** Of this scenario, or of an earlier one of its name while it knows nothing itself; and not taken back since. */
-function counts(execution: ExecutionView, { object, parsed: { status } }: ScenarioWorld): boolean {
+/**
+ * Whether the execution's DNS switch still applies. An execution of an earlier scenario with the same name counts only
+ * while this scenario has no active region.
+ */
+function stillApplies(execution: ExecutionView, { object, parsed: { status } }: ScenarioWorld): boolean {
   const isOwn = execution.status.plan?.scenarioUid === object.metadata.uid;
   if (!hasEnded(execution) || !(isOwn || status.activeRegion === undefined)) return false;
-  // While a name is away nothing is captured: a source that was captured later has got its names back.
+  // Captures are paused while a record points elsewhere, so a later capture shows that it was switched back.
   const captured = status.recoveryPoint === undefined ? undefined : currentAsOf(status.recoveryPoint);
   const ended = fromRfc3339(execution.status.finishedAt ?? '');
   return captured === undefined || ended === undefined || captured <= ended;
 }
 
-/** Names that are told one by one; the others are counted. */
-const NAMED = 3;
+/** Further records are only counted. */
+const MAX_LISTED_RECORDS = 3;
 
-/** Where the names are, and what a person can do about it. */
+/** Describes where the records point and how to resolve the situation. */
 export function describeAway(
   away: readonly NameAway[],
   { object, parsed: { status } }: ScenarioWorld,
   { source }: DRScenarioSpec,
 ): string {
-  const where = firstFew(away.map(describeName), NAMED);
+  const where = firstFew(away.map(describeRecord), MAX_LISTED_RECORDS);
   const forward =
     status.activeRegion === undefined
-      ? 'This scenario knows of no failover: if they are to stay there, exchange source and recovery in its spec, of the regions and of each record.'
-      : 'To finish the failover, create another DRExecution: it goes on from what is there.';
-  const back = [...(away.some(isHeld) ? [annotating(object, source.region)] : []), ...forgetting(away)];
-  const home = `To go back to ${source.region}, see first that the workload runs there as it should, then ${back.join(', and ')}.`;
-  return `${where}: names are left where they are, and nothing is captured from ${source.region}, until a person decides. ${forward} ${home}`;
+      ? 'This scenario has no record of a failover. To keep DNS as it is, swap source and recovery in the spec, both for the regions and in each record.'
+      : 'To finish the failover, create another DRExecution, which continues from the current state.';
+  const back = [
+    ...(away.some(hasService) ? [annotateStep(object, source.region)] : []),
+    ...deleteExecutionSteps(away),
+  ];
+  const backward = `To go back to ${source.region}, first check that the workload is healthy there, then ${back.join(', and ')}.`;
+  return `${where}. Until you choose a region, Antipode leaves DNS unchanged and does not capture from ${source.region}. ${forward} ${backward}`;
 }
 
-const describeName = ({ hostname, region = 'an unknown region', execution }: NameAway): string =>
-  `${hostname} answers with ${region}${execution === undefined ? '' : ` since DRExecution ${execution}`}`;
+const describeRecord = ({ hostname, region = 'an unknown region', execution }: NameAway): string =>
+  `${hostname} points to ${region}${execution === undefined ? '' : ` since DRExecution ${execution}`}`;
 
-const isHeld = ({ service }: NameAway): boolean => service !== undefined;
+const hasService = ({ service }: NameAway): boolean => service !== undefined;
 
-function annotating({ metadata: { namespace = '', name } }: KubeObject, region: string): string {
+function annotateStep({ metadata: { namespace = '', name } }: KubeObject, region: string): string {
   const label = `${SCENARIO_LABEL}=${scenarioLabel({ namespace, name })}`;
-  return `in the objective cluster: kubectl -n ${namespace} annotate service -l ${label} --overwrite ${REGION_ANNOTATION}=${region}`;
+  return `run in the objective cluster: kubectl -n ${namespace} annotate service -l ${label} --overwrite ${REGION_ANNOTATION}=${region}`;
 }
 
-/** Without its Service, a name is where the last execution has put it, as long as that is there. */
-function forgetting(away: readonly NameAway[]): readonly string[] {
-  const executions = away.flatMap((name) => (isHeld(name) ? [] : (name.execution ?? [])));
+/** Without its Service, a record is assumed to point to the last execution's target until that execution is deleted. */
+function deleteExecutionSteps(away: readonly NameAway[]): readonly string[] {
+  const executions = away.flatMap((name) => (hasService(name) ? [] : (name.execution ?? [])));
   return executions.length === 0 ? [] : [`delete DRExecution ${[...new Set(executions)].join(', ')}`];
 }

@@ -1,4 +1,4 @@
-/** Starts a failover that nobody asked for by hand. */
+/** Starts an automatic failover. */
 import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { AUTOMATIC_LABEL } from '../../../domain/execution/admit.ts';
@@ -6,7 +6,7 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { createUnlessThere } from '../../../kube/create-unless-there.ts';
 import type { ScenarioWorld } from '../world.ts';
 
-/** Creates the execution of an automatic failover; the same failure makes the same name, so again is harmless. */
+/** Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe. */
 export async function startFailover(
   world: ScenarioWorld,
   start: { readonly name: string; readonly spec: DRExecutionSpec },

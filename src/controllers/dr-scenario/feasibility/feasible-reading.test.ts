@@ -20,7 +20,7 @@ const recoveryPoint = {
   digest: 'd',
 };
 
-/** One review of a protected scenario whose store takes its time to give the point; the recovery cluster answers at once. */
+/** Runs one check of a protected scenario with a slow store and a fast recovery cluster. */
 function reviewing(takes: Millis) {
   const clock = manualClock();
   const world = aWorld({ status: { recoveryPoint, acceptedSpec: shopSpec } });
@@ -45,18 +45,18 @@ function reviewing(takes: Millis) {
   return { clock, reviewed: review(question, undefined, deps, never) };
 }
 
-test('a point that takes longer to read than the recovery cluster may take to answer is asked about all the same', async () => {
+test('the time to read a point does not count towards the deadline for the recovery cluster', async () => {
   const { clock, reviewed } = reviewing(minutes(4));
   await clock.advance(minutes(5));
   expect((await reviewed)?.answer.kind).toBe('rehearsed');
 });
 
-test('a store that never gives the point is told of, and not the recovery region', async () => {
+test('a read timeout is attributed to the store, not the recovery region', async () => {
   const { clock, reviewed } = reviewing(minutes(100_000));
   await clock.advance(minutes(30));
   await clock.advance(seconds(1));
   expect((await reviewed)?.answer).toEqual({
     kind: 'not-rehearsed',
-    message: 'recovery point p1 was not read within 30m: see that its store answers and is fast enough',
+    message: 'recovery point p1 was not read within 30m: check that its store is reachable and fast enough',
   });
 });

@@ -1,4 +1,4 @@
-/** Runs the reviews of feasibility beside the scenarios' own reconciles, a few seconds of each at a time. */
+/** The background job that checks feasibility, in passes of a few seconds per scenario. */
 import { millis } from '../../../domain/time.ts';
 import { after, done } from '../../../kube/reconciler.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
@@ -7,21 +7,21 @@ import type { Question } from './question.ts';
 
 export type Reviews = BackgroundJobs<Question, FeasibilityCache>;
 
-/** Room for others between two passes over one large point. */
-const GO_ON = millis(100);
+/** Lets other scenarios run between two passes over a large recovery point. */
+const PASS_INTERVAL = millis(100);
 
 export function createReviews(deps: ReviewDeps & JobQueues): Reviews {
   return createBackgroundJobs({
     queue: deps.queue,
     callers: deps.callers,
-    work: (question, cache, signal) => review(question, cache, deps, signal),
-    next: (cache) => (cache?.underWay === undefined ? done : after(GO_ON)),
+    work: (request, cache, signal) => review(request, cache, deps, signal),
+    next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
     merged: withFingerprint,
   });
 }
 
-/** The capture that made the point is not told of again in later runs, but the content is still known. */
-function withFingerprint(question: Question, before: Question | undefined): Question {
-  const known = before?.point === question.point ? before.fingerprint : undefined;
-  return question.fingerprint === undefined ? { ...question, fingerprint: known } : question;
+/** Only the reconcile right after a capture has the fingerprint. Carry it over to later requests for that point. */
+function withFingerprint(request: Question, before: Question | undefined): Question {
+  const known = before?.point === request.point ? before.fingerprint : undefined;
+  return request.fingerprint === undefined ? { ...request, fingerprint: known } : request;
 }

@@ -1,4 +1,4 @@
-/** What is said of a scenario's feasibility: forecast and answers put together, for condition and status. Pure. */
+/** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
@@ -26,12 +26,12 @@ export interface FeasibilityView {
   readonly lacks: readonly Lack[];
 }
 
-/** Room in status; more findings than a person reads. */
-const LISTED = 64;
+/** The schema's limit for findings and notes. */
+const MAX_LISTED_FINDINGS = 64;
 
 /**
- * @returns undefined when nothing new can be said: no spec in force, an execution has the recovery region for
- * itself, or this process has not asked yet, and what an earlier one said holds until then
+ * @returns undefined to keep the current status: no spec is in effect, an execution is using the recovery region, or
+ * this process has not run a check yet
  */
 export function feasibilityView(
   world: ScenarioWorld,
@@ -39,28 +39,31 @@ export function feasibilityView(
   captures: PastCaptures['durations'],
   cache: FeasibilityCache | undefined,
 ): FeasibilityView | undefined {
-  const { inForce, activeRegion, running } = decision;
-  if (inForce === undefined || running !== undefined) return undefined;
+  const { effectiveSpec, activeRegion, running } = decision;
+  if (effectiveSpec === undefined || running !== undefined) return undefined;
   if (cache === undefined && newestPointOf(world) !== undefined) return undefined;
-  const isAway = activeRegion !== inForce.source.region;
+  const isFailedOver = activeRegion !== effectiveSpec.source.region;
   const graph = cache?.graph;
-  const predicted = graph === undefined ? undefined : predict(world, inForce, graph);
-  const lacks = isAway ? [] : (cache?.lacks ?? []);
-  const recovery = isAway ? away(activeRegion) : (cache?.answer ?? NO_POINT);
+  const predicted = graph === undefined ? undefined : predict(world, effectiveSpec, graph);
+  const lacks = isFailedOver ? [] : (cache?.lacks ?? []);
+  const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
   const { volumes } = world.parsed.status;
-  const providerRegion = world.regions.get(inForce.source.region)?.providerRegion;
+  const providerRegion = world.regions.get(effectiveSpec.source.region)?.providerRegion;
   const verdict = decideFeasibility({
-    rpo: parseDuration(inForce.objectives.rpo) ?? millis(0),
-    rto: parseDuration(inForce.objectives.rto) ?? millis(0),
+    rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
+    rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
     captures: captures.length > 0 ? captures : lastCapture(world.parsed.status),
-    snapshotLimit: snapshotLimit(inForce.replication.volumes, volumes),
+    snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,
     plan:
       graph === undefined
         ? []
-        : planFindings({ name: `recovery point ${cache?.point}`, ...graph }, hostnamesOf(inForce)),
-    store: [...storeFindings(inForce, providerRegion), ...snapshotFindings(volumes ?? [], providerRegion)],
+        : planFindings({ name: `recovery point ${cache?.point}`, ...graph }, hostnamesOf(effectiveSpec)),
+    store: [
+      ...storeFindings(effectiveSpec, providerRegion),
+      ...snapshotFindings(volumes ?? [], providerRegion),
+    ],
     lacks,
   });
   return { verdict, forecast: predicted, recovery, lacks };
@@ -68,12 +71,12 @@ export function feasibilityView(
 
 const NO_POINT: Rehearsed = {
   kind: 'not-rehearsed',
-  message: 'the recovery cluster is asked once there is a recovery point',
+  message: 'the dry run in the recovery cluster starts once there is a recovery point',
 };
 
-const away = (region: string | undefined): Rehearsed => ({
+const failedOverResult = (region: string | undefined): Rehearsed => ({
   kind: 'not-rehearsed',
-  message: `the workload runs in ${region ?? 'an unknown region'} since a failover; nothing is rehearsed for it there`,
+  message: `the workload has failed over to ${region ?? 'an unknown region'}, so no dry run is performed`,
 });
 
 function predict(
@@ -89,7 +92,7 @@ function predict(
   });
 }
 
-/** Of an earlier process: one measurement is better than none. */
+/** Falls back to the one duration that an earlier process wrote to the status. */
 function lastCapture({ replication }: DRScenarioStatus): readonly Millis[] {
   const duration = replication?.lastCaptureMillis;
   return duration === undefined ? [] : [millis(duration)];
@@ -100,14 +103,15 @@ export function feasibleCondition({ verdict }: FeasibilityView): ConditionUpdate
   return { type: 'Feasible', status, reason, message };
 }
 
-/** What of the status speaks of feasibility; what is not known now is left as it was, but for findings. */
+/** The feasibility fields of the status. Findings are replaced; other unknown values keep their previous state. */
 export function feasibilityStatus(
   before: DRScenarioStatus,
   view: FeasibilityView | undefined,
 ): Pick<DRScenarioStatus, 'feasibility' | 'rto'> {
   if (view === undefined) return { feasibility: before.feasibility, rto: before.rto };
   const { recovery, verdict, lacks } = view;
-  const notes = lacks.length === 0 ? {} : { notes: lacks.slice(0, LISTED).map((lack) => ({ ...lack })) };
+  const notes =
+    lacks.length === 0 ? {} : { notes: lacks.slice(0, MAX_LISTED_FINDINGS).map((lack) => ({ ...lack })) };
   const counts =
     recovery.kind === 'rehearsed'
       ? {
@@ -115,12 +119,14 @@ export function feasibilityStatus(
           notRehearsed: recovery.notRehearsed.reduce((sum, { objects }) => sum + objects, 0),
         }
       : {};
-  const findings = verdict.findings.slice(0, LISTED).map(({ object, reason, message, remedy }) => ({
-    object,
-    reason,
-    message,
-    remedy,
-  }));
+  const findings = verdict.findings
+    .slice(0, MAX_LISTED_FINDINGS)
+    .map(({ object, reason, message, remedy }) => ({
+      object,
+      reason,
+      message,
+      remedy,
+    }));
   return {
     feasibility: { ...counts, findings, ...notes },
     rto: { ...before.rto, ...predictions(view.forecast) },

@@ -50,7 +50,7 @@ const complete: Rehearsal = {
   added: [],
 };
 
-/** Points by name; answers of successive rehearsals, the last one again and again. */
+/** @param answers the results of successive dry runs; the last one repeats */
 function setting(
   points: readonly OpenPoint[],
   answers: readonly (Rehearsal | Error | 'silence')[] = [complete],
@@ -137,7 +137,7 @@ describe('transforms', () => {
     object: (key) => objects.find(({ metadata }) => key === `ConfigMap/shop/${metadata.name}`),
   };
 
-  it('are applied before the recovery cluster is asked; what they do not fit is not asked about, but found', async () => {
+  it('are applied before the dry run, and an object that they fail on becomes a finding', async () => {
     const { pass, rehearsed } = setting([point]);
 
     const cache = await pass(aWorld({ spec: { replication }, status }), undefined);
@@ -158,9 +158,9 @@ describe('transforms', () => {
   });
 });
 
-describe('reviewing feasibility', () => {
+describe('the feasibility check', () => {
   it.each(['Unreachable', 'Failed'] as const)(
-    'asks nothing while the source is %s: a failover may be near',
+    'does not run while the source is %s, because a failover may be imminent',
     async (verdict) => {
       const { pass, rehearsed } = setting([aPoint('p1')]);
       const regions = new Map(aWorld().regions).set('eu-west', aRegion('eu-west-1', { verdict }));
@@ -171,7 +171,7 @@ describe('reviewing feasibility', () => {
     },
   );
 
-  it('asks about the newest point, and then not again while nothing changes', async () => {
+  it('checks the newest point once while nothing changes', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1')]);
     const world = protectedBy('p1');
 
@@ -182,7 +182,7 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toHaveLength(1);
   });
 
-  it('asks again after ten minutes, for the cluster may have changed', async () => {
+  it('runs again after ten minutes, because the cluster may have changed', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1')]);
     const cache = await pass(protectedBy('p1'), undefined);
 
@@ -191,7 +191,7 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toHaveLength(2);
   });
 
-  it('does not ask about a new point that holds the same, whoever captured it', async () => {
+  it('skips a new point with the same content, whichever process captured it', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1'), aPoint('p3')]);
     const first = await pass(protectedBy('p1'), undefined);
 
@@ -203,7 +203,7 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toHaveLength(1);
   });
 
-  it('asks about a point that holds something else, but not more often than every half minute', async () => {
+  it('checks a point with different content, at most every 30 seconds', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1'), aPoint('p2', 'other')]);
     const first = await pass(protectedBy('p1'), undefined);
 
@@ -214,7 +214,7 @@ describe('reviewing feasibility', () => {
     expect(rehearsed.map(({ point }) => point)).toEqual(['p1', 'p2']);
   });
 
-  it('asks at once when another generation of the spec is in force', async () => {
+  it('runs immediately when another generation of the spec takes effect', async () => {
     const { pass, rehearsed } = setting([aPoint('p1')]);
     const cache = await pass(protectedBy('p1'), undefined);
 
@@ -223,12 +223,12 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toHaveLength(2);
   });
 
-  it('goes on where it stopped, also when there is a newer point by then, and keeps the last answer meanwhile', async () => {
+  it('resumes where it stopped even if there is a newer point, and keeps the last result meanwhile', async () => {
     const half = { ...complete, done: 1, total: 2 };
     const { pass, rehearsed } = setting([aPoint('p1'), aPoint('p2', 'x')], [half, complete]);
 
     const first = await pass(protectedBy('p1'), undefined);
-    expect(first?.underWay).toBeDefined();
+    expect(first?.inProgress).toBeDefined();
     expect(first?.answer.kind).toBe('not-rehearsed');
     const second = await pass(protectedBy('p2'), first);
     expect(rehearsed.map(({ point, before }) => [point, before])).toEqual([
@@ -236,7 +236,7 @@ describe('reviewing feasibility', () => {
       ['p1', half],
     ]);
     expect(second?.answer.kind).toBe('rehearsed');
-    expect(second?.underWay).toBeUndefined();
+    expect(second?.inProgress).toBeUndefined();
   });
 
   it.each([
@@ -245,8 +245,8 @@ describe('reviewing feasibility', () => {
       new KubeError('Unreachable', 'no answer', { cluster: 'eu-north' }),
       'no answer',
     ],
-    ['a mistake of ours', new TypeError('oops'), 'internal error'],
-  ])('turns %s into an unknown answer, and tries again half a minute later', async (_, error, message) => {
+    ['an internal error', new TypeError('oops'), 'internal error'],
+  ])('turns %s into an unknown result, and retries after 30 seconds', async (_, error, message) => {
     const { pass, rehearsed, warnings, clock } = setting([aPoint('p1')], [error, complete]);
 
     const cache = await pass(protectedBy('p1'), undefined);
@@ -261,15 +261,15 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toHaveLength(2);
   });
 
-  it('does not wait for a cluster that says nothing', async () => {
+  it('times out on an unresponsive cluster', async () => {
     const { pass, clock } = setting([aPoint('p1')], ['silence']);
 
     const waiting = pass(protectedBy('p1'), undefined);
     await clock.advance(seconds(15));
-    expect((await waiting)?.answer).toMatchObject({ message: 'eu-north did not answer in time' });
+    expect((await waiting)?.answer).toMatchObject({ message: 'eu-north did not respond in time' });
   });
 
-  it('does not ask a region that is known to be away', async () => {
+  it('does not query a region that is known to be down', async () => {
     const { pass, rehearsed } = setting([aPoint('p1')]);
     const regions = new Map([
       ['eu-west', aRegion('eu-west-1')],
@@ -282,13 +282,13 @@ describe('reviewing feasibility', () => {
     expect(rehearsed).toEqual([]);
   });
 
-  it('says that a point cannot be read', async () => {
+  it('reports a point that cannot be read', async () => {
     const { pass } = setting([]);
 
     expect((await pass(protectedBy('p1'), undefined))?.answer).toMatchObject({ message: 'no point p1' });
   });
 
-  it('asks nothing before the first point, nor while an execution has the recovery region for itself', async () => {
+  it('does not run before the first point or during an execution', async () => {
     const { pass, rehearsed } = setting([aPoint('p1')]);
     const executions = [anExecution('shop-1', { phase: 'Running' })];
 
@@ -307,7 +307,7 @@ describe('reviewing feasibility', () => {
   });
 });
 
-describe('what is said of feasibility', () => {
+describe('the feasibility status', () => {
   const viewOf = (world: ScenarioWorld, cache: FeasibilityCache | undefined, captures = [millis(100)]) =>
     feasibilityView(
       world,
@@ -353,13 +353,13 @@ describe('what is said of feasibility', () => {
     expect(feasibilityStatus({}, view).feasibility?.findings).toMatchObject([
       {
         object: 'spec.resources',
-        message: expect.stringContaining('more than the 2048'),
+        message: expect.stringContaining('limit of 2048'),
         remedy: expect.stringContaining('split'),
       },
     ]);
   });
 
-  it('says which RPO is too short by the captures of this process, or by the last of an earlier one', () => {
+  it('detects a too short RPO from the captures of this process, or from the last one in the status', () => {
     const replication = {
       lastResult: 'Succeeded' as const,
       // It found nothing changed.
@@ -388,7 +388,7 @@ describe('what is said of feasibility', () => {
     expect(listed).toHaveLength(64);
   });
 
-  it('leaves the last word standing while an execution runs', () => {
+  it('is left unchanged while an execution runs', () => {
     const executions = [anExecution('shop-1', { phase: 'Running' })];
 
     expect(viewOf(aWorld({ executions }), undefined)).toBeUndefined();
@@ -396,7 +396,7 @@ describe('what is said of feasibility', () => {
     expect(feasibilityStatus(before, undefined)).toEqual(before);
   });
 
-  it('leaves the last word of an earlier process standing until this one has asked', () => {
+  it('keeps the result of an earlier process until this one has run a check', () => {
     expect(viewOf(protectedBy('p1'), undefined)).toBeUndefined();
   });
 });

@@ -1,9 +1,7 @@
 /**
- * One pass of asking the recovery cluster whether it would take the newest
- * recovery point: a few seconds at a time, asked anew when what was captured or
- * the spec is another, and every ten minutes; what cannot be asked is said to be
- * unknown. When passes run is the business of feasible-reviews.ts, and what
- * follows from the answers is decided in feasible-view.ts.
+ * Checks with a server-side dry run whether the recovery cluster would accept the newest recovery point. Each pass
+ * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
+ * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
  */
 import type { Rehearsed } from '../../../domain/feasibility/feasibility.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
@@ -25,117 +23,117 @@ import { explainFailure } from '../explain-failure.ts';
 import { fingerprintOf, type Question } from './question.ts';
 import { recoveryRoom } from './recovery-room.ts';
 
-/** What this process remembers of asking. Lost with it, and then everything is asked once more. */
+/** The in-memory state of the check. After a restart the whole check runs again. */
 export interface FeasibilityCache {
-  /** The newest point this speaks of. */
+  /** The newest point that the result applies to. */
   readonly point: string;
   readonly generation: number;
-  /** Of what is in the point; most points differ from the one before in their instant alone. */
+  /** Identifies the point's content. Most points differ from the previous one only in their timestamp. */
   readonly fingerprint: string | undefined;
   /** Undefined when the point could not be read. */
   readonly graph: Pick<PointManifest, 'units' | 'edges'> | undefined;
-  /** What the application will lack. */
+  /** Dependencies that the application would be missing after a recovery. */
   readonly lacks: readonly Lack[];
-  /** The last answer that is complete, and when it was given; not given yet when undefined. */
+  /** The last complete result. `checkedAt` is undefined until the current check has finished. */
   readonly answer: Rehearsed;
-  readonly answeredAt: Tick | undefined;
-  readonly underWay: { readonly opened: TransformedPoint; readonly rehearsal: Rehearsal } | undefined;
+  readonly checkedAt: Tick | undefined;
+  readonly inProgress: { readonly opened: TransformedPoint; readonly rehearsal: Rehearsal } | undefined;
 }
 
 export interface ReviewDeps extends Pick<ActDeps, 'clusters' | 'engine' | 'clock'> {
   readonly log: Log;
 }
 
-/** Clusters change without our knowing: classes, quotas, policies, nodes. */
-const ASK_AGAIN = minutes(10);
-/** A content that changes all the time is not asked about all the time. */
-const SETTLE = seconds(30);
-/** After a time when it could not be asked, also about another point: a dead region is not asked all the time. */
-const RETRY = seconds(30);
-/** Objects are asked about for this long in one pass. */
-const ASKING = seconds(2);
-/** And answers of the recovery cluster are waited for until then. */
-const LONGEST_PASS = seconds(10);
-/** Of what would be otherwise than in the source; the report of a recovery has all. */
-const NOTES_TOLD = 8;
+/** Classes, quotas, policies and nodes can change without notice. */
+const REFRESH_INTERVAL = minutes(10);
+/** Limits the rate of checks for content that changes constantly. */
+const MIN_INTERVAL = seconds(30);
+/** The delay after a failed check, even for a new point, so that an unreachable region is not queried constantly. */
+const RETRY_DELAY = seconds(30);
+/** How long one pass sends dry-run requests. */
+const DRY_RUN_BUDGET = seconds(2);
+/** How long one pass waits for the recovery cluster in total. */
+const PASS_DEADLINE = seconds(10);
+/** Limits the notes on differences from the source. The report of a recovery lists all of them. */
+const MAX_LISTED_NOTES = 8;
 
 /**
- * One pass, if one is due; else `cache` itself. What goes wrong is an answer
- * `not-rehearsed`; thrown is only the abort of `signal`.
+ * Runs one pass if it is due, and otherwise returns `cache` itself. An error becomes a `not-rehearsed` result.
+ * @throws only when `signal` aborts
  */
 export async function review(
-  question: Question,
+  request: Question,
   cache: FeasibilityCache | undefined,
   deps: ReviewDeps,
   signal: AbortSignal,
 ): Promise<FeasibilityCache | undefined> {
-  if (!isDue(cache, question, deps.clock.tick())) return cache;
-  const { namespace, name } = question.scenario;
-  const { region } = question.spec.recovery;
+  if (!isDue(cache, request, deps.clock.tick())) return cache;
+  const { namespace, name } = request.scenario;
+  const { region } = request.spec.recovery;
   try {
-    const opened = await openedFor(question, cache, deps, signal);
-    return await withinDeadline(deps.clock, LONGEST_PASS, signal, (limited) =>
-      pass(question, cache, opened, deps, limited),
+    const opened = await openPoint(request, cache, deps, signal);
+    return await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
+      runPass(request, cache, opened, deps, limited),
     );
   } catch (error) {
     signal.throwIfAborted();
-    const isLate = error instanceof DeadlineExceededError;
-    const message = isLate ? `${region} did not answer in time` : explainFailure(error);
+    const isTimeout = error instanceof DeadlineExceededError;
+    const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
     const fields = { scenario: `${namespace}/${name}`, cluster: region };
-    deps.log.warn({ ...fields, error: describeError(error) }, 'feasibility is unknown');
-    return unknown(cache, question, message, deps);
+    deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
+    return unknownResult(cache, request, message, deps);
   }
 }
 
-function isDue(cache: FeasibilityCache | undefined, question: Question, now: Tick): boolean {
-  const age = cache?.answeredAt === undefined ? undefined : between(cache.answeredAt, now);
+function isDue(cache: FeasibilityCache | undefined, request: Question, now: Tick): boolean {
+  const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
   if (cache === undefined || age === undefined) return true;
-  if (cache.answer.kind === 'not-rehearsed') return age >= RETRY;
-  if (cache.generation !== question.generation) return true;
-  const isSame = cache.point === question.point || cache.fingerprint === question.fingerprint;
-  return age >= (isSame ? ASK_AGAIN : SETTLE);
+  if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
+  if (cache.generation !== request.generation) return true;
+  const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
+  return age >= (isSame ? REFRESH_INTERVAL : MIN_INTERVAL);
 }
 
-/** What was begun is finished, also when there is a newer point by now: else a busy source would never get an answer. */
-const begunFor = ({ generation }: Question, cache: FeasibilityCache | undefined) =>
-  cache?.generation === generation ? cache.underWay : undefined;
+/** A started check is finished even if a newer point exists, or a busy source would never get a result. */
+const checkInProgress = ({ generation }: Question, cache: FeasibilityCache | undefined) =>
+  cache?.generation === generation ? cache.inProgress : undefined;
 
 /**
- * The point that is asked about. Not in the time of a pass: that is for the
- * recovery cluster, and here the store may be slow.
+ * Opens the point to check. This is outside the pass deadline, which is meant for the recovery cluster, because the
+ * store may be slow.
  * @throws StoreError, ReadTimeoutError, PointDamagedError, InvalidTransformsError
  */
-async function openedFor(
-  question: Question,
+async function openPoint(
+  request: Question,
   cache: FeasibilityCache | undefined,
   { engine, clock }: ReviewDeps,
   signal: AbortSignal,
 ): Promise<TransformedPoint> {
-  const before = begunFor(question, cache);
+  const before = checkInProgress(request, cache);
   if (before !== undefined) return before.opened;
-  const { spec, point } = question;
+  const { spec, point } = request;
   const open = (limited: AbortSignal) => engine(spec).open(point, limited);
   const captured = await readBounded(`recovery point ${point}`, open, clock, signal);
   return wantedPoint(captured, spec.resources, spec.replication.transforms);
 }
 
 /** @throws KubeError */
-async function pass(
-  question: Question,
+async function runPass(
+  request: Question,
   cache: FeasibilityCache | undefined,
   opened: TransformedPoint,
   deps: ReviewDeps,
   signal: AbortSignal,
 ): Promise<FeasibilityCache> {
-  const { spec, generation, scenario } = question;
+  const { spec, generation, scenario } = request;
   const { region } = spec.recovery;
   const engine = deps.engine(spec);
-  const before = begunFor(question, cache);
+  const before = checkInProgress(request, cache);
   const fingerprint = fingerprintOf(opened.captured);
-  if (cache !== undefined && isStillAnswered(cache, generation, fingerprint, deps.clock.tick()))
-    return { ...cache, point: question.point };
+  if (cache !== undefined && isResultCurrent(cache, generation, fingerprint, deps.clock.tick()))
+    return { ...cache, point: request.point };
   const { units, edges } = opened.manifest;
-  const target = reach(question, deps);
+  const target = connect(request, deps);
   const current = {
     generation,
     point: opened.manifest.name,
@@ -144,32 +142,43 @@ async function pass(
     lacks: cache?.lacks ?? [],
     answer: cache?.answer ?? {
       kind: 'not-rehearsed' as const,
-      message: 'the recovery cluster is being asked',
+      message: 'the dry run in the recovery cluster is in progress',
     },
-    answeredAt: undefined,
-    underWay: undefined,
+    checkedAt: undefined,
+    inProgress: undefined,
   };
-  const asked = withoutFailures(opened);
-  const lacking = (cluster?: Cluster) => standingLacks(asked, placesOf(question), cluster, signal);
+  const checkable = withoutFailures(opened);
+  const findMissing = (cluster?: Cluster) => standingLacks(checkable, placesOf(request), cluster, signal);
   if (target.kind === 'unreachable')
-    return { ...current, lacks: await lacking(), ...answer(target.message, deps) };
-  const budget = { clock: deps.clock, time: ASKING };
-  const rehearsal = await engine.rehearse(asked, scenario, target.cluster, before?.rehearsal, budget, signal);
-  if (rehearsal.done < rehearsal.total) return { ...current, underWay: { opened, rehearsal } };
-  const room = await recoveryRoom(asked, rehearsal, target.cluster, signal);
+    return { ...current, lacks: await findMissing(), ...skippedResult(target.message, deps) };
+  const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
+  const rehearsal = await engine.rehearse(
+    checkable,
+    scenario,
+    target.cluster,
+    before?.rehearsal,
+    budget,
+    signal,
+  );
+  if (rehearsal.done < rehearsal.total) return { ...current, inProgress: { opened, rehearsal } };
+  const capacity = await recoveryRoom(checkable, rehearsal, target.cluster, signal);
   const rehearsed = {
     kind: 'rehearsed' as const,
     accepted: rehearsal.accepted,
     notRehearsed: [...rehearsal.notRehearsed].map(([why, objects]) => ({ why, objects })),
-    unchecked: [...room.unchecked, ...(rehearsal.notes ?? []).slice(0, NOTES_TOLD)],
-    findings: [...untransformed(opened), ...withUnits(rehearsal.findings, asked, region), ...room.findings],
+    unchecked: [...capacity.unchecked, ...(rehearsal.notes ?? []).slice(0, MAX_LISTED_NOTES)],
+    findings: [
+      ...transformFindings(opened),
+      ...withUnits(rehearsal.findings, checkable, region),
+      ...capacity.findings,
+    ],
   };
-  const lacks = await lacking(target.cluster);
-  return { ...current, lacks, answer: rehearsed, answeredAt: deps.clock.tick() };
+  const lacks = await findMissing(target.cluster);
+  return { ...current, lacks, answer: rehearsed, checkedAt: deps.clock.tick() };
 }
 
-/** What the recovery cluster was not asked about, because a transform does not fit it. */
-function untransformed({ failures }: TransformedPoint): readonly Finding[] {
+/** Findings for objects that were excluded from the dry run because a transform failed on them. */
+function transformFindings({ failures }: TransformedPoint): readonly Finding[] {
   return [...failures].map(([object, message]) => ({
     object,
     reason: 'RecoveryRefuses',
@@ -178,15 +187,15 @@ function untransformed({ failures }: TransformedPoint): readonly Finding[] {
   }));
 }
 
-/** A point captured by another process, or while this one did not look, may hold what was asked about already. */
-function isStillAnswered(
+/** A point whose capture this process did not observe may still have the content that was already checked. */
+function isResultCurrent(
   cache: FeasibilityCache,
   generation: number,
   fingerprint: string,
   now: Tick,
 ): boolean {
-  const { answeredAt, answer: last } = cache;
-  const isFresh = answeredAt !== undefined && between(answeredAt, now) < ASK_AGAIN;
+  const { checkedAt, answer: last } = cache;
+  const isFresh = checkedAt !== undefined && between(checkedAt, now) < REFRESH_INTERVAL;
   const isSame = cache.generation === generation && cache.fingerprint === fingerprint;
   return isFresh && isSame && last.kind === 'rehearsed';
 }
@@ -197,11 +206,11 @@ const placesOf = ({ spec, provider }: Question): Places => ({
   provider,
 });
 
-type Reached =
+type Connection =
   | { readonly kind: 'reached'; readonly cluster: Cluster }
   | { readonly kind: 'unreachable'; readonly message: string };
 
-function reach({ spec, away }: Question, { clusters }: ReviewDeps): Reached {
+function connect({ spec, away }: Question, { clusters }: ReviewDeps): Connection {
   if (away !== undefined) return { kind: 'unreachable', message: away };
   const { region } = spec.recovery;
   const access = clusters.region(region);
@@ -210,17 +219,17 @@ function reach({ spec, away }: Question, { clusters }: ReviewDeps): Reached {
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
 }
 
-function answer(message: string, { clock }: ReviewDeps) {
+function skippedResult(message: string, { clock }: ReviewDeps) {
   const notRehearsed: Rehearsed = { kind: 'not-rehearsed', message };
-  return { answer: notRehearsed, answeredAt: clock.tick(), underWay: undefined };
+  return { answer: notRehearsed, checkedAt: clock.tick(), inProgress: undefined };
 }
 
-function unknown(
+function unknownResult(
   cache: FeasibilityCache | undefined,
   { point, generation }: Question,
   message: string,
   deps: ReviewDeps,
 ): FeasibilityCache {
   const known = cache ?? { fingerprint: undefined, graph: undefined, lacks: [] };
-  return { ...known, point, generation, fingerprint: undefined, ...answer(message, deps) };
+  return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
 }

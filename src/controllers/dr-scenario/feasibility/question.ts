@@ -1,4 +1,4 @@
-/** What a review of feasibility is to find out: whether the newest point, by the spec in force, can be recovered. Pure. */
+/** Builds the request for a feasibility check: can the newest point be recovered with the spec in effect? Pure. */
 import { createHash } from 'node:crypto';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
@@ -8,46 +8,47 @@ import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import { identityOf, newestPointOf, type ScenarioWorld } from '../world.ts';
 
-/** What is to be known: whether this point, by this spec, can be recovered. Said anew in every run of the scenario. */
+/** The recovery point and spec to check. Rebuilt on every reconcile of the scenario. */
 export interface Question {
   readonly scenario: ScenarioIdentity;
-  /** With the store that the point is in. */
+  /** Refers to the store that holds the point. */
   readonly spec: DRScenarioSpec;
   readonly generation: number;
   /** Name of the newest point. */
   readonly point: string;
-  /** Of what is in the point; undefined when this process did not capture it just now. */
+  /** Identifies the point's content. Only set right after this process captured the point. */
   readonly fingerprint: string | undefined;
   /** The provider's name of the source region, when it is known. */
   readonly provider: string | undefined;
-  /** Why the recovery region is known to be away, which makes asking pointless; undefined when it is not. */
+  /** Set if the recovery region is known to be down, in which case it is not queried. */
   readonly away: string | undefined;
 }
 
-/** @returns undefined when nothing should be asked: there is no point yet, or a recovery is near or under way */
+/** @returns undefined if there is no recovery point yet, or a failover is imminent or running */
 export function questionOf(
   world: ScenarioWorld,
-  { inForce, capture, acceptedGeneration }: Decision,
+  { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): Question | undefined {
   const manifest = captured?.kind === 'succeeded' ? captured.point.manifest : undefined;
   const { status } = world.parsed;
   const newest = newestPointOf(world);
   const point = manifest?.name ?? newest?.name;
-  if (inForce === undefined || point === undefined || capture.kind === 'held') return undefined;
-  // The source may be about to be judged lost: a failover must find the recovery cluster at rest.
-  if (world.regions.get(inForce.source.region)?.verdict === 'Unreachable') return undefined;
-  const { region } = inForce.recovery;
+  if (effectiveSpec === undefined || point === undefined || capture.kind === 'held') return undefined;
+  // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
+  if (world.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
+  const { region } = effectiveSpec.recovery;
   const recovery = world.regions.get(region);
-  const isAway = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
+  const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
   return {
     scenario: identityOf(world),
-    spec: manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, inForce) : inForce,
+    spec:
+      manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
     generation: acceptedGeneration ?? 0,
     point,
     fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),
-    provider: world.regions.get(inForce.source.region)?.providerRegion,
-    away: isAway ? `${region} is ${recovery.verdict}: ${recovery.message}` : undefined,
+    provider: world.regions.get(effectiveSpec.source.region)?.providerRegion,
+    away: isDown ? `${region} is ${recovery.verdict}: ${recovery.message}` : undefined,
   };
 }
 

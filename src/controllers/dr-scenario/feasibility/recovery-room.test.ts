@@ -15,7 +15,7 @@ const node = anObject('Node', 'n1', {
   status: { allocatable: { pods: '110' }, conditions: [{ type: 'Ready', status: 'True' }] },
 });
 
-/** What is found of a point with the Deployment alone, in a cluster that has a node and the quota. */
+/** Checks a point with one Deployment against a cluster with one node and the quota. */
 function room({ isNew, mayListPods = true }: { readonly isNew: boolean; readonly mayListPods?: boolean }) {
   const { manifest, digest } = openPoint();
   const objects = [{ key: WEB, apiVersion: 'apps/v1', resourceVersion: '1', digest: 'd', bytes: 1 }];
@@ -49,16 +49,16 @@ function room({ isNew, mayListPods = true }: { readonly isNew: boolean; readonly
 
 test.each([
   ['new', true],
-  ['there already, without pods, as in a standby', false],
-])('a quota without room for the pods of a workload that is %s is found', async (_, isNew) => {
+  ['already present without Pods, as in a standby', false],
+])('a quota without capacity for the Pods of a workload that is %s is a finding', async (_, isNew) => {
   const { findings } = await room({ isNew });
 
   expect(findings.map(({ object, message }) => [object, message])).toEqual([
-    ['ResourceQuota/shop/small', expect.stringContaining('the recovery brings 20 more')],
+    ['ResourceQuota/shop/small', expect.stringContaining('the recovery needs 20')],
   ]);
 });
 
-test('when pods may not be read that is said, and of workloads that are there nothing is concluded', async () => {
+test('unreadable Pods are reported as unchecked, and existing workloads produce no finding', async () => {
   const there = await room({ isNew: false, mayListPods: false });
   const added = await room({ isNew: true, mayListPods: false });
 

@@ -1,7 +1,6 @@
 /**
- * Reads from the recovery cluster what a dry-run does not tell, nodes with the
- * pods on them and quotas, and compares it with what a recovery brings. What
- * may not be read is named, not taken for enough.
+ * Checks what a dry run cannot: whether the recovery cluster's nodes and quotas have capacity for the recovered
+ * workloads. Resources that Antipode may not read are reported as unchecked, never assumed to be sufficient.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { capacityFindings } from '../../../domain/feasibility/capacity.ts';
@@ -16,11 +15,11 @@ import type { OpenPoint } from '../../../replication/engine.ts';
 
 export interface Room {
   readonly findings: readonly Finding[];
-  /** What could not be looked at, and why. */
+  /** The checks that were skipped, with the reason. */
   readonly unchecked: readonly string[];
 }
 
-/** @throws KubeError when the cluster cannot be asked */
+/** @throws KubeError if the cluster cannot be queried */
 export async function recoveryRoom(
   point: OpenPoint,
   { added }: Rehearsal,
@@ -30,39 +29,39 @@ export async function recoveryRoom(
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   const demands = demandsOf(objects);
   const [nodes, pods, quotas] = await Promise.all([
-    read('Node', demands.length > 0, cluster, signal),
-    read('Pod', demands.length > 0, cluster, signal),
-    read('ResourceQuota', added.length + demands.length > 0, cluster, signal),
+    listIfAllowed('Node', demands.length > 0, cluster, signal),
+    listIfAllowed('Pod', demands.length > 0, cluster, signal),
+    listIfAllowed('ResourceQuota', added.length + demands.length > 0, cluster, signal),
   ]);
-  const isNew = new Set(added.map(({ key }) => key));
-  // Without the pods it is not known which of those that are wanted run already; of a new workload none do.
-  const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => isNew.has(key));
-  const isPlaced = nodes.kind === 'read' && pods.kind === 'read';
-  const brought = added.flatMap(({ key, resource }) => {
+  const newKeys = new Set(added.map(({ key }) => key));
+  // Without the Pod list, count only new workloads: the Pods of existing ones may already be running.
+  const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => newKeys.has(key));
+  const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read';
+  const created = added.flatMap(({ key, resource }) => {
     const object = point.object(key);
     return object === undefined ? [] : [{ object, resource }];
   });
   return {
     findings: [
-      ...(isPlaced ? capacityFindings(demands, roomOf(nodes.items, pods.items, demands)) : []),
+      ...(canCheckNodes ? capacityFindings(demands, roomOf(nodes.items, pods.items, demands)) : []),
       ...(quotas.kind === 'read'
-        ? quotaFindings(quotas.items, brought, counted, pods.kind === 'read' ? pods.items : [])
+        ? quotaFindings(quotas.items, created, counted, pods.kind === 'read' ? pods.items : [])
         : []),
     ],
     unchecked: [nodes, pods, quotas].flatMap((result) => (result.kind === 'denied' ? [result.message] : [])),
   };
 }
 
-type Read =
+type ListResult =
   | { readonly kind: 'read'; readonly items: readonly KubeObject[] }
   | { readonly kind: 'denied'; readonly message: string };
 
-async function read(
+async function listIfAllowed(
   kind: 'Node' | 'Pod' | 'ResourceQuota',
   isNeeded: boolean,
   cluster: Cluster,
   signal: AbortSignal,
-): Promise<Read> {
+): Promise<ListResult> {
   if (!isNeeded) return { kind: 'read', items: [] };
   try {
     const type = await cluster.typeFor({ apiVersion: 'v1', kind }, signal);

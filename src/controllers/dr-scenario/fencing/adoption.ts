@@ -1,4 +1,4 @@
-/** Which of the objects that an application has left in a region become the scenario's: all but what a platform puts into both. */
+/** Chooses the objects in the previous region that the scenario adopts: all except platform objects in both regions. */
 import { isOurs } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { isClaim, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
@@ -16,21 +16,28 @@ interface Adoption {
   readonly active: Cluster;
 }
 
-/** Claims, what was restored from there, and what would be in the way of a return. @param point by which it left. @throws KubeError */
+/**
+ * Selects PVCs, objects that were restored from that region, and objects that would conflict with a failback.
+ * @param point the departure point
+ * @throws KubeError
+ */
 export async function keysToAdopt(
   point: OpenPoint,
   { scenario, placement, engine, left, active }: Adoption,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const keys = keysIn(point.manifest.objects, placement.left?.namespaces ?? []);
-  const obstacles = await engine.preflight(point, scenario, left, signal);
-  const unseen = obstacles.find((one) => one.kind === 'blocked' && one.isUnseen === true);
-  if (unseen?.kind === 'blocked') throw new KubeError('Unavailable', unseen.message, { cluster: left.name });
-  const inTheWay = new Set(obstacles.flatMap((one) => (one.kind === 'foreign' ? [one.key] : [])));
-  // These pass for a platform's, by a guess that a later point need not bear out.
-  const passing = keys.filter((key) => !inTheWay.has(key));
+  const conflicts = await engine.preflight(point, scenario, left, signal);
+  const unreadable = conflicts.find((conflict) => conflict.kind === 'blocked' && conflict.isUnseen === true);
+  if (unreadable?.kind === 'blocked')
+    throw new KubeError('Unavailable', unreadable.message, { cluster: left.name });
+  const conflictingKeys = new Set(
+    conflicts.flatMap((conflict) => (conflict.kind === 'foreign' ? [conflict.key] : [])),
+  );
+  // The preflight check takes these for platform objects. That is a heuristic, which a later point may contradict.
+  const platformKeys = keys.filter((key) => !conflictingKeys.has(key));
   const renamed = renamedBy(placement.departure?.transforms ?? []);
-  const copies = await liveObjects(active, passing.map(renamed), signal);
+  const copies = await liveObjects(active, platformKeys.map(renamed), signal);
   const restored = new Set(copies.filter(({ object }) => isOurs(object, scenario)).map(({ key }) => key));
-  return keys.filter((key) => isClaim(key) || inTheWay.has(key) || restored.has(renamed(key)));
+  return keys.filter((key) => isClaim(key) || conflictingKeys.has(key) || restored.has(renamed(key)));
 }

@@ -1,6 +1,10 @@
-/** A scenario with gates goes when its move has ended and the keeper has done what it can. It says what stays closed. */
+/**
+ * Finalizes a deleted scenario that has fences. Waits for a running move and for the fence reconciler, then reports
+ * the regions that remain fenced.
+ */
 import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { findCondition } from '../../../domain/conditions.ts';
 import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/time.ts';
 import { removalCommand } from '../../../fencing/policy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -19,13 +23,13 @@ interface DeletionDeps {
   readonly log: Log;
 }
 
-/** For the keeper; a move has limits of its own. */
-const PATIENCE = minutes(2);
+/** How long to wait for the fence reconciler. A move has its own timeouts. */
+const FENCING_TIMEOUT = minutes(2);
 
-/** @param isLookedAt whether the keeper has looked at things as they are. @throws KubeError */
+/** @param isChecked whether the fence reconciler has processed the current request. @throws KubeError */
 export async function letGo(
   { world, conditions }: GatesView,
-  isLookedAt: boolean,
+  isChecked: boolean,
   deps: DeletionDeps,
   signal: AbortSignal,
 ): Promise<Next> {
@@ -33,24 +37,26 @@ export async function letGo(
     object,
     parsed: { status },
   } = world;
-  const fence = conditions.find(({ type }) => type === 'Fenced');
-  const isBusy = !isLookedAt || fence?.reason === 'RegionClosing' || fence?.reason === 'GateClosed';
+  const fence = findCondition(conditions, 'Fenced');
+  const isBusy = !isChecked || fence?.reason === 'RegionClosing' || fence?.reason === 'GateClosed';
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
-  if (isMoving(world) || (isBusy && waited < PATIENCE)) return after(seconds(1));
+  if (isMoving(world) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
   const scenario = identityOf(world);
-  const closed = (status.gates ?? [])
+  const fencedRegions = (status.gates ?? [])
     .map(({ region }) => region)
     .filter((region) => isClosedIn(status, region));
   const message = [
-    closed.length === 0 ? 'no region is left closed' : `left closed: ${closed.join(', ')}`,
+    fencedRegions.length === 0
+      ? 'no region remains fenced'
+      : `regions that remain fenced: ${fencedRegions.join(', ')}`,
     ...(fence?.status === 'False' ? [fence.message] : []),
-    `a scenario of this name takes the gates up again; to remove one, in its region: ${removalCommand(scenario)}`,
+    `a new scenario with the same name takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
   ].join('; ');
   await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
   deps.events.record(
     object,
-    closed.length === 0 ? 'Normal' : 'Warning',
+    fencedRegions.length === 0 ? 'Normal' : 'Warning',
     'GatesLeft' satisfies DRScenarioReason,
     message,
   );

@@ -25,7 +25,7 @@ const request: GateRequest = {
   said: undefined,
 };
 
-test('a region is not closed to which somebody has moved a name since the scenario last looked', async () => {
+test('a region is not fenced if a DNS record was switched to it since the last reconcile', async () => {
   const annotations = {
     'external-dns.kubernetes.io/hostname': 'shop.example.com',
     [REGION_ANNOTATION]: 'eu-west',
@@ -51,6 +51,6 @@ test('a region is not closed to which somebody has moved a name since the scenar
 
   expect(fence).toEqual({
     reason: 'PersonDecides',
-    message: expect.stringContaining('eu-west is NOT closed, because names answer with it'),
+    message: expect.stringMatching(/eu-west is not fenced, because .*DNS/),
   });
 });

@@ -1,7 +1,7 @@
 /**
- * One look of the keeper. It brings the gates to what the placement says, one stage after the other:
+ * One run of the fence reconciler. Brings the fences in line with the placement, in this order:
  *
- *   close the region that was left ─► open the active one ─► keep what the closed one had ─► turn round
+ *   fence the previous region ─► unfence the active one ─► record unreplicated changes ─► reverse replication
  */
 import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
@@ -18,99 +18,109 @@ import { settle } from './settle.ts';
 
 type Facts = Omit<KeepFacts, 'sights'> & { readonly sights: ReadonlyMap<string, Seen> };
 
-/** What goes wrong is told in the result; thrown is only the abort of `signal`. */
+/** Reports errors in the result. @throws only when `signal` aborts */
 export async function keepGates(
   request: GateRequest,
   before: KeptGates | undefined,
   deps: KeeperDeps,
   signal: AbortSignal,
 ): Promise<KeptGates> {
-  const sights = await lookAtGates(request, deps, signal);
-  const placement = newestPlacement(request, before?.placement, sights);
-  const told = (kept: Pick<KeptGates, 'placement' | 'fence' | 'divergence'>): KeptGates => ({
-    ...kept,
-    divergence: kept.divergence ?? before?.divergence,
-    gates: [...sights].map(([region, sight]) => gateStatus(region, sight, kept.placement)),
-    denials: [...sights.values()].flatMap(({ denied }) => denied ?? []),
+  const observations = await lookAtGates(request, deps, signal);
+  const placement = newestPlacement(request, before?.placement, observations);
+  const toResult = (state: Pick<KeptGates, 'placement' | 'fence' | 'divergence'>): KeptGates => ({
+    ...state,
+    divergence: state.divergence ?? before?.divergence,
+    gates: [...observations].map(([region, observation]) =>
+      regionFenceStatus(region, observation, state.placement),
+    ),
+    denials: [...observations.values()].flatMap(({ denied }) => denied ?? []),
   });
   const active = placement?.active.region ?? request.spec.source.region;
-  const { gate } = sights.get(active) ?? {};
-  if (gate !== undefined && gate.epoch > (placement?.epoch ?? 0) && isClosed(sights.get(active), active))
-    return told({
+  const { gate } = observations.get(active) ?? {};
+  if (
+    gate !== undefined &&
+    gate.epoch > (placement?.epoch ?? 0) &&
+    isClosed(observations.get(active), active)
+  )
+    return toResult({
       placement,
-      fence: personDecides(request, `${active} was closed by a move whose end is not known here`),
+      fence: decisionRequired(
+        request,
+        `${active} was fenced by an execution whose result is unknown to this operator`,
+      ),
     });
-  if (placement === undefined) return told({ placement, fence: undefined });
-  const isAwake = before?.placement?.epoch === placement.epoch && wasOpen(before, active);
+  if (placement === undefined) return toResult({ placement, fence: undefined });
+  const isAwake = before?.placement?.epoch === placement.epoch && wasUnfenced(before, active);
   try {
     const failed = request.regions.flatMap(({ region, verdict }) => (verdict === 'Failed' ? [region] : []));
     const facts = {
       placement,
-      sights,
+      sights: observations,
       failed,
-      ...(await signsOfUse(request, placement, sights, deps, signal)),
+      ...(await signsOfUse(request, placement, observations, deps, signal)),
     };
-    const unclosed = placement.left && (await closeLeft(request, facts, placement.left, signal));
-    const isEmpty = unclosed === undefined && sights.has(placement.left?.region ?? '');
-    const unopened = await openActive(facts, { isEmpty, isAwake }, signal);
+    const fenceProblem =
+      placement.left && (await fencePreviousRegion(request, facts, placement.left, signal));
+    const isEmpty = fenceProblem === undefined && observations.has(placement.left?.region ?? '');
+    const unfenceProblem = await unfenceActiveRegion(facts, { isEmpty, isAwake }, signal);
     const fence =
-      unclosed && unopened
-        ? { ...unopened, message: `${unopened.message}: ${unclosed.message}` }
-        : (unopened ?? unclosed);
-    if (fence !== undefined) return told({ placement, fence });
+      fenceProblem && unfenceProblem
+        ? { ...unfenceProblem, message: `${unfenceProblem.message}: ${fenceProblem.message}` }
+        : (unfenceProblem ?? fenceProblem);
+    if (fence !== undefined) return toResult({ placement, fence });
     if (isEmpty && placement.closedAt === undefined) {
-      // The rest takes longer, and other scenarios may still have to close theirs.
+      // The remaining stages take longer. Yield first, because other scenarios may be waiting to fence.
       const closedAt = toRfc3339(deps.clock.now());
-      return told({
+      return toResult({
         placement: { ...placement, closedAt },
-        fence: closing(`what ${placement.left?.region} had of its own is being listed`),
+        fence: inProgress(`listing the unreplicated changes in ${placement.left?.region}`),
       });
     }
-    const settled = await settle(request, placement, sights, deps, signal);
-    return told({ ...settled, fence: atRest(request, settled.placement) });
+    const settled = await settle(request, placement, observations, deps, signal);
+    return toResult({ ...settled, fence: settledCondition(request, settled.placement) });
   } catch (error) {
     signal.throwIfAborted();
-    const fence = closing(`${explainFailure(error)}; it is tried again`);
+    const fence = inProgress(`${explainFailure(error)}; retrying`);
     const { namespace, name } = request.scenario;
     if (fence.message !== before?.fence?.message)
       deps.log.warn(
         { scenario: `${namespace}/${name}`, error: describeError(error) },
-        'the gates are not settled',
+        'cannot reconcile the fences',
       );
-    return { ...told({ placement, fence }), hasFailed: true };
+    return { ...toResult({ placement, fence }), hasFailed: true };
   }
 }
 
-/** Whether that look has found the region open, and left nothing there to be woken. */
-const wasOpen = ({ gates, fence }: KeptGates, active: string): boolean =>
+/** Whether that run found the region unfenced, with no Pods left to recreate. */
+const wasUnfenced = ({ gates, fence }: KeptGates, active: string): boolean =>
   gates.some(({ region, state }) => region === active && state === 'Open') &&
   fence?.reason !== 'GateClosed' &&
   fence?.reason !== 'RegionClosing';
 
-const closing = (message: string): Fence => ({ reason: 'RegionClosing', message });
+const inProgress = (message: string): Fence => ({ reason: 'RegionClosing', message });
 
-const personDecides = ({ scenario: { namespace, name } }: GateRequest, why: string): Fence => ({
+const decisionRequired = ({ scenario: { namespace, name } }: GateRequest, why: string): Fence => ({
   reason: 'PersonDecides',
-  message: `${why}. Say where the application is to run, and the other region is closed: kubectl dr open ${name} REGION -n ${namespace}`,
+  message: `${why}. Choose the region to run the application in, and Antipode will fence the other one: kubectl dr open ${name} REGION -n ${namespace}`,
 });
 
-function atRest(request: GateRequest, { active, left, state, settled }: Placement): Fence {
+function settledCondition(request: GateRequest, { active, left, state, settled }: Placement): Fence {
   if (left === undefined && state === 'Partial')
-    return personDecides(
+    return decisionRequired(
       request,
-      `not all came up in ${active.region}, so nothing is closed until another failover has finished it`,
+      `the application only partly started in ${active.region}, so no region is fenced until another failover completes`,
     );
   if (left !== undefined && settled !== true)
     return {
       reason: 'RegionSilent',
-      message: `${left.region} is closed; what it had of its own is listed when both regions answer`,
+      message: `${left.region} is fenced. Unreplicated changes will appear in status.divergence once both regions are reachable.`,
     };
-  const message = `it can run in ${active.region} alone${left === undefined ? '' : `: ${left.region} is closed`}`;
+  const message = `the application can run only in ${active.region}${left === undefined ? '' : `: ${left.region} is fenced`}`;
   return { reason: 'OtherRegionClosed', message };
 }
 
-/** @returns why it is not closed; undefined when it is. @throws KubeError */
-async function closeLeft(
+/** @returns why the region is not fenced yet, or undefined if it is. @throws KubeError */
+async function fencePreviousRegion(
   request: GateRequest,
   facts: Facts,
   left: Side,
@@ -118,56 +128,65 @@ async function closeLeft(
 ): Promise<Fence | undefined> {
   const { region } = left;
   const decision = decideClosing(facts, left);
-  const seen = facts.sights.get(region);
+  const observed = facts.sights.get(region);
   if (decision.kind === 'denied')
     return {
       reason: 'NotFenced',
-      message: `${region} is NOT closed, so stop the application there by hand; ${decision.why}`,
+      message: `${region} is not fenced. Stop the application there manually (split-brain risk). Cause: ${decision.why}`,
     };
   if (decision.kind === 'doubt')
-    return personDecides(request, `${region} is NOT closed, because ${decision.why}`);
-  if (decision.kind === 'close' && seen !== undefined) {
-    const { kind, message } = await closeGate(seen.place, decision.gate, decision.gate.left ?? left, signal);
-    return kind === 'done' ? undefined : closing(`${region} is being closed: ${message}`);
+    return decisionRequired(request, `${region} is not fenced, because ${decision.why}`);
+  if (decision.kind === 'close' && observed !== undefined) {
+    const { kind, message } = await closeGate(
+      observed.place,
+      decision.gate,
+      decision.gate.left ?? left,
+      signal,
+    );
+    return kind === 'done' ? undefined : inProgress(`${region} is being fenced: ${message}`);
   }
   if (facts.placement.closedAt !== undefined) return undefined;
   return {
     reason: 'RegionSilent',
-    message: `${region} does not answer and is NOT closed: it may serve whoever still reaches it`,
+    message: `${region} is not fenced: its API server is unreachable. Workloads there may still accept writes (split-brain risk). Antipode keeps retrying; block traffic to ${region} until fencing completes.`,
   };
 }
 
-/** Also where it was never closed: its gate tells a later operator that the application is there. @throws KubeError */
-async function openActive(
+/**
+ * Also runs for a region that was never fenced, because its fence object tells a replacement operator that the
+ * application is there.
+ * @throws KubeError
+ */
+async function unfenceActiveRegion(
   facts: Facts,
   { isEmpty, isAwake }: { readonly isEmpty: boolean; readonly isAwake: boolean },
   signal: AbortSignal,
 ): Promise<Fence | undefined> {
-  const { placement, sights } = facts;
+  const { placement, sights: observations } = facts;
   const { region } = placement.active;
-  const seen = sights.get(region);
-  const wasClosed = isClosed(seen, region);
-  const stillClosed: Fence = {
+  const observed = observations.get(region);
+  const wasFenced = isClosed(observed, region);
+  const stillFenced: Fence = {
     reason: 'GateClosed',
-    message: `${region}, where it is to run, is not open yet`,
+    message: `the active region, ${region}, is still fenced`,
   };
-  if (seen === undefined || !mayOpen(facts, isEmpty)) return wasClosed ? stillClosed : undefined;
-  const { kind } = await openGate(seen.place, placement, signal);
-  if (kind === 'done' && !isAwake && !(await wakePods(seen.place.cluster, placement, signal)))
-    return closing(`Pods in ${region} are made again as soon as they have ended`);
-  return wasClosed || (kind === 'waiting' && seen.gate !== undefined) ? stillClosed : undefined;
+  if (observed === undefined || !mayOpen(facts, isEmpty)) return wasFenced ? stillFenced : undefined;
+  const { kind } = await openGate(observed.place, placement, signal);
+  if (kind === 'done' && !isAwake && !(await wakePods(observed.place.cluster, placement, signal)))
+    return inProgress(`Pods in ${region} will be recreated once they have terminated`);
+  return wasFenced || (kind === 'waiting' && observed.gate !== undefined) ? stillFenced : undefined;
 }
 
-/** Asked right before a region is closed, and only then: somebody may have gone back to it a moment ago. @throws KubeError */
+/** Checked only right before fencing, because an administrator may just have switched back. @throws KubeError */
 async function signsOfUse(
   { scenario, spec: { dns } }: GateRequest,
   { active, left }: Placement,
-  sights: ReadonlyMap<string, Seen>,
+  observations: ReadonlyMap<string, Seen>,
   { objective }: KeeperDeps,
   signal: AbortSignal,
 ): Promise<Pick<KeepFacts, 'named' | 'runsOnlyInLeft'>> {
-  const [here, there] = [sights.get(active.region), left && sights.get(left.region)];
-  if (!left || !there || there.denied !== undefined || isClosed(there, left.region))
+  const [inActive, inPrevious] = [observations.get(active.region), left && observations.get(left.region)];
+  if (!left || !inPrevious || inPrevious.denied !== undefined || isClosed(inPrevious, left.region))
     return { named: [], runsOnlyInLeft: false };
   const hostnames = dns.records.map(({ hostname }) => hostname);
   const names = hostnames.length === 0 ? [] : await announcedNames(objective, scenario, signal);
@@ -175,14 +194,15 @@ async function signsOfUse(
     (await livePods(place.cluster, side, signal)).length > 0;
   return {
     named: names.filter(({ hostname }) => hostnames.includes(hostname)).flatMap(({ region }) => region ?? []),
-    runsOnlyInLeft: here !== undefined && !(await hasPods(here, active)) && (await hasPods(there, left)),
+    runsOnlyInLeft:
+      inActive !== undefined && !(await hasPods(inActive, active)) && (await hasPods(inPrevious, left)),
   };
 }
 
-function gateStatus(region: string, sight: Seen, placement: Placement | undefined): GateStatus {
-  const status = { region, closable: sight.denied === undefined };
-  if (sight.gate === undefined) return status;
+function regionFenceStatus(region: string, observation: Seen, placement: Placement | undefined): GateStatus {
+  const status = { region, closable: observation.denied === undefined };
+  if (observation.gate === undefined) return status;
   const isEnding = placement?.left?.region === region && placement.closedAt === undefined;
   const closed = isEnding ? 'Closing' : 'Closed';
-  return { ...status, epoch: sight.gate.epoch, state: isClosed(sight, region) ? closed : 'Open' };
+  return { ...status, epoch: observation.gate.epoch, state: isClosed(observation, region) ? closed : 'Open' };
 }

@@ -1,4 +1,4 @@
-/** The background job that keeps the gates of each scenario: when it looks, and how often. What a look does is in keep-gates.ts. */
+/** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
 import { isDeepStrictEqual } from 'node:util';
 import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
 import { gateRights } from '../../../fencing/rbac.ts';
@@ -11,78 +11,80 @@ import type { GateRequest, KeptGates } from './request.ts';
 import { removeExpiredLeftovers } from './settle.ts';
 
 export interface GateKeeper extends BackgroundJobs<GateRequest, KeptGates> {
-  /** Whether the last look was for this very request, with the kubeconfigs that there are now. */
-  hasLooked(request: GateRequest): boolean;
+  /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
+  hasChecked(request: GateRequest): boolean;
 }
 
-interface Given extends Omit<KeeperDeps, 'rights'>, JobQueues {
-  readonly lookout: Omit<Lookout, 'reconcile'>;
+interface FenceReconcilerDeps extends Omit<KeeperDeps, 'rights'>, JobQueues {
+  readonly poller: Omit<Lookout, 'reconcile'>;
 }
 
-interface LastLook {
+interface LastRun {
   readonly request: GateRequest;
   readonly access: string;
   readonly at: Tick;
   readonly sweptAt: Tick | undefined;
 }
 
-/** While a region is being closed or opened. */
-const EAGER = seconds(1);
-/** Of what is done once it is closed, which reads the whole application. */
-const RETRY = seconds(5);
-const IDLE = seconds(20);
-const SWEEP = minutes(60);
-const UNDER_WAY: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
+/** The interval while a region is being fenced or unfenced. */
+const TRANSITION_INTERVAL = seconds(1);
+/** The retry delay for the stages after fencing, which read the whole application. */
+const RETRY_DELAY = seconds(5);
+const IDLE_INTERVAL = seconds(20);
+const CLEANUP_INTERVAL = minutes(60);
+const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
 
-const awaitedAfter = (kept: KeptGates | undefined): string | undefined =>
-  kept?.fence?.reason === 'RegionSilent' ? kept.placement?.left?.region : undefined;
+const unreachableRegion = (state: KeptGates | undefined): string | undefined =>
+  state?.fence?.reason === 'RegionSilent' ? state.placement?.left?.region : undefined;
 
-function pauseAfter(kept: KeptGates | undefined): Millis {
-  if (!UNDER_WAY.includes(kept?.fence?.reason)) return IDLE;
-  return kept?.hasFailed === true && kept.placement?.closedAt !== undefined ? RETRY : EAGER;
+function intervalAfter(state: KeptGates | undefined): Millis {
+  if (!TRANSITION_REASONS.includes(state?.fence?.reason)) return IDLE_INTERVAL;
+  return state?.hasFailed === true && state.placement?.closedAt !== undefined
+    ? RETRY_DELAY
+    : TRANSITION_INTERVAL;
 }
 
-export function createGateKeeper(given: Given): GateKeeper {
-  const { clock, clusters, lookout } = given;
-  const deps = { ...given, rights: gateRights(clock) };
-  const looks = new Map<string, LastLook>();
+export function createGateKeeper(jobDeps: FenceReconcilerDeps): GateKeeper {
+  const { clock, clusters, poller } = jobDeps;
+  const deps = { ...jobDeps, rights: gateRights(clock) };
+  const lastRuns = new Map<string, LastRun>();
   const accessOf = ({ regions }: GateRequest) =>
     regions.map(({ region }) => clusters.region(region).kind).join();
-  const hasLooked = (request: GateRequest): boolean => {
-    const last = looks.get(keyText(request.scenario));
+  const hasChecked = (request: GateRequest): boolean => {
+    const last = lastRuns.get(keyText(request.scenario));
     return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);
   };
   const jobs = createBackgroundJobs<GateRequest, KeptGates>({
-    queue: given.queue,
-    callers: given.callers,
+    queue: jobDeps.queue,
+    callers: jobDeps.callers,
     work: async (request, before, signal) => {
       const name = keyText(request.scenario);
-      const [last, at, access] = [looks.get(name), clock.tick(), accessOf(request)];
-      const isRecent = last !== undefined && between(last.at, at) < pauseAfter(before);
-      const isBack = awaitedAfter(before) !== undefined && !lookout.isWaiting(name);
-      if (isRecent && !isBack && hasLooked(request)) return before;
-      const kept = await keepGates(request, before, deps, signal);
-      const sweeps =
-        kept.placement?.settled === true &&
-        (last?.sweptAt === undefined || between(last.sweptAt, at) > SWEEP);
-      if (sweeps) await removeExpiredLeftovers(request, deps, signal);
+      const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
+      const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before);
+      const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
+      if (isRecent && !hasRecovered && hasChecked(request)) return before;
+      const state = await keepGates(request, before, deps, signal);
+      const isCleanupDue =
+        state.placement?.settled === true &&
+        (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);
+      if (isCleanupDue) await removeExpiredLeftovers(request, deps, signal);
       signal.throwIfAborted();
-      looks.set(name, { request, access, at, sweptAt: sweeps ? at : last?.sweptAt });
-      lookout.waitFor(name, awaitedAfter(kept));
-      return isDeepStrictEqual(kept, before) ? before : kept;
+      lastRuns.set(name, { request, access, at, sweptAt: isCleanupDue ? at : last?.sweptAt });
+      poller.waitFor(name, unreachableRegion(state));
+      return isDeepStrictEqual(state, before) ? before : state;
     },
-    next: (kept) => after(millis(pauseAfter(kept) / 2)),
+    next: (state) => after(millis(intervalAfter(state) / 2)),
   });
   const cancel = (key: Key): void => {
-    looks.delete(keyText(key));
-    lookout.waitFor(keyText(key), undefined);
+    lastRuns.delete(keyText(key));
+    poller.waitFor(keyText(key), undefined);
     jobs.cancel(key);
   };
   const start: GateKeeper['start'] = (key, request) => {
-    // What is known of an earlier scenario of this name says nothing.
-    const known = looks.get(keyText(key))?.request.scenario.uid;
+    // Discard the state of an earlier scenario with the same name.
+    const known = lastRuns.get(keyText(key))?.request.scenario.uid;
     if (request !== undefined && known !== undefined && known !== request.scenario.uid) cancel(key);
     return jobs.start(key, request);
   };
-  return { ...jobs, start, cancel, hasLooked };
+  return { ...jobs, start, cancel, hasChecked };
 }

@@ -1,4 +1,4 @@
-/** Reads the gates of a scenario, and finds the newest word on where it runs: its own, that of a gate, or a person's. */
+/** Reads a scenario's fences, and determines the newest placement from its status, the fences and its annotation. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Sight } from '../../../domain/fencing/keep.ts';
@@ -29,23 +29,26 @@ export interface Seen extends Sight {
   readonly place: GatePlace;
 }
 
-/** A region that hangs is asked anew after this, and may be back by then. */
-const PATIENCE = seconds(5);
+/** An unresponsive region is abandoned after this time. It may have recovered by the next run. */
+const READ_TIMEOUT = seconds(5);
 
-/** By region, of those that answer. */
+/** @returns the fence state of each reachable region */
 export async function lookAtGates(
   request: GateRequest,
   deps: KeeperDeps,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, Seen>> {
-  const isAsked = ({ verdict }: GateRegion) =>
+  const shouldRead = ({ verdict }: GateRegion) =>
     request.placement !== undefined || (verdict !== 'Failed' && verdict !== 'Unreachable');
-  const look = async ({ region, forbidden }: GateRegion): Promise<readonly (readonly [string, Seen])[]> => {
+  const readRegion = async ({
+    region,
+    forbidden,
+  }: GateRegion): Promise<readonly (readonly [string, Seen])[]> => {
     const access = deps.clusters.region(region);
     if (access.kind === 'unavailable') return [];
     const place = { cluster: access.cluster, scenario: request.scenario, assertLeading: deps.assertLeading };
     try {
-      return await withinDeadline(deps.clock, PATIENCE, signal, async (bounded) => {
+      return await withinDeadline(deps.clock, READ_TIMEOUT, signal, async (bounded) => {
         const denied = forbidden ?? (await deps.rights(access.cluster, bounded));
         const gate = await readGate(place, bounded).catch((error: unknown) => {
           if (denied === undefined || !(error instanceof KubeError) || error.code !== 'Forbidden')
@@ -56,31 +59,36 @@ export async function lookAtGates(
       });
     } catch (error) {
       signal.throwIfAborted();
-      // Why it does not answer is for its RegionHealth to say.
+      // The RegionHealth reports why the region is unreachable.
       if (error instanceof KubeError || error instanceof DeadlineExceededError) return [];
       throw error;
     }
   };
-  return new Map((await Promise.all(request.regions.filter(isAsked).map(look))).flat());
+  return new Map((await Promise.all(request.regions.filter(shouldRead).map(readRegion))).flat());
 }
 
-/** @param found by the last look, which status may not tell yet */
+/** @param fromLastRun the placement that the last run found, which may not be in the status yet */
 export function newestPlacement(
   request: GateRequest,
-  found: Placement | undefined,
-  sights: ReadonlyMap<string, Sight>,
+  fromLastRun: Placement | undefined,
+  observations: ReadonlyMap<string, Sight>,
 ): Placement | undefined {
-  // Whoever can write a gate in one region must not have anything else closed by it.
+  // Write access to a fence in one region must not allow fencing namespaces outside the scenario.
   const isOwn = (side: Side | undefined) =>
     side === undefined ||
     request.regions.some(
       ({ region, namespaces }) =>
-        region === side.region && side.namespaces.every((one) => namespaces.includes(one)),
+        region === side.region && side.namespaces.every((namespace) => namespaces.includes(namespace)),
     );
-  const gates = [...sights.values()]
+  const gates = [...observations.values()]
     .flatMap(({ gate }) => gate ?? [])
     .filter(({ active, left }) => isOwn(active) && isOwn(left));
   const ended = gates.filter(({ state }) => state !== 'Moving');
-  const known = newestOf([found, request.placement, ...ended.filter(({ settled }) => settled), ...ended]);
+  const known = newestOf([
+    fromLastRun,
+    request.placement,
+    ...ended.filter(({ settled }) => settled),
+    ...ended,
+  ]);
   return placementSaid(request.said, [known, request.aim, ...gates]) ?? known;
 }

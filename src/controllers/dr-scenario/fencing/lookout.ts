@@ -1,4 +1,4 @@
-/** Waits for a lost region to answer again, once for all scenarios that have to close it, which may be hundreds. */
+/** Polls a lost region until it is reachable again, once for all the scenarios (maybe hundreds) that must fence it. */
 import { type Clock, millis, seconds } from '../../../domain/time.ts';
 import type { Clusters } from '../../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
@@ -6,22 +6,22 @@ import { KubeError } from '../../../kube/errors.ts';
 import { after, done, type Reconcile } from '../../../kube/reconciler.ts';
 import type { WorkQueue } from '../../../kube/work-queue.ts';
 
-/** A region that comes back serves for this long before it is noticed. */
-const EVERY = millis(500);
-const PATIENCE = seconds(2);
+/** A recovered region can serve traffic for this long before it is noticed. */
+const POLL_INTERVAL = millis(500);
+const PROBE_TIMEOUT = seconds(2);
 
 export interface LookoutDeps {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Clock;
-  /** That of `reconcile`, by names of regions. */
+  /** The queue of `reconcile`. Its keys are region names. */
   readonly queue: Pick<WorkQueue, 'addAfter'>;
-  /** Told of each scenario whose region has answered. */
+  /** Receives each scenario whose region is reachable again. */
   readonly callers: Pick<WorkQueue, 'add'>;
 }
 
-/** Scenarios are `namespace/name`. */
+/** Scenarios are identified by `namespace/name`. */
 export interface Lookout {
-  /** @param region undefined: it waits for none any more */
+  /** @param region undefined stops waiting */
   waitFor(scenario: string, region: string | undefined): void;
   isWaiting(scenario: string): boolean;
   readonly reconcile: Reconcile;
@@ -29,18 +29,19 @@ export interface Lookout {
 
 export function createLookout(deps: LookoutDeps): Lookout {
   const awaited = new Map<string, string>();
-  const waitingFor = (name: string) => [...awaited.keys()].filter((one) => awaited.get(one) === name);
+  const waitingFor = (name: string) =>
+    [...awaited.keys()].filter((scenario) => awaited.get(scenario) === name);
   return {
     waitFor(scenario, region) {
       awaited.delete(scenario);
       if (region === undefined) return;
       awaited.set(scenario, region);
-      deps.queue.addAfter(region, EVERY);
+      deps.queue.addAfter(region, POLL_INTERVAL);
     },
     isWaiting: (scenario) => awaited.has(scenario),
     async reconcile({ name }, signal) {
       if (waitingFor(name).length === 0) return done;
-      if (await isSilent(name, deps, signal)) return after(EVERY);
+      if (await isUnreachable(name, deps, signal)) return after(POLL_INTERVAL);
       for (const scenario of waitingFor(name)) {
         awaited.delete(scenario);
         deps.callers.add(scenario);
@@ -50,7 +51,7 @@ export function createLookout(deps: LookoutDeps): Lookout {
   };
 }
 
-async function isSilent(
+async function isUnreachable(
   region: string,
   { clusters, clock }: LookoutDeps,
   signal: AbortSignal,
@@ -58,7 +59,7 @@ async function isSilent(
   const access = clusters.region(region);
   if (access.kind === 'unavailable') return true;
   try {
-    await withinDeadline(clock, PATIENCE, signal, (bounded) =>
+    await withinDeadline(clock, PROBE_TIMEOUT, signal, (bounded) =>
       access.cluster.raw('/version', bounded, { attempts: 1 }),
     );
     return false;

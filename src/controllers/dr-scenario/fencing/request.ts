@@ -1,4 +1,4 @@
-/** What the keeper of a scenario's gates is told, and what it answers. Pure. */
+/** The request and result types of the fence reconciler. Pure. */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DivergenceStatus, GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { type Placement, RUNS_IN_ANNOTATION } from '../../../api/v1alpha1/placement.ts';
@@ -12,22 +12,22 @@ import { identityOf, rightsOf, type ScenarioWorld } from '../world.ts';
 
 export interface GateRegion {
   readonly region: string;
-  /** The scenario's, as they are called there. */
+  /** The scenario's namespaces, by their names in this region. */
   readonly namespaces: readonly string[];
   readonly verdict: string;
-  /** Why its owner does not let the scenario close it. */
+  /** Why the region's access rules do not let the scenario fence it. */
   readonly forbidden: string | undefined;
 }
 
 export interface GateRequest {
   readonly scenario: ScenarioIdentity;
-  /** As it is written. */
+  /** The spec as written, even if replication is reversed. */
   readonly spec: DRScenarioSpec;
   readonly regions: readonly GateRegion[];
   readonly placement: Placement | undefined;
-  /** Of the newest move, however that has ended. */
+  /** The target placement of the newest move, whatever its result. */
   readonly aim: Placement | undefined;
-  /** Where a person says that it runs. */
+  /** The active region that an administrator set by annotation. */
   readonly said: string | undefined;
 }
 
@@ -38,18 +38,18 @@ export interface Fence {
 
 export interface KeptGates {
   readonly placement: Placement | undefined;
-  /** Of the regions that have answered. */
+  /** Only includes reachable regions. */
   readonly gates: readonly GateStatus[];
-  /** Why these may not be closed. */
+  /** The reasons why regions may not be fenced. */
   readonly denials: readonly string[];
-  /** Undefined while it was never moved. */
+  /** Undefined if the application has never moved. */
   readonly fence: Fence | undefined;
-  /** The look has ended with an error, of which `fence` tells. */
+  /** The run ended with an error, which `fence` describes. */
   readonly hasFailed?: boolean;
   readonly divergence?: DivergenceStatus | undefined;
 }
 
-/** Undefined without a spec, and while a move runs: the gates are that one's. */
+/** @returns undefined without a spec, or while a move is running and controls the fences itself */
 export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
   const {
     object: { metadata },
@@ -68,7 +68,7 @@ export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
   const regions = [...new Set(sides.map(({ region }) => region))].toSorted().map((region) => {
     const side = {
       region,
-      namespaces: sides.flatMap((one) => (one.region === region ? one.namespaces : [])),
+      namespaces: sides.flatMap((candidate) => (candidate.region === region ? candidate.namespaces : [])),
     };
     const { verdict = 'Unknown', access } = world.regions.get(region) ?? {};
     return { ...side, verdict, forbidden: closingProblem(side, access, rightsOf(world)) };

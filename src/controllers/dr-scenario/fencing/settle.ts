@@ -1,4 +1,4 @@
-/** Once the region that was left is closed: what it had of its own is kept, its objects become the scenario's, and copying turns round. */
+/** Runs after the previous region is fenced: records unreplicated changes, adopts objects and reverses replication. */
 import { isOurs, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type DivergenceStatus, LISTED_CHANGES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
@@ -30,28 +30,28 @@ interface Settling {
   readonly deps: KeeperDeps;
 }
 
-/** Does what is not done yet, once both regions answer. @throws KubeError, StoreError, PointDamagedError */
+/** Runs the outstanding stages once both regions are reachable. @throws KubeError, StoreError, PointDamagedError */
 export async function settle(
   request: GateRequest,
   placement: Placement,
-  sights: ReadonlyMap<string, Seen>,
+  observations: ReadonlyMap<string, Seen>,
   deps: KeeperDeps,
   signal: AbortSignal,
 ): Promise<{ readonly placement: Placement; readonly divergence?: DivergenceStatus | undefined }> {
   const { spec } = request;
   const { active, left, departure } = placement;
-  const [here, there] = [sights.get(active.region), left && sights.get(left.region)];
-  const isAway = active.region === spec.recovery.region && left?.region === spec.source.region;
-  const turns =
-    isAway &&
+  const [inActive, inPrevious] = [observations.get(active.region), left && observations.get(left.region)];
+  const isInRecoveryRegion = active.region === spec.recovery.region && left?.region === spec.source.region;
+  const shouldReverse =
+    isInRecoveryRegion &&
     placement.state === 'Whole' &&
     placement.reversed === undefined &&
     spec.failover.reprotect !== 'Manual';
   if (
     left === undefined ||
-    there === undefined ||
-    here === undefined ||
-    (placement.settled === true && !turns)
+    inPrevious === undefined ||
+    inActive === undefined ||
+    (placement.settled === true && !shouldReverse)
   )
     return { placement };
   const settling = { request, placement, deps };
@@ -59,24 +59,26 @@ export async function settle(
   const leftovers = placement.settled === true ? undefined : point;
   const divergence =
     leftovers && departure?.lossless !== true
-      ? await keepDivergence(settling, leftovers, there.place, left, signal)
+      ? await recordDivergence(settling, leftovers, inPrevious.place, left, signal)
       : undefined;
   if (leftovers !== undefined) {
     const adoption = {
       scenario: request.scenario,
       placement,
       engine: deps.engine(spec),
-      left: there.place.cluster,
-      active: here.place.cluster,
+      left: inPrevious.place.cluster,
+      active: inActive.place.cluster,
     };
-    await adopt(there.place, await keysToAdopt(leftovers, adoption, signal), signal);
+    await adopt(inPrevious.place, await keysToAdopt(leftovers, adoption, signal), signal);
   }
-  const strangers = turns ? await strangersAt(settling, point, here.place, signal) : undefined;
+  const strangers = shouldReverse
+    ? await preexistingObjects(settling, point, inActive.place, signal)
+    : undefined;
   const direction = strangers && { reversed: { home: left.region, away: active.region, strangers } };
   return { placement: { ...placement, settled: true, ...direction }, divergence };
 }
 
-async function keepDivergence(
+async function recordDivergence(
   settling: Settling,
   point: OpenPoint,
   place: GatePlace,
@@ -91,18 +93,18 @@ async function keepDivergence(
   const { cluster } = place;
   const claims = keysIn(point.manifest.objects, namespaces).filter(isClaim);
   const { capturedAt: since } = point.manifest;
-  const isHome = spec.resources.namespaces.every((name) => namespaces.includes(name));
-  const now = await surveyOf(settling, isHome ? spec : reversedSpec(spec, []), place, signal);
-  const changes = await changesSince(point, now, { cluster, namespaces }, signal);
+  const isPrimary = spec.resources.namespaces.every((name) => namespaces.includes(name));
+  const current = await surveyRegion(settling, isPrimary ? spec : reversedSpec(spec, []), place, signal);
+  const changes = await changesSince(point, current, { cluster, namespaces }, signal);
   const [from = 0, to = 0] = [placement.startedAt, placement.closedAt ?? ''].map(fromRfc3339);
   const until = keptUntil(spec, deps.clock.now());
   const file = divergenceFile(scenario, placement.epoch, until);
-  const found = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
+  const summary = { region, since, overlapMillis: Math.max(0, to - from), keptUntil: until };
   await deps
     .store(spec)
-    .put(file, Buffer.from(JSON.stringify({ ...found, claims, changes }, undefined, 2)), signal);
+    .put(file, Buffer.from(JSON.stringify({ ...summary, claims, changes }, undefined, 2)), signal);
   return {
-    ...found,
+    ...summary,
     file,
     objects: changes.length,
     changes: changes.slice(0, LISTED_CHANGES).map(describeChange),
@@ -110,8 +112,8 @@ async function keepDivergence(
   };
 }
 
-/** What others had in the namespaces of the recovery region before the application came. */
-async function strangersAt(
+/** Objects of other owners that were in the recovery region's namespaces before the application arrived. */
+async function preexistingObjects(
   settling: Settling,
   point: OpenPoint | undefined,
   place: GatePlace,
@@ -122,7 +124,7 @@ async function strangersAt(
     placement: { active, departure, startedAt },
   } = settling;
   const restored = point && wantedPoint(point, departure ?? {}, departure?.transforms ?? []);
-  const { objects } = await surveyOf(settling, reversedSpec(spec, []), place, signal);
+  const { objects } = await surveyRegion(settling, reversedSpec(spec, []), place, signal);
   const others = keysIn(objects, active.namespaces).filter((key) => restored?.object(key) === undefined);
   const isOlder = (time = '') => (fromRfc3339(time) ?? 0) < (fromRfc3339(startedAt) ?? 0);
   const strangers = (await liveObjects(place.cluster, others, signal))
@@ -134,27 +136,27 @@ async function strangersAt(
     .map(({ key }) => key);
   if (strangers.length <= MAX_MEMBERS) return strangers;
   throw new InvalidRulesError(
-    `more than ${MAX_MEMBERS} objects of others are in its namespaces in ${active.region}: tell its own by spec.resources.labelSelector`,
+    `the scenario's namespaces in ${active.region} contain more than ${MAX_MEMBERS} objects that do not belong to it. Select its own objects with spec.resources.labelSelector`,
   );
 }
 
-/** What a capture would have. Without the user's order, which may name what is gone. */
-async function surveyOf(
+/** Lists what a capture would contain. Ignores the user's dependency edges, which may refer to deleted objects. */
+async function surveyRegion(
   { request, deps }: Settling,
   spec: DRScenarioSpec,
   { cluster }: GatePlace,
   signal: AbortSignal,
 ) {
   const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
-  const seen = await deps
+  const survey = await deps
     .engine(spec)
     .survey(request.scenario, unordered, { source: cluster, recovery: undefined }, signal);
-  if (seen.kind === 'unorderable')
-    throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(seen).message}`);
-  return seen.kind === 'seen' ? seen.draft : { objects: [], leftOut: [] };
+  if (survey.kind === 'unorderable')
+    throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(survey).message}`);
+  return survey.kind === 'seen' ? survey.draft : { objects: [], leftOut: [] };
 }
 
-/** What was kept for `failover.keepDivergence`. What fails is logged, and found again an hour later. */
+/** Removes the data kept for `failover.keepDivergence` once it expires. A failure is logged and retried in an hour. */
 export async function removeExpiredLeftovers(
   request: GateRequest,
   deps: KeeperDeps,
@@ -169,7 +171,7 @@ export async function removeExpiredLeftovers(
     signal.throwIfAborted();
     deps.log.warn(
       { scenario: `${scenario.namespace}/${scenario.name}`, error: describeError(error) },
-      'what has expired is not removed',
+      'cannot remove expired divergence data',
     );
   }
 }

@@ -36,21 +36,21 @@ const viewOf = (status: DRScenarioStatus, placement: Placement, fence?: Fence) =
     denials: [],
   });
 
-test('when copying turns round, points of the former source count no more', () => {
-  const { world, hasTurned } = viewOf(
+test('when replication is reversed, points of the former source lose their verification', () => {
+  const { world, hasReversed } = viewOf(
     { placement: away, recoveryPoint: point, recoveryPoints: [point] },
     turned,
   );
 
-  expect([hasTurned, world.parsed.status.recoveryPoint]).toEqual([true, undefined]);
+  expect([hasReversed, world.parsed.status.recoveryPoint]).toEqual([true, undefined]);
   expect(world.points.offered).toEqual([{ ...point, verifiedAt: undefined }]);
 });
 
 test.for([
-  ['may be closed', 'RegionSilent', 'eu-west', true],
-  ['may only be read', 'NotFenced', 'eu-west', false],
-  ['the scenario has given up', 'NotFenced', 'eu-south', true],
-] as const)('of a silent region that %s it is said: %s', ([, reason, region, closable]) => {
+  ['may be fenced', 'RegionSilent', 'eu-west', true],
+  ['is read-only', 'NotFenced', 'eu-west', false],
+  ['is no longer in the scenario', 'NotFenced', 'eu-south', true],
+] as const)('an unreachable region that %s has the reason %s', ([, reason, region, closable]) => {
   const { conditions } = viewOf(
     { gates: [{ region, closable }] },
     { ...away, left: side(region) },
@@ -61,10 +61,10 @@ test.for([
 });
 
 test.for([
-  ['home is closed', 'start', 'OtherRegionClosed', 0],
-  ['somebody has opened home by hand', 'withheld', 'PersonDecides', 0],
+  ['the primary region is fenced', 'start', 'OtherRegionClosed', 0],
+  ['an administrator has unfenced the primary region', 'withheld', 'PersonDecides', 0],
   ['the verdict is older than the move', 'withheld', 'OtherRegionClosed', 120_000],
-] as const)('the failover home from a lost region when %s: %s', ([, kind, reason, age]) => {
+] as const)('automatic failover to the primary region when %s: %s', ([, kind, reason, age]) => {
   const conditions = withConditions(
     [],
     [{ type: 'Fenced', status: 'Unknown', reason, message: reason }],

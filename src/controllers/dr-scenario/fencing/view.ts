@@ -1,4 +1,4 @@
-/** A scenario's world with what its executions and the keeper of its gates have found since its status was written. Pure. */
+/** Updates a scenario's state with what its executions and the fence reconciler found since the last status. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type GateStatus, REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
@@ -10,91 +10,94 @@ import type { Fence, GateRequest, KeptGates } from './request.ts';
 
 export interface GatesView {
   readonly world: ScenarioWorld;
-  /** Whether protection flows the other way from now on. */
-  readonly hasTurned: boolean;
+  /** Whether replication has just changed direction. */
+  readonly hasReversed: boolean;
   readonly conditions: readonly ConditionUpdate[];
 }
 
 export function gatesView(
   world: ScenarioWorld,
   request: GateRequest | undefined,
-  kept: KeptGates | undefined,
+  result: KeptGates | undefined,
 ): GatesView {
   const before = world.parsed.status;
   const placement = newestOf([
-    kept?.placement,
+    result?.placement,
     placementAfter(before.placement, world.executions, world.object.metadata.uid),
   ]);
-  const lastSeen = [...(kept?.gates ?? []), ...(before.gates ?? [])];
+  const lastSeen = [...(result?.gates ?? []), ...(before.gates ?? [])];
   const gates =
     request?.regions.map(({ region }) => lastSeen.find((gate) => gate.region === region) ?? { region }) ??
     before.gates;
-  const placed = { ...before, placement, gates, divergence: kept?.divergence ?? before.divergence };
+  const placed = { ...before, placement, gates, divergence: result?.divergence ?? before.divergence };
   const status = { ...placed, movedBy: movedBy(world, placed) };
-  const isCurrent = kept !== undefined && kept.placement?.epoch === placement?.epoch;
+  const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
-  const fence = isCurrent ? kept.fence : isNew ? LOOKING : undefined;
+  const fence = isCurrent ? result.fence : isNew ? CHECKING : undefined;
   const conditions = [
-    ...closable(gates ?? [], kept),
-    ...(fence === undefined ? [] : [fenced(unlessByHand(fence, status))]),
+    ...closableCondition(gates ?? [], result),
+    ...(fence === undefined ? [] : [fencedCondition(unlessUnfenceable(fence, status))]),
   ];
   if (specInForce(status)?.source.region === specInForce(before)?.source.region)
-    return { world: { ...world, parsed: { ...world.parsed, status } }, hasTurned: false, conditions };
-  // Points were compared with a region that is not the source any more.
+    return { world: { ...world, parsed: { ...world.parsed, status } }, hasReversed: false, conditions };
+  // The existing points were verified against a region that is no longer the source.
   const points = { ...world.points, offered: world.points.offered.map(unproven) };
-  const standing = status.conditions?.filter(({ type }) => !OF_DIRECTION.includes(type));
+  const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = {
     ...world.parsed,
-    status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: standing },
+    status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
-  return { world: { ...world, parsed, points }, hasTurned: true, conditions };
+  return { world: { ...world, parsed, points }, hasReversed: true, conditions };
 }
 
-/** Whether a gate is there, and so has to be settled before the scenario goes. */
+/** Whether any fence object exists. Fences must be reconciled before the scenario can be deleted. */
 export const hasGates = ({ gates = [] }: DRScenarioStatus): boolean =>
   gates.some(({ state }) => state !== undefined);
 
-/** As last seen. */
+/** Whether the region was fenced, or being fenced, at the last check. */
 export const isClosedIn = ({ gates = [] }: DRScenarioStatus, region: string): boolean =>
   gates.some((gate) => gate.region === region && (gate.state === 'Closed' || gate.state === 'Closing'));
 
-/** The first capture in the other direction says them anew. */
-const OF_DIRECTION = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
+/** Conditions that depend on the direction of replication. The first capture after a reversal sets them again. */
+const DIRECTIONAL_CONDITIONS = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
 
-const LOOKING: Fence = { reason: 'RegionClosing', message: 'the regions are being looked at after the move' };
+const CHECKING: Fence = { reason: 'RegionClosing', message: 'checking the fences after the execution' };
 
-/** Nobody is to wait for the closing of a region that Antipode may only read, or that the scenario has given up. */
-function unlessByHand(fence: Fence, { placement, gates = [], acceptedSpec }: DRScenarioStatus): Fence {
+/** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
+function unlessUnfenceable(fence: Fence, { placement, gates = [], acceptedSpec }: DRScenarioStatus): Fence {
   if (placement === undefined || (fence.reason !== 'RegionSilent' && fence.reason !== 'PersonDecides'))
     return fence;
   const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
-  const region = placement.left?.region ?? own.find((one) => one !== placement.active.region);
-  const isGivenUp = fence.reason === 'RegionSilent' && acceptedSpec !== undefined && !own.includes(region);
-  if (!isGivenUp && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
+  const region = placement.left?.region ?? own.find((candidate) => candidate !== placement.active.region);
+  const isRemoved = fence.reason === 'RegionSilent' && acceptedSpec !== undefined && !own.includes(region);
+  if (!isRemoved && !gates.some((gate) => gate.region === region && gate.closable === false)) return fence;
   return {
     reason: 'NotFenced',
-    message: `${region} is NOT closed: see by hand that the application runs in one region only`,
+    message: `${region} is not fenced, and Antipode cannot fence it. Make sure manually that the application runs in only one region (split-brain risk)`,
   };
 }
 
-const fenced = (fence: Fence): ConditionUpdate => ({
+const fencedCondition = (fence: Fence): ConditionUpdate => ({
   type: 'Fenced',
   status: fence.reason === 'OtherRegionClosed' ? 'True' : 'False',
   ...fence,
 });
 
-/** Of a region that does not answer the last word stands. */
-function closable(gates: readonly GateStatus[], kept: KeptGates | undefined): readonly ConditionUpdate[] {
-  if (kept === undefined) return [];
-  if (kept.denials.length > 0)
-    return [{ type: 'Closable', status: 'False', reason: 'MayNotClose', message: kept.denials.join('; ') }];
-  const message = 'a region that is left is closed, and the application can move both ways';
+/** Builds the `Closable` condition. An unreachable region keeps its last known state. */
+function closableCondition(
+  gates: readonly GateStatus[],
+  result: KeptGates | undefined,
+): readonly ConditionUpdate[] {
+  if (result === undefined) return [];
+  if (result.denials.length > 0)
+    return [{ type: 'Closable', status: 'False', reason: 'MayNotClose', message: result.denials.join('; ') }];
+  const message = 'Antipode can fence both regions, so switchover and failback are available';
   return gates.length > 0 && gates.every((gate) => gate.closable === true)
     ? [{ type: 'Closable', status: 'True', reason: 'MayClose', message }]
     : [];
 }
 
-/** Without gates nothing comes back by itself, so no name is used up. */
+/** Records the executions that moved the application. Without fences it never moves back, so none are recorded. */
 function movedBy({ executions }: ScenarioWorld, status: DRScenarioStatus): DRScenarioStatus['movedBy'] {
   const { movedBy: names = [], placement } = status;
   const last = executions.find(
@@ -105,7 +108,7 @@ function movedBy({ executions }: ScenarioWorld, status: DRScenarioStatus): DRSce
     : [...names, last.name].slice(-REMEMBERED_MOVES);
 }
 
-/** Whether the application's own objects wait there behind a gate, or are about to. */
+/** Whether the application has left this region and its objects there are fenced, or about to be. */
 export const isLeft = ({ placement, gates = [] }: DRScenarioStatus, region: string): boolean =>
   placement?.left?.region === region &&
   gates.some((gate) => gate.region === region && gate.closable === true);

@@ -30,20 +30,20 @@ const point: KeptPoint = {
 
 let clock: ManualClock;
 let stored: readonly KeptPoint[] | StoreError;
-let looks: number;
-let told: number;
-let finds: Discovery;
+let searches: number;
+let notifications: number;
+let discovery: Discovery;
 beforeEach(() => {
   clock = manualClock();
   stored = [];
-  looks = 0;
-  told = 0;
-  finds = createDiscovery({
+  searches = 0;
+  notifications = 0;
+  discovery = createDiscovery({
     queue: { add: () => undefined },
-    callers: { add: () => void (told += 1) },
+    callers: { add: () => void (notifications += 1) },
     engine: () => ({
       points: async () => {
-        looks += 1;
+        searches += 1;
         if (stored instanceof StoreError) throw stored;
         return stored;
       },
@@ -53,30 +53,30 @@ beforeEach(() => {
   });
 });
 
-async function pass(asked: DiscoveryRequest = request) {
-  finds.start(key, asked);
-  await finds.reconcile(key, signal);
-  return finds.start(key, asked);
+async function pass(input: DiscoveryRequest = request) {
+  discovery.start(key, input);
+  await discovery.reconcile(key, signal);
+  return discovery.start(key, input);
 }
 
-it('tells what the store has, and has the scenario look at it', async () => {
+it('returns the points in the store and queues the scenario', async () => {
   stored = [point];
 
   expect(await pass()).toMatchObject({ points: [point], problem: undefined });
-  expect(told).toBe(1);
+  expect(notifications).toBe(1);
 });
 
-it('looks ever less often while there is nothing, and not with every pass', async () => {
+it('backs off while it finds nothing', async () => {
   for (let passed = 0; passed < 60; passed += 1) {
     await pass();
     await clock.advance(seconds(30));
   }
 
   // After 0, 30 s, 1 m 30 s, 3 m 30 s, 7 m 30 s, 15 m 30 s and 25 m 30 s.
-  expect(looks).toBe(7);
+  expect(searches).toBe(7);
 });
 
-it('says why a store cannot be looked through, and finds the points once it can', async () => {
+it('reports why a store cannot be listed, and finds the points once it can', async () => {
   stored = new StoreError('StoreUnavailable', 'bucket points does not answer');
   expect(await pass()).toMatchObject({ points: [], problem: 'bucket points does not answer' });
 
@@ -86,30 +86,30 @@ it('says why a store cannot be looked through, and finds the points once it can'
   expect(await pass()).toMatchObject({ points: [point], problem: undefined });
 });
 
-it('looks at once into a store that is new to the scenario', async () => {
+it('searches a newly configured store immediately', async () => {
   await pass();
   const store = { filesystem: { path: '/other' } };
   await pass({ ...request, spec: { ...shopSpec, replication: { ...shopSpec.replication, store } } });
 
-  expect(looks).toBe(2);
+  expect(searches).toBe(2);
 });
 
-it('forgets what it has found when points are listed, as they may be gone when none is listed again', async () => {
+it('discards its result once points are listed, because it may be stale when the list is empty again', async () => {
   stored = [point];
   await pass();
-  finds.start(key, undefined);
+  discovery.start(key, undefined);
   stored = [];
 
   expect(await pass()).toMatchObject({ points: [] });
 });
 
-it('is asked for while status tells of no point at all', () => {
+it('is requested only while the status lists no point', () => {
   const { name, capturedAt, objects, bytes, digest } = point;
   const listed = { name, capturedAt, objects, bytes, digest };
   const now = { tick: tick(0), instant: instant(0) };
   const requestIn = (status: object) => {
     const world = aWorld({ status });
-    return discoveryRequestOf(world, decide(world, nothingRemembered, now).inForce);
+    return discoveryRequestOf(world, decide(world, nothingRemembered, now).effectiveSpec);
   };
 
   expect(requestIn({})).toMatchObject({ scenario: request.scenario });

@@ -1,8 +1,7 @@
 /**
- * Looks for points in the store of a scenario that lists none: when it, or its
- * whole objective cluster, was made anew, only the store knows of them, and while
- * the source is down no capture would tell. Beside the scenarios' own reconciles,
- * since a store may be slow or away, and ever less often while there is nothing.
+ * Searches the store for recovery points when a scenario lists none. After the scenario or the objective cluster is
+ * recreated, only the store knows the points, and no capture finds them while the source is down. Runs in the
+ * background because the store may be slow or unreachable, and backs off while it finds nothing.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type Clock, type Millis, millis, minutes, seconds } from '../../../domain/time.ts';
@@ -21,15 +20,15 @@ export interface DiscoveryRequest {
   readonly spec: DRScenarioSpec;
 }
 
-/** The last look into the store. */
+/** The result of the last search. */
 export interface Discovered {
   /** Newest first. */
   readonly points: readonly KeptPoint[];
-  /** Why the store could not be looked through; undefined when it was. */
+  /** Why the store could not be listed. */
   readonly problem: string | undefined;
-  /** Of the store that was looked into. */
+  /** Identifies the store that was searched. */
   readonly place: string;
-  /** No look before that time is over. */
+  /** The delay before the next search. */
   readonly rest: Millis;
 }
 
@@ -41,17 +40,17 @@ export interface DiscoveryDeps extends JobQueues {
   readonly log: Log;
 }
 
-const FIRST_REST = seconds(30);
-const LONGEST_REST = minutes(10);
+const INITIAL_DELAY = seconds(30);
+const MAX_DELAY = minutes(10);
 
-/** @returns undefined when points are known: from then on captures tell of them */
+/** @returns undefined once points are known, because captures keep the list current from then on */
 export function discoveryRequestOf(
   world: ScenarioWorld,
-  inForce: DRScenarioSpec | undefined,
+  effectiveSpec: DRScenarioSpec | undefined,
 ): DiscoveryRequest | undefined {
   const { offered, missing } = world.points;
-  if (inForce === undefined || offered.length + missing.length > 0) return undefined;
-  return { scenario: identityOf(world), spec: inForce };
+  if (effectiveSpec === undefined || offered.length + missing.length > 0) return undefined;
+  return { scenario: identityOf(world), spec: effectiveSpec };
 }
 
 export function createDiscovery(deps: DiscoveryDeps): Discovery {
@@ -63,20 +62,20 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
       inputKey: ({ spec }) => placeKey(spec.replication.store),
       refreshAfter: ({ rest }) => rest,
     },
-    work: (request, before, signal) => look(request, before, deps, signal),
+    work: (request, before, signal) => searchStore(request, before, deps, signal),
   });
   return {
     ...jobs,
     start: (key, request) => {
       if (request !== undefined) return jobs.start(key, request);
-      // What was found then may be gone by the time that nothing is listed again.
+      // Discard the result: those points may be gone by the time the list is empty again.
       jobs.cancel(key);
       return undefined;
     },
   };
 }
 
-async function look(
+async function searchStore(
   { scenario, spec }: DiscoveryRequest,
   before: Discovered | undefined,
   deps: DiscoveryDeps,
@@ -85,7 +84,7 @@ async function look(
   const { clock } = deps;
   const place = placeKey(spec.replication.store);
   const isSame = before?.place === place;
-  const rest = isSame ? millis(Math.min(2 * before.rest, LONGEST_REST)) : FIRST_REST;
+  const rest = isSame ? millis(Math.min(2 * before.rest, MAX_DELAY)) : INITIAL_DELAY;
   const name = `${scenario.namespace}/${scenario.name}`;
   const read = (bounded: AbortSignal) => deps.engine(spec).points(scenario, bounded);
   try {
@@ -95,7 +94,10 @@ async function look(
     return { points, problem: undefined, place, rest };
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof ReadTimeoutError) || signal.aborted) throw error;
-    deps.log.warn({ scenario: name, problem: error.message }, 'the store is looked into again later');
+    deps.log.warn(
+      { scenario: name, problem: error.message },
+      'cannot list the recovery points in the store, will retry',
+    );
     return { points: [], problem: error.message, place, rest };
   }
 }

@@ -1,7 +1,6 @@
 /**
- * Has removed from both regions what belongs to points that are no more, beside
- * the scenarios' own cycles: a region that does not answer must not hold up the
- * next point. What cannot be removed now is found by its marks later.
+ * Deletes the leftovers of removed recovery points from both regions. Runs in the background, so that an unreachable
+ * region does not delay the next capture. Anything that cannot be deleted now is found again by its labels.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { between, type Clock, minutes, type Tick } from '../../../domain/time.ts';
@@ -15,13 +14,13 @@ import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs
 export interface GarbageRequest {
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
-  /** Name of the newest one: with another, older ones may have gone. */
+  /** The name of the newest point. When it changes, older points may have been pruned. */
   readonly point: string;
-  /** Names of all points that are on offer or missing. */
+  /** The names of all available and missing points. */
   readonly listed: ReadonlySet<string>;
 }
 
-/** The last time that both regions were cleared. */
+/** The last run that cleaned up both regions. */
 export interface Cleared {
   readonly point: string;
   readonly at: Tick;
@@ -37,35 +36,36 @@ export interface GarbageDeps {
   readonly log: Log;
 }
 
-/** Points also go without a new one, by their age. */
-const CLEAR_AGAIN = minutes(10);
+/** Points also expire by age, without a new capture. */
+const CLEANUP_INTERVAL = minutes(10);
 
 export function createGarbage(deps: GarbageDeps): Garbage {
   return createBackgroundJobs({
     queue: deps.queue,
-    // Nothing of it is shown.
+    // The result does not appear in the status.
     callers: { add: () => undefined },
-    work: (request, cleared, signal) => clear(request, cleared, deps, signal),
+    work: (request, last, signal) => collectGarbage(request, last, deps, signal),
   });
 }
 
-async function clear(
+async function collectGarbage(
   { scenario, spec, point, listed }: GarbageRequest,
-  cleared: Cleared | undefined,
+  last: Cleared | undefined,
   deps: GarbageDeps,
   signal: AbortSignal,
 ): Promise<Cleared | undefined> {
   const at = deps.clock.tick();
-  if (cleared?.point === point && between(cleared.at, at) < CLEAR_AGAIN) return cleared;
+  if (last?.point === point && between(last.at, at) < CLEANUP_INTERVAL) return last;
   const engine = deps.engine(spec);
-  const clearOne = async (region: string): Promise<boolean> => {
+  const collectInRegion = async (region: string): Promise<boolean> => {
     const access = deps.clusters.region(region);
     if (access.kind === 'unavailable') return false;
     const problem = await engine.collectGarbage(scenario, access.cluster, listed, signal);
     const fields = { scenario: `${scenario.namespace}/${scenario.name}`, cluster: region, problem };
-    if (problem !== undefined) deps.log.warn(fields, 'what removed points have left is removed later');
+    if (problem !== undefined)
+      deps.log.warn(fields, 'cannot delete the leftovers of removed recovery points, will retry');
     return problem === undefined;
   };
-  const all = await Promise.all([spec.source.region, spec.recovery.region].map(clearOne));
-  return all.every(Boolean) ? { point, at } : cleared;
+  const all = await Promise.all([spec.source.region, spec.recovery.region].map(collectInRegion));
+  return all.every(Boolean) ? { point, at } : last;
 }

@@ -1,4 +1,4 @@
-/** An edit of the store from pass to pass: which points are listed, and where each of them is. */
+/** Follows a change of store across reconciles: which points are listed, and in which store. */
 import { describe, expect, it } from 'vitest';
 import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
@@ -34,14 +34,14 @@ const verified = (name: string): PointStatus => ({
 });
 const took = seconds(1);
 const run = { startedAt: tick(0), took };
-const unproven = (stored: Stored): CaptureOutcome => ({
+const unverifiedCapture = (stored: Stored): CaptureOutcome => ({
   ...run,
   kind: 'failed',
   reason: 'VerificationFailed',
   message: 'not proven',
   stored,
 });
-const proven = (name: string, stored: Stored): CaptureOutcome => ({
+const verifiedCapture = (name: string, stored: Stored): CaptureOutcome => ({
   ...run,
   kind: 'succeeded',
   point: { manifest: manifestOf({ name }), digest: `sha256:${name}` },
@@ -66,7 +66,7 @@ const places = ({ recoveryPoints = [] }: DRScenarioStatus) =>
   recoveryPoints.map(({ name, store, verifiedAt }) => [name, store?.s3?.bucket, verifiedAt !== undefined]);
 
 describe('when the store of a scenario is changed', () => {
-  it('its points say where they are, and count as before', () => {
+  it('its points record their store and remain usable', () => {
     const status = pass(later, inFormer);
 
     expect(places(status)).toEqual([
@@ -75,15 +75,15 @@ describe('when the store of a scenario is changed', () => {
     ]);
     expect(status).toMatchObject({ phase: 'Protected', recoveryPoint: { name: 'old', store: former } });
     expect(findCondition(status.conditions ?? [], 'Protected')?.message).toMatch(
-      /old .* is in bucket former, .* bucket later has been verified/,
+      /old .* is in the previous store, bucket former, .* bucket later has been verified/,
     );
   });
 
   it('the verified ones stay while none in the new store is verified', () => {
     const stored = { points: [inStore('new')], store: later };
     const changed = pass(later, inFormer);
-    const tried = pass(later, changed, unproven(stored));
-    const again = pass(later, pass(later, tried), unproven(stored));
+    const tried = pass(later, changed, unverifiedCapture(stored));
+    const again = pass(later, pass(later, tried), unverifiedCapture(stored));
 
     for (const status of [tried, again]) {
       expect(places(status)).toEqual([
@@ -94,22 +94,26 @@ describe('when the store of a scenario is changed', () => {
     }
   });
 
-  it('they go as soon as one is, though it has a lower count', () => {
+  it('they are dropped once a point in the new store is verified, even with a lower sequence number', () => {
     const counted = { ...inFormer, recoveryPoints: [{ ...verified('old'), sequence: 40 }] };
     const point = { ...inStore('new'), sequence: 1 };
-    const status = pass(later, pass(later, counted), proven('new', { points: [point], store: later }));
+    const status = pass(
+      later,
+      pass(later, counted),
+      verifiedCapture('new', { points: [point], store: later }),
+    );
 
     expect(places(status)).toEqual([['new', undefined, true]]);
     expect(status.recoveryPoint).toMatchObject({ name: 'new', sequence: 1 });
     expect(status.recoveryPoint?.store).toBeUndefined();
   });
 
-  it('a capture that was begun before it lists its points where they were made', () => {
+  it('a capture that started before the change lists its points in the previous store', () => {
     const changed = pass(later, inFormer);
     const stored = { points: [inStore('last'), inStore('old')], store: former };
-    const late = pass(later, changed, proven('last', stored));
-    const moved = pass(later, late, proven('new', { points: [inStore('new')], store: later }));
-    const tooLate = pass(later, moved, proven('last', stored));
+    const late = pass(later, changed, verifiedCapture('last', stored));
+    const moved = pass(later, late, verifiedCapture('new', { points: [inStore('new')], store: later }));
+    const tooLate = pass(later, moved, verifiedCapture('last', stored));
 
     expect(places(late)).toEqual([
       ['last', 'former', true],
@@ -118,7 +122,7 @@ describe('when the store of a scenario is changed', () => {
     expect(places(tooLate)).toEqual([['new', undefined, true]]);
   });
 
-  it('points are where the spec says again once it is set back', () => {
+  it('points no longer record a store once the change is reverted', () => {
     const status = pass(former, pass(later, inFormer));
 
     expect(places(status)).toEqual([
@@ -128,34 +132,34 @@ describe('when the store of a scenario is changed', () => {
     expect(status.recoveryPoint?.store).toBeUndefined();
   });
 
-  it('a point that was copied to the new store is in that one once the store has shown that it works', () => {
+  it('a point copied to the new store is listed there once a point in that store is verified', () => {
     const stored = { points: [inStore('new'), inStore('old')], store: later };
     const changed = pass(later, inFormer);
 
-    expect(places(pass(later, changed, unproven(stored)))).toContainEqual(['old', 'former', true]);
-    expect(places(pass(later, changed, proven('new', stored)))).toEqual([
+    expect(places(pass(later, changed, unverifiedCapture(stored)))).toContainEqual(['old', 'former', true]);
+    expect(places(pass(later, changed, verifiedCapture('new', stored)))).toEqual([
       ['new', undefined, true],
       ['old', undefined, true],
     ]);
   });
 
-  it('no point moves when only the way to the store is another', () => {
+  it('no point moves when only the connection settings change', () => {
     const rotated = bucket('former', { credentialsSecret: 'other', region: 'eu-north-2' });
 
     expect(places(pass(rotated, inFormer))[0]).toEqual(['old', undefined, true]);
   });
 
-  it('what was missing from the former store stays told, as missing there', () => {
+  it('points missing from the previous store stay listed as missing there', () => {
     const lost = { ...inFormer, missingPoints: [{ name: 'lost' }] };
     const stored = { points: [inStore('new')], store: later, missing: ['lost'] };
 
-    const status = pass(later, pass(later, lost), proven('new', stored));
+    const status = pass(later, pass(later, lost), verifiedCapture('new', stored));
 
     expect(status.missingPoints).toEqual([{ name: 'lost', store: former }]);
   });
 });
 
-it('its point is read where it is, for feasibility and for a standby', () => {
+it('the feasibility check and the standby read a point from the store that holds it', () => {
   const replication = { ...shopSpec.replication, store: later, standby: 'Warm' as const };
   const world = aWorld({ spec: { ...shopSpec, replication }, status: inFormer });
   const decision = decide(world, nothingRemembered, now);
@@ -166,6 +170,6 @@ it('its point is read where it is, for feasibility and for a standby', () => {
     point: 'old',
     spec: { replication: { store: former } },
   });
-  const capture = proven('new', { points: [inStore('new')], store: later });
+  const capture = verifiedCapture('new', { points: [inStore('new')], store: later });
   expect(questionOf(world, decision, capture)?.spec.replication.store).toEqual(later);
 });

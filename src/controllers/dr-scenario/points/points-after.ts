@@ -1,8 +1,7 @@
 /**
- * The recovery points of a scenario after a look into its store: what that has,
- * with what was known of each. A store that is new to the scenario may be a
- * mistake, or take no point at all: until a point in it is verified, those of the
- * former one stay on offer, each with where it is. Pure.
+ * Merges the contents of a scenario's store with what was known about each recovery point. A newly configured store
+ * may be a mistake or unwritable, so the points of the previous store stay available, each with its location, until a
+ * point in the new store is verified. Pure.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import {
@@ -22,32 +21,32 @@ import type { Stored, StoredPoint } from './stored.ts';
 
 export type PointsAfter = Pick<KnownPoints, 'offered' | 'missing'>;
 
-interface Look {
+interface StoreResults {
   readonly capture: CaptureOutcome | undefined;
-  /** What the store has while no point is known. */
+  /** The points found in the store while none were known. */
   readonly found?: Discovered | undefined;
 }
 
 /**
- * @param accepted the spec that was in force when the points became known
- * @param inForce the spec that says from now on which store is the scenario's
+ * @param accepted the spec that was in effect when the points became known
+ * @param current the spec that names the scenario's store from now on
  */
 export function pointsAfter(
   known: KnownPoints,
-  { capture, found }: Look,
+  { capture, found }: StoreResults,
   accepted: DRScenarioSpec | undefined,
-  inForce: DRScenarioSpec | undefined,
+  current: DRScenarioSpec | undefined,
   now: Instant,
 ): PointsAfter {
-  const placed = placing(accepted, inForce);
+  const placed = placing(accepted, current);
   const before = { offered: known.offered.map(placed), missing: known.missing.map(placed) };
   if (capture?.stored !== undefined) {
-    const offered = offeredAfter(before, capture, capture.stored, storeOfPoint({}, inForce), now);
+    const offered = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
     const missing = missingAfter(before, capture.stored);
     return { offered: withoutDeleted(offered, known.objects), missing };
   }
   if (before.offered.length > 0 || found === undefined) return before;
-  // None of them was compared with the source for this scenario.
+  // This scenario has not verified any of them against its source.
   const offered = found.points.map((point) => listedAs(point, []));
   return { ...before, offered: withoutDeleted(offered, known.objects) };
 }
@@ -55,27 +54,29 @@ export function pointsAfter(
 function offeredAfter(
   before: PointsAfter,
   capture: CaptureOutcome,
-  { points, store: madeFor }: Stored,
-  here: StoreSpec,
+  { points, store: capturedInto }: Stored,
+  currentStore: StoreSpec,
   now: Instant,
 ): readonly PointStatus[] {
   const known = [...before.offered, ...before.missing];
-  const store = madeFor ?? here;
+  const store = capturedInto ?? currentStore;
   const stored = points.map((point) => {
-    const { store: _, ...proven } = withProof(listedAs(point, known), capture, now);
-    return isSameStore(store, here) ? proven : { ...proven, store };
+    const { store: _, ...updated } = withVerification(listedAs(point, known), capture, now);
+    return isSameStore(store, currentStore) ? updated : { ...updated, store };
   });
-  if (isSameStore(store, here)) {
+  if (isSameStore(store, currentStore)) {
     const isStaying = (point: PointStatus): boolean => isFormer(point) && isVerified(point);
     const former = capture.kind === 'failed' ? before.offered.filter(isStaying) : [];
     return [...without(stored, former), ...former];
   }
-  // The capture was begun before the store was changed, and ended afterwards.
-  const those = before.offered.filter((point) => !isFormer(point));
-  return those.some(isVerified) ? those : [...without(those, stored), ...stored.filter(isVerified)];
+  // The store was changed while the capture was running.
+  const inCurrentStore = before.offered.filter((point) => !isFormer(point));
+  return inCurrentStore.some(isVerified)
+    ? inCurrentStore
+    : [...without(inCurrentStore, stored), ...stored.filter(isVerified)];
 }
 
-/** With what was known of them. */
+/** Lists the missing points with their last known details. */
 function missingAfter(
   { offered, missing }: PointsAfter,
   { missing: lost = [] }: Stored,
@@ -86,7 +87,7 @@ function missingAfter(
 
 const isFormer = ({ store }: PointStatus): boolean => store !== undefined;
 
-/** A name is listed once. */
+/** Removes duplicates by name. */
 function without(points: readonly PointStatus[], others: readonly PointStatus[]): readonly PointStatus[] {
   const names = new Set(others.map(({ name }) => name));
   return points.filter(({ name }) => !names.has(name));
@@ -96,7 +97,7 @@ function listedAs(point: StoredPoint, known: readonly MissingPoint[]): PointStat
   const { name, sequence, capturedAt, objects, bytes, digest } = point;
   const { claimsWithData, claims, dataRegion, foreign } = point;
   return {
-    ...known.find((one) => isSame(one, point)),
+    ...known.find((candidate) => isSame(candidate, point)),
     name,
     ...(sequence === undefined ? {} : { sequence }),
     capturedAt,
@@ -110,7 +111,7 @@ function listedAs(point: StoredPoint, known: readonly MissingPoint[]): PointStat
   };
 }
 
-function withProof(listed: PointStatus, capture: CaptureOutcome, now: Instant): PointStatus {
+function withVerification(listed: PointStatus, capture: CaptureOutcome, now: Instant): PointStatus {
   if (capture.kind === 'failed') return listed;
   if (!isSame(listed, { name: capture.point.manifest.name, digest: capture.point.digest })) return listed;
   if (capture.kind === 'unchanged') return confirmed(listed, capture.asOf, now);
@@ -118,13 +119,13 @@ function withProof(listed: PointStatus, capture: CaptureOutcome, now: Instant): 
   return { ...listed, verifiedAt: toRfc3339(capture.verifiedAt), confirmedAt };
 }
 
-/** A name alone could be that of another point, made after this one was lost. */
+/** Compares the digest too, because a later point may reuse the name of a lost one. */
 const isSame = (
-  one: Pick<MissingPoint, 'name' | 'digest'>,
+  candidate: Pick<MissingPoint, 'name' | 'digest'>,
   other: Pick<PointStatus, 'name' | 'digest'>,
-): boolean => one.name === other.name && one.digest === other.digest;
+): boolean => candidate.name === other.name && candidate.digest === other.digest;
 
-/** Never back: what was once found to be so stays found, unless a clock said so that was ahead. */
+/** Only moves `confirmedAt` forward, unless the previous value came from a clock that was ahead. */
 function confirmed(point: PointStatus, asOf: Instant, now: Instant): PointStatus {
   const before = currentAsOf(point);
   const isKnown = before !== undefined && !isAhead(elapsed(before, now));

@@ -18,21 +18,21 @@ const listed = (name: string, verifiedAt?: string, sequence?: number) => ({
 });
 const { signal } = new AbortController();
 
-/** @param prune stands for the engine's */
-function offering(
+/** @param prune replaces the engine's `prune` */
+function runPrune(
   prune: (request: PruneRequest) => Promise<Pruned>,
   live: { readonly uid: string },
-  its: {
+  overrides: {
     readonly status?: DRScenarioStatus;
     readonly annotations?: Readonly<Record<string, string>>;
   } = {},
 ) {
   const status = {
     recoveryPoints: [listed('old', '2026-11-23T12:00:00Z'), listed('unproven')],
-    ...its.status,
+    ...overrides.status,
   };
   const plain = aWorld({ status });
-  const { annotations = {} } = its;
+  const { annotations = {} } = overrides;
   const object = { ...plain.object, metadata: { ...plain.object.metadata, annotations } };
   const world = { ...plain, object };
   const objective = partialCluster('objective', {
@@ -57,23 +57,23 @@ function offering(
   return storedAfterPrune(retaining, listed('new', undefined, 2), signal);
 }
 
-/** Names of the points that the store is to have, none of which it has. */
-async function looking(its: Parameters<typeof offering>[2]) {
+/** Prunes an empty store, and returns the names of the points that it was expected to have. */
+async function pruneEmptyStore(overrides: Parameters<typeof runPrune>[2]) {
   let names: readonly string[] = [];
-  const stored = await offering(
+  const stored = await runPrune(
     async (request) => {
       names = request.listed.map(({ name }) => name);
       return { kept: [], removed: [], missing: { points: names, message: 'not there' } };
     },
     { uid: 'uid-1' },
-    its,
+    overrides,
   );
   return { names, stored };
 }
 
-test('a prune knows which points are verified, and sees what is in use as it is in the cluster now', async () => {
+test('a prune receives the verified points and reads the current use from the cluster', async () => {
   const seen: { verified?: ReadonlySet<string>; proven?: string; use?: PointUse } = {};
-  await offering(
+  await runPrune(
     async (request) => {
       const { verified, proven } = request;
       Object.assign(seen, { verified, proven, use: await request.use(signal) });
@@ -91,9 +91,9 @@ test('a prune knows which points are verified, and sees what is in use as it is 
   });
 });
 
-test('nothing is removed for a scenario that was deleted, or made again, meanwhile', async () => {
+test('nothing is removed for a scenario that was deleted or recreated meanwhile', async () => {
   let use: PointUse | undefined;
-  await offering(
+  await runPrune(
     async (request) => {
       use = await request.use(signal);
       return { kept: [], removed: [] };
@@ -103,24 +103,24 @@ test('nothing is removed for a scenario that was deleted, or made again, meanwhi
   expect(use?.undecided).toBeDefined();
 });
 
-test('that old points cannot be removed takes nothing from the new one, and is said', async () => {
+test('a failed prune is reported and does not affect the new point', async () => {
   const refused = new StoreError('StoreReadOnly', 'bucket points may not be used so');
-  const stored = await offering(() => Promise.reject(refused), { uid: 'uid-1' });
+  const stored = await runPrune(() => Promise.reject(refused), { uid: 'uid-1' });
   expect(stored.points.map(({ name }) => name)).toEqual(['new', 'old', 'unproven']);
-  expect(stored.problem).toBe('older points are not removed: bucket points may not be used so');
+  expect(stored.problem).toBe('older recovery points could not be removed: bucket points may not be used so');
 });
 
-test('that one point cannot be removed is said, with all others as the prune has left them', async () => {
+test('points that cannot be removed are reported, and the rest of the prune result is kept', async () => {
   const problems = ['a: locked', 'b: locked', 'c: locked', 'd: locked'];
-  const stored = await offering(async () => ({ kept: [], removed: ['old'], problems }), { uid: 'uid-1' });
+  const stored = await runPrune(async () => ({ kept: [], removed: ['old'], problems }), { uid: 'uid-1' });
   expect(stored.points).toEqual([]);
-  expect(stored.problem).toBe('older points are not removed: a: locked; b: locked; c: locked');
+  expect(stored.problem).toBe('older recovery points could not be removed: a: locked; b: locked; c: locked');
 });
 
-test('points of a store that the scenario had before are not listed as newer than the first of the new store', async () => {
+test('points of a previous store are not listed as newer than the first of the new store', async () => {
   const refused = new StoreError('StoreReadOnly', 'bucket points may not be used so');
   const known = [listed('former', '2026-11-23T12:00:00Z', 40), listed('old', '2026-11-23T12:00:00Z', 1)];
-  const stored = await offering(
+  const stored = await runPrune(
     () => Promise.reject(refused),
     { uid: 'uid-1' },
     { status: { recoveryPoints: known } },
@@ -128,37 +128,37 @@ test('points of a store that the scenario had before are not listed as newer tha
   expect(stored.points.map(({ name }) => name)).toEqual(['new', 'old']);
 });
 
-test('a failure that is none of the store or the cluster is not hidden', async () => {
-  await expect(offering(() => Promise.reject(new TypeError('bug')), { uid: 'uid-1' })).rejects.toThrow('bug');
+test('an error that is not from the store or the cluster is rethrown', async () => {
+  await expect(runPrune(() => Promise.reject(new TypeError('bug')), { uid: 'uid-1' })).rejects.toThrow('bug');
 });
 
-test('a prune is told of the own points that status lists, those that are missing among them', async () => {
+test('a prune receives the listed points of this installation, including missing ones', async () => {
   const status = {
     recoveryPoints: [listed('own'), { ...listed('theirs'), foreign: true }],
     missingPoints: [{ name: 'lost', claimsWithData: 1 }],
   };
-  const { names } = await looking({ status });
+  const { names } = await pruneEmptyStore({ status });
   expect(names).toEqual(['own', 'lost']);
 });
 
-test('a point is given up when it is missing and the annotation names it, not while it is on offer', async () => {
+test('the points-gone annotation applies to missing points, not to available ones', async () => {
   const status = {
     recoveryPoints: [listed('own')],
     missingPoints: [{ name: 'lost-1' }, { name: 'lost-2' }, { name: 'lost-3' }],
   };
   const annotations = { 'antipode.dev/points-gone': 'own, lost-1 lost-3' };
-  const { names } = await looking({ status, annotations });
+  const { names } = await pruneEmptyStore({ status, annotations });
   expect(names).toEqual(['own', 'lost-2']);
 });
 
-test('what the store has lost is offered no more, and said', async () => {
+test('a point that the store has lost is reported and no longer available', async () => {
   const missing = { points: ['old'], message: 'recovery point old is not there' };
-  const stored = await offering(async () => ({ kept: [], removed: [], missing }), { uid: 'uid-1' });
+  const stored = await runPrune(async () => ({ kept: [], removed: [], missing }), { uid: 'uid-1' });
   expect(stored).toMatchObject({ points: [], missing: ['old'], problem: 'recovery point old is not there' });
 });
 
-test('what was missing stays so while the store cannot be looked at', async () => {
-  const stored = await offering(
+test('missing points stay missing while the store is unavailable', async () => {
+  const stored = await runPrune(
     () => Promise.reject(new StoreError('StoreUnavailable', 'no answer')),
     { uid: 'uid-1' },
     { status: { missingPoints: [{ name: 'lost' }] } },
@@ -166,7 +166,7 @@ test('what was missing stays so while the store cannot be looked at', async () =
   expect(stored.missing).toEqual(['lost']);
 });
 
-test('points of a store that the scenario had before are not missing from the new one, and what was missing there stays told', async () => {
+test('points of a previous store are not missing from the new one, and its missing points stay listed', async () => {
   const former = { filesystem: { path: '/former' } };
   const status = {
     recoveryPoints: [{ ...listed('former', '2026-11-23T12:00:00Z'), store: former }],
@@ -177,7 +177,7 @@ test('points of a store that the scenario had before are not missing from the ne
     ],
   };
   const annotations = { 'antipode.dev/points-gone': 'given-up-there' };
-  const { names, stored } = await looking({ status, annotations });
+  const { names, stored } = await pruneEmptyStore({ status, annotations });
 
   expect(names).toEqual(['lost-here']);
   expect(stored).toMatchObject({ store: {}, missing: ['lost-here', 'lost-there'] });

@@ -1,15 +1,14 @@
 /**
- * Has the points removed that retention does not keep. What needs a point is
- * asked of the objective cluster before every removal, since an execution may
- * have started while a capture ran; that something cannot be removed makes the
- * new point no worse.
+ * Removes the recovery points that retention does not keep. Before each removal it checks in the objective cluster
+ * whether the point is in use, because an execution may have started during the capture. A failed removal does not
+ * affect the new point.
  */
-import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { POINTS_GONE_ANNOTATION } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
+import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
 import { placing } from '../../../domain/protection/point-store.ts';
 import { retentionPolicy } from '../../../domain/protection/retention.ts';
@@ -33,19 +32,19 @@ export interface Retaining {
   readonly spec: DRScenarioSpec;
   readonly engine: Engine;
   readonly objective: Cluster;
-  /** What vanished from the source since an earlier point, which is held for it from now on. */
+  /** A mass deletion that was just detected. The point from before it is kept from now on. */
   readonly vanished: Vanished | undefined;
 }
 
-/** @param proven the point that was made or found current just now; undefined when it did not pass its proof */
+/** @param verifiedPoint the point that was just captured or confirmed; undefined if it failed verification */
 export async function storedAfterPrune(
-  retaining: Retaining,
-  proven: StoredPoint | undefined,
+  input: Retaining,
+  verifiedPoint: StoredPoint | undefined,
   signal: AbortSignal,
 ): Promise<Stored> {
-  const { scenario, spec, engine, objective } = retaining;
+  const { scenario, spec, engine, objective } = input;
   const { store } = spec.replication;
-  const { known, awaited, lostBefore, verified } = listedPoints(retaining);
+  const { known, awaited, lostBefore, verified } = listedPoints(input);
   try {
     const request = {
       listed: [
@@ -53,9 +52,9 @@ export async function storedAfterPrune(
         ...awaited.filter(({ isGone }) => !isGone),
       ],
       policy: retentionPolicy(spec),
-      verified: new Set(proven === undefined ? verified : [...verified, proven.name]),
-      proven: proven?.name,
-      use: (asking: AbortSignal) => pointUse(retaining, objective, asking),
+      verified: new Set(verifiedPoint === undefined ? verified : [...verified, verifiedPoint.name]),
+      proven: verifiedPoint?.name,
+      use: (useSignal: AbortSignal) => pointUse(input, objective, useSignal),
     };
     const { kept, missing, problems = [] } = await engine.prune(scenario, request, signal);
     const problem = [
@@ -66,44 +65,46 @@ export async function storedAfterPrune(
     return { points: kept, store, missing: lost, ...(problem === '' ? {} : { problem }) };
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof KubeError) || signal.aborted) throw error;
-    const others = known.filter((point) => point.name !== proven?.name && isBefore(point, proven));
-    const points = proven === undefined ? others : [proven, ...others];
+    const others = known.filter(
+      (point) => point.name !== verifiedPoint?.name && isBefore(point, verifiedPoint),
+    );
+    const points = verifiedPoint === undefined ? others : [verifiedPoint, ...others];
     const lost = [...awaited.map(({ name }) => name), ...lostBefore];
     return { points, store, missing: lost, problem: notRemoved([error.message]) };
   }
 }
 
-/** What is known of points, of which only those of the store that is pruned can be looked for in it. */
+/** Sorts the known points by store. Only those in the store being pruned can be looked up there. */
 function listedPoints({ world, spec }: Retaining) {
   const { offered: recoveryPoints, missing: missingPoints } = world.points;
   const placed = placing(world.parsed.status.acceptedSpec, spec);
-  const isHere = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
+  const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
   const gone = pointsGone(world.object);
-  const awaited = missingPoints.filter(isHere);
-  const elsewhere = missingPoints.filter((point) => !isHere(point) && !gone.has(point.name));
+  const awaited = missingPoints.filter(isInThisStore);
+  const elsewhere = missingPoints.filter((point) => !isInThisStore(point) && !gone.has(point.name));
   return {
-    known: recoveryPoints.filter(isHere),
+    known: recoveryPoints.filter(isInThisStore),
     awaited: awaited.map((point) => ({ ...point, isGone: gone.has(point.name) })),
-    /** Of a store of before, by name: they stay as they are. */
+    /** The names of points missing from a previous store. They stay listed unchanged. */
     lostBefore: elsewhere.map(({ name }) => name),
     verified: recoveryPoints.filter(isVerified).map(({ name }) => name),
   };
 }
 
-/** Names that a person has given up. Counted only for points that are missing: one that is on offer is not gone. */
+/** Points that an administrator declared gone by annotation. Only applies to missing points, not available ones. */
 function pointsGone({ metadata }: KubeObject): ReadonlySet<string> {
   const text = metadata.annotations?.[POINTS_GONE_ANNOTATION] ?? '';
   return new Set(text.split(/[\s,]+/));
 }
 
 const notRemoved = (problems: readonly string[]): string =>
-  `older points are not removed: ${problems.slice(0, 3).join('; ')}`;
+  `older recovery points could not be removed: ${problems.slice(0, 3).join('; ')}`;
 
-/** What has a count that high was made in another store, which the scenario had before: this one does not have it. */
-const isBefore = ({ sequence = 0 }: PointStatus, proven: StoredPoint | undefined): boolean =>
-  proven?.sequence === undefined || sequence < proven.sequence;
+/** A point with the same or a higher sequence number comes from a previous store, and is not in this one. */
+const isBefore = ({ sequence = 0 }: PointStatus, verifiedPoint: StoredPoint | undefined): boolean =>
+  verifiedPoint?.sequence === undefined || sequence < verifiedPoint.sequence;
 
-/** As the objective cluster tells now. @throws KubeError */
+/** Reads from the objective cluster which points are in use now. @throws KubeError */
 async function pointUse(
   { world: { object }, vanished }: Retaining,
   objective: Cluster,
@@ -111,14 +112,14 @@ async function pointUse(
 ): Promise<PointUse> {
   const { name, namespace = '', uid } = object.metadata;
   const key = { namespace, name };
-  // What is offered first: an execution that is created after that was read finds the same or a later one.
+  // Read the available points first: an execution created after this read chooses from the same or a later list.
   const scenario = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (scenario === undefined || scenario.metadata.uid !== uid)
     return { inUse: new Map(), offered: new Set(), undecided: 'the scenario, which was deleted' };
   const objects = (await readPointObjects(objective, key, signal)) ?? [];
-  const listed = arrayAt(scenario, 'status', 'recoveryPoints').map((point) => textAt(point, 'name') ?? '');
-  const offered = [...listed, ...objects.filter(isThere).map(({ metadata }) => metadata.name)];
-  const holds = new Map(objects.map((point) => [point.metadata.name, textAt(point, 'spec', 'keep')]));
+  const listed = (storedScenario(scenario).status?.recoveryPoints ?? []).map((point) => point.name ?? '');
+  const offered = [...listed, ...objects.filter(isNotDeleted).map(({ metadata }) => metadata.name)];
+  const holds = new Map(objects.map((point) => [point.metadata.name, storedPoint(point).spec?.keep]));
   if (vanished !== undefined) holds.set(vanished.point, MISTAKE);
   const use = useOf(await executionsOf(key, objective, signal), offered);
   const departure = departurePoint(drScenarioStatus.safeParse(scenario['status']).data ?? {});
@@ -126,10 +127,10 @@ async function pointUse(
     ...use,
     inUse: new Map([
       ...use.inUse,
-      ...(departure === undefined ? [] : [[departure, 'the way back'] as const]),
+      ...(departure === undefined ? [] : [[departure, 'a future failback'] as const]),
     ]),
     holds,
   };
 }
 
-const isThere = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp === undefined;
+const isNotDeleted = ({ metadata }: KubeObject): boolean => metadata.deletionTimestamp === undefined;

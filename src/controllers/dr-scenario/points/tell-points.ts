@@ -1,4 +1,4 @@
-/** Has the RecoveryPoints of a scenario say what its status is about to say of them. */
+/** Updates a scenario's RecoveryPoint objects to match the status that is about to be published. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
@@ -17,12 +17,12 @@ import { pointsAfter } from './points-after.ts';
 export interface TellDeps {
   readonly objective: Cluster;
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
-  /** `namespace/name` of points that somebody has deleted and this process removed. */
+  /** `namespace/name` of the points that a user deleted and this process has removed. */
   readonly removed: ReadonlySet<string>;
   readonly log: Log;
 }
 
-/** @returns the status, which knows then whether a question was put */
+/** @returns the status, updated with whether the mass deletion marker was written */
 export async function tellPoints(
   world: ScenarioWorld,
   status: DRScenarioStatus,
@@ -31,41 +31,41 @@ export async function tellPoints(
   now: Instant,
   signal: AbortSignal,
 ): Promise<DRScenarioStatus> {
-  const { acceptedSpec: inForce } = status;
-  if (inForce === undefined || world.points.objects === undefined) return status;
+  const { acceptedSpec: effectiveSpec } = status;
+  if (effectiveSpec === undefined || world.points.objects === undefined) return status;
   const scenario = identityOf(world);
   const { offered, missing } = pointsAfter(
     world.points,
     outcome,
     world.parsed.status.acceptedSpec,
-    inForce,
+    effectiveSpec,
     now,
   );
-  const isThere = ({ name }: { readonly name: string }): boolean =>
+  const isNotRemoved = ({ name }: { readonly name: string }): boolean =>
     !deps.removed.has(`${scenario.namespace}/${name}`);
-  const seen = outcome.capture?.stored?.points ?? outcome.found?.points ?? [];
-  const stored = new Map(seen.map((point) => [point.name, point]));
-  const store = deps.storePlace(inForce);
+  const inStore = outcome.capture?.stored?.points ?? outcome.found?.points ?? [];
+  const stored = new Map(inStore.map((point) => [point.name, point]));
+  const store = deps.storePlace(effectiveSpec);
   const wanted = {
     scenario,
-    offered: offered.filter(isThere),
-    missing: missing.filter(isThere),
+    offered: offered.filter(isNotRemoved),
+    missing: missing.filter(isNotRemoved),
     store,
     stored,
   };
   await publishPoints(world.points, wanted, deps, signal);
-  return { ...status, vanished: await askOf(world, status.vanished, deps, signal) };
+  return { ...status, vanished: await syncMassDeletionMarker(world, status.vanished, deps, signal) };
 }
 
-/** Puts the question of what has vanished on the point that has it, and takes it back when all is there again. */
-async function askOf(
+/** Writes the mass deletion marker to `spec.keep` of the last complete point, and clears it once that is resolved. */
+async function syncMassDeletionMarker(
   { points, object, parsed }: ScenarioWorld,
   vanished: DRScenarioStatus['vanished'],
   { objective, log }: TellDeps,
   signal: AbortSignal,
 ): Promise<DRScenarioStatus['vanished']> {
   const { namespace = '' } = object.metadata;
-  const say = async (name: string, keep: string | null): Promise<boolean> => {
+  const setKeep = async (name: string, keep: string | null): Promise<boolean> => {
     try {
       await objective.mergePatch(
         resourceOf(recoveryPointKind),
@@ -76,20 +76,20 @@ async function askOf(
       return true;
     } catch (error) {
       if (!(error instanceof KubeError) || signal.aborted) throw error;
-      log.warn({ point: `${namespace}/${name}`, error: error.message }, 'a RecoveryPoint is not written');
+      log.warn({ point: `${namespace}/${name}`, error: error.message }, 'cannot write a RecoveryPoint');
       return false;
     }
   };
   const { vanished: before } = parsed.status;
-  const asked = before?.point;
-  const isOver = asked !== undefined && asked !== vanished?.point;
+  const markedPoint = before?.point;
+  const isResolved = markedPoint !== undefined && markedPoint !== vanished?.point;
   const keepOf = (name: string) => points.objects?.get(name)?.keep;
   const previousMarker = massDeletionMarker(before);
-  if (isOver && isAsking(keepOf(asked), previousMarker))
-    await say(asked, answered(keepOf(asked), previousMarker) ?? null);
+  if (isResolved && isAsking(keepOf(markedPoint), previousMarker))
+    await setKeep(markedPoint, answered(keepOf(markedPoint), previousMarker) ?? null);
   if (vanished?.point === undefined || vanished.isTold === true) return vanished;
   return {
     ...vanished,
-    isTold: await say(vanished.point, asking(keepOf(vanished.point), massDeletionMarker(vanished))),
+    isTold: await setKeep(vanished.point, asking(keepOf(vanished.point), massDeletionMarker(vanished))),
   };
 }

@@ -1,7 +1,6 @@
 /**
- * Whether somebody should know that much of the source has vanished, and whether
- * they have answered: by taking back, or changing, the reason for which the point
- * is kept that has it, or by deleting that point. Pure.
+ * Tracks a mass deletion in the source until an administrator confirms it, by removing or changing the marker in
+ * `spec.keep` of the point from before the deletion, or by deleting that point. Pure.
  */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
@@ -12,27 +11,27 @@ import { massDeletionMarker } from '../../../domain/stored-text.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { ScenarioWorld } from '../world.ts';
 
-type Vanished = NonNullable<DRScenarioStatus['vanished']>;
+type MassDeletionState = NonNullable<DRScenarioStatus['vanished']>;
 
 export function vanishedAfter(
   { parsed, points }: ScenarioWorld,
   capture: CaptureOutcome | undefined,
-): Vanished | undefined {
+): MassDeletionState | undefined {
   const { vanished: before } = parsed.status;
   const { accepted } = before ?? {};
   const kept = accepted === undefined ? undefined : { accepted };
-  if (before?.point !== undefined && isAnswered(before, points))
+  if (before?.point !== undefined && isConfirmed(before, points))
     return { accepted: nextSequence(points.offered) - 1 };
   if (capture?.kind !== 'succeeded') return before;
   const { vanished } = capture;
   if (vanished === undefined) return kept;
   if (vanished.point === before?.point) return before;
-  // The capture began before a person answered.
+  // Ignore a detection from a capture that started before the confirmation.
   const sequence = points.offered.find(({ name }) => name === vanished.point)?.sequence ?? 0;
   return accepted !== undefined && sequence <= accepted ? before : { ...kept, ...vanished, marker: MISTAKE };
 }
 
-function isAnswered(vanished: Vanished, { objects }: ScenarioWorld['points']): boolean {
+function isConfirmed(vanished: MassDeletionState, { objects }: ScenarioWorld['points']): boolean {
   const { point = '', isTold = false } = vanished;
   const object = objects?.get(point);
   return (
@@ -42,21 +41,21 @@ function isAnswered(vanished: Vanished, { objects }: ScenarioWorld['points']): b
   );
 }
 
-/** Undefined while there never was anything to say. */
+/** Builds the `SourceIntact` condition. Undefined if no mass deletion has ever been detected. */
 export function intactCondition(
   { object, parsed, points }: ScenarioWorld,
-  vanished: Vanished | undefined,
+  vanished: MassDeletionState | undefined,
 ): ConditionUpdate | undefined {
   const { namespace = '' } = object.metadata;
   if (vanished?.point !== undefined) {
     const keep = answered(points.objects?.get(vanished.point)?.keep, massDeletionMarker(vanished)) ?? null;
     const patch = JSON.stringify({ spec: { keep } }).replaceAll("'", String.raw`\u0027`);
-    const answer = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
-    const message = `${vanished.message}. That point is kept. If it was a mistake, put back what is missing with a DRExecution of kind Restore, or, when the region is lost too, fail over to that point by its name; if it was meant, say so: ${answer}`;
+    const confirmCommand = `kubectl -n ${namespace} patch recoverypoint ${vanished.point} --type=merge -p '${patch}'`;
+    const message = `${vanished.message}. That recovery point is exempt from retention. If the deletion was a mistake, restore the objects with a DRExecution of kind Restore or, if the region is also lost, fail over to that point by name. If it was intended, confirm it: ${confirmCommand}`;
     return { type: 'SourceIntact', status: 'False', reason: 'MuchVanished', message };
   }
   const known = findCondition(parsed.status.conditions ?? [], 'SourceIntact');
   if (known === undefined) return undefined;
-  const message = 'the source has what the last recovery points have, or a person has said that it was meant';
+  const message = 'the source has the objects of the recent recovery points, or their deletion was confirmed';
   return { type: 'SourceIntact', status: 'True', reason: 'NothingVanished', message };
 }

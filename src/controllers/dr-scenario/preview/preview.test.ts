@@ -16,7 +16,7 @@ import { answerTo, createLooks, lookRequestOf } from './preview.ts';
 const key = { namespace: 'dr', name: 'shop' };
 const { signal } = new AbortController();
 
-/** A suspended scenario, and what a look at its source gives each time. */
+/** A suspended scenario whose previews return the result of `survey`. */
 function suspended(resources: object, survey: () => Promise<SurveyResult>) {
   const clock = manualClock();
   const access = [
@@ -34,7 +34,7 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
     list: async () => ({ items: names.map((name) => anObject('Namespace', name)), resourceVersion: '1' }),
   });
   let asked = 0;
-  const looks = createLooks({
+  const previews = createLooks({
     clock,
     clusters: { region: () => ({ kind: 'available', cluster: source }) },
     engine: () =>
@@ -53,9 +53,9 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
     clock,
     asked: () => asked,
     look: async () => {
-      looks.start(key, request());
-      expect(await looks.reconcile(key, signal)).toEqual(done);
-      return answerTo(request(), looks.start(key, request()));
+      previews.start(key, request());
+      expect(await previews.reconcile(key, signal)).toEqual(done);
+      return answerTo(request(), previews.start(key, request()));
     },
   };
 }
@@ -65,7 +65,7 @@ const seen = async (): Promise<SurveyResult> => ({
   draft: manifestOf({ units: ['Secret/shop/a'] }),
 });
 
-it('a suspended scenario is told what would be copied, and again a minute later', async () => {
+it('a suspended scenario gets a preview, which is refreshed after a minute', async () => {
   const { look, clock, asked } = suspended({ namespaces: ['shop'] }, seen);
 
   expect(await look()).toMatchObject({ kind: 'seen', record: { units: [{ id: 'Secret/shop/a' }] } });
@@ -76,7 +76,7 @@ it('a suspended scenario is told what would be copied, and again a minute later'
   expect(asked()).toBe(2);
 });
 
-it('one without a namespace is told of those that it may protect', async () => {
+it('a scenario without namespaces gets the list of those that it may protect', async () => {
   const { look } = suspended({ namespaces: [] }, seen);
 
   expect(await look()).toMatchObject({
@@ -96,7 +96,7 @@ it.each([
     async (): Promise<SurveyResult> => ({ kind: 'nothing-selected', missingNamespaces: ['shop'] }),
     { reason: 'NothingSelected' },
   ],
-])('that %s is said', async (_, survey, failure) => {
+])('the preview fails when %s', async (_, survey, failure) => {
   expect(await suspended({ namespaces: ['shop'] }, survey).look()).toMatchObject({
     kind: 'failed',
     ...failure,

@@ -1,6 +1,6 @@
 /**
- * Looks at the source of a scenario that is suspended: what would be copied, and how. One that selects no
- * namespace yet is told which there are to choose from. Beside the scenarios' own reconciles, since a source may be slow.
+ * Previews what a suspended scenario would replicate, and how. If it selects no namespace yet, lists those that it may
+ * select. Runs in the background, because the source may be slow.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../../../domain/access.ts';
@@ -17,10 +17,10 @@ import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
 import { identityOf, rightsOf, type ScenarioWorld } from '../world.ts';
 
-interface LookRequest {
+interface PreviewRequest {
   readonly world: ScenarioWorld;
   readonly spec: DRScenarioSpec;
-  /** Of `spec`. */
+  /** The generation of `spec`. */
   readonly generation: number;
 }
 
@@ -36,7 +36,7 @@ export interface Look {
   readonly found: Seen | Failure;
 }
 
-export type Looks = BackgroundJobs<LookRequest, Look>;
+export type Looks = BackgroundJobs<PreviewRequest, Look>;
 
 export interface LookDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
@@ -44,27 +44,27 @@ export interface LookDeps extends JobQueues {
   readonly clock: Clock;
 }
 
-/** The source changes while somebody looks at it. */
-const AGAIN = minutes(1);
-const RETRY = seconds(10);
+/** The source may change while a user reviews the preview. */
+const REFRESH_INTERVAL = minutes(1);
+const RETRY_DELAY = seconds(10);
 
-/** @returns undefined when nothing is to be looked at */
+/** @returns undefined unless the scenario is suspended */
 export function lookRequestOf(
   world: ScenarioWorld,
-  { inForce, acceptedGeneration, capture }: Decision,
-): LookRequest | undefined {
-  const isResting = capture.kind === 'held' && capture.reason === 'Suspended';
-  return inForce === undefined || acceptedGeneration === undefined || !isResting
+  { effectiveSpec, acceptedGeneration, capture }: Decision,
+): PreviewRequest | undefined {
+  const isSuspended = capture.kind === 'held' && capture.reason === 'Suspended';
+  return effectiveSpec === undefined || acceptedGeneration === undefined || !isSuspended
     ? undefined
-    : { world, spec: inForce, generation: acceptedGeneration };
+    : { world, spec: effectiveSpec, generation: acceptedGeneration };
 }
 
-/** What is newly known of the source, by a capture or a look; undefined when nothing is. */
+/** The new view of the source from a capture or a preview, if there is one. */
 export function seenBy(
   capture: CaptureOutcome | undefined,
-  looked: Look['found'] | undefined,
+  preview: Look['found'] | undefined,
 ): Seen | undefined {
-  if (looked?.kind === 'seen') return looked;
+  if (preview?.kind === 'seen') return preview;
   if (capture?.kind !== 'succeeded') return undefined;
   const { manifest } = capture.point;
   const { volumes = [], warnings = [] } = manifest;
@@ -72,24 +72,24 @@ export function seenBy(
   return { kind: 'seen', record: recordOf(manifest), volumes, warnings: all };
 }
 
-/** The answer to this request, when there is one. */
+/** The preview result, if it matches the request's generation. */
 export const answerTo = (
-  request: LookRequest | undefined,
-  look: Look | undefined,
+  request: PreviewRequest | undefined,
+  latest: Look | undefined,
 ): Look['found'] | undefined =>
-  request !== undefined && request.generation === look?.generation ? look.found : undefined;
+  request !== undefined && request.generation === latest?.generation ? latest.found : undefined;
 
 export function createLooks(deps: LookDeps): Looks {
-  return createBackgroundJobs<LookRequest, Look>({
+  return createBackgroundJobs<PreviewRequest, Look>({
     queue: deps.queue,
     callers: deps.callers,
     cache: {
       clock: deps.clock,
       inputKey: ({ generation }) => String(generation),
-      refreshAfter: ({ found }) => (found.kind === 'seen' ? AGAIN : RETRY),
+      refreshAfter: ({ found }) => (found.kind === 'seen' ? REFRESH_INTERVAL : RETRY_DELAY),
     },
     work: async (request, _last, signal) => {
-      const found = await lookAt(request, deps, signal).catch((error: unknown) =>
+      const found = await previewSource(request, deps, signal).catch((error: unknown) =>
         explain(error, request.spec),
       );
       return { generation: request.generation, found };
@@ -98,8 +98,8 @@ export function createLooks(deps: LookDeps): Looks {
 }
 
 /** @throws KubeError, InvalidRulesError */
-async function lookAt(
-  { world, spec }: LookRequest,
+async function previewSource(
+  { world, spec }: PreviewRequest,
   { clusters, engine, clock }: LookDeps,
   signal: AbortSignal,
 ): Promise<Look['found']> {
@@ -109,7 +109,7 @@ async function lookAt(
   const source = access.cluster;
   if (spec.resources.namespaces.length === 0) {
     const names = await namespacesFor(world, spec, source, signal);
-    return { kind: 'seen', record: listOf(names, world, spec, clock), volumes: [], warnings: [] };
+    return { kind: 'seen', record: namespaceGraph(names, world, spec, clock), volumes: [], warnings: [] };
   }
   const recovery = clusters.region(spec.recovery.region);
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
@@ -119,7 +119,7 @@ async function lookAt(
   return { kind: 'seen', record: recordOf(result.draft), volumes, warnings };
 }
 
-/** Those that a scenario like this one may protect, without the cluster's own. */
+/** The namespaces that the access rules let this scenario protect, except `kube-*`. */
 async function namespacesFor(
   world: ScenarioWorld,
   spec: DRScenarioSpec,
@@ -140,7 +140,7 @@ async function namespacesFor(
     .toSorted(compareText);
 }
 
-function listOf(
+function namespaceGraph(
   names: readonly string[],
   world: ScenarioWorld,
   { source }: DRScenarioSpec,

@@ -64,13 +64,13 @@ const viewOf = (from: ScenarioWorld, changes: Partial<StandbyReport>) =>
   );
 
 describe('the request for a standby', () => {
-  it('is there with a point, when it is asked for', () => {
+  it('exists when a standby is configured and there is a point', () => {
     expect(requestOf(world(warm))).toMatchObject({ kind: 'keep', point: 'p1', region: 'eu-north' });
     expect(requestOf(world(warm, {}))).toBeUndefined();
     expect(requestOf(world(shopSpec))).toBeUndefined();
   });
 
-  it('is for its end when it is asked for no more, or elsewhere, or by an engine that cannot start it', () => {
+  it('removes the standby when it is disabled, the region changes, or the engine cannot activate it', () => {
     const end = { kind: 'end', region: 'eu-north' };
     expect(requestOf(world(shopSpec, { recoveryPoint, standby: kept }))).toMatchObject(end);
     const velero = specWith({ standby: 'Warm', engine: 'velero' });
@@ -82,7 +82,7 @@ describe('the request for a standby', () => {
     });
   });
 
-  it('is withdrawn when a failover is near, under way, or done', () => {
+  it('is withdrawn when a failover is imminent, running or finished', () => {
     const unreachable = new Map(world(warm).regions);
     const source = unreachable.get(warm.source.region);
     if (source === undefined) throw new Error('the test has no source');
@@ -100,12 +100,12 @@ describe('the request for a standby', () => {
   });
 });
 
-describe('what is said of a standby', () => {
-  it('counts what is held, and what is held back', () => {
+describe('the standby status', () => {
+  it('counts applied and held-back objects', () => {
     const { status, condition } = viewOf(world(warm), {});
     expect(status).toMatchObject({ point: 'p1', objects: 3, applied: 2, heldBack: 1, differences: [] });
     expect(condition).toMatchObject({ status: 'True', reason: 'StandbyApplied' });
-    expect(condition?.message).toContain('1 are created by a failover only');
+    expect(condition?.message).toContain('1 are created only on failover');
   });
 
   it.each([
@@ -123,7 +123,7 @@ describe('what is said of a standby', () => {
     expect(viewOf(world(warm), { differences }).status?.differences.length).toBe(16);
   });
 
-  it('stays as it was while it is not known, and says why', () => {
+  it('is unchanged while the result is unknown, and the condition gives the reason', () => {
     const from = world(warm, { recoveryPoint, standby: kept });
     const cache = cacheOf(from, { kind: 'unknown', message: 'eu-north does not answer' });
     const { status, condition } = standbyView(from, decided(from), cache);
@@ -131,7 +131,7 @@ describe('what is said of a standby', () => {
     expect(condition).toMatchObject({ status: 'Unknown', reason: 'StandbyUnknown' });
   });
 
-  it('is nothing for who never wanted one, and is gone once it was removed', () => {
+  it('is absent if no standby was ever configured, and after its removal', () => {
     expect(standbyView(world(shopSpec), decided(world(shopSpec)), undefined)).toEqual({
       status: undefined,
       condition: undefined,
@@ -144,7 +144,7 @@ describe('what is said of a standby', () => {
     ).toBeUndefined();
   });
 
-  it('stays until it could be removed', () => {
+  it('remains until the removal succeeds', () => {
     const from = world(shopSpec, { recoveryPoint, standby: kept });
     const problems = [{ object: 'Secret/shop/db', message: 'may not be deleted' }];
     const cache = cacheOf(from, { kind: 'ended', removal: { removed: [], problems } });

@@ -1,4 +1,4 @@
-/** What is said of a scenario's standby, in its status and its condition. Pure. */
+/** Builds status.standby and the `StandbyReady` condition. Pure. */
 import type { StandbyStatus } from '../../../api/v1alpha1/dr-scenario-standby.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
@@ -11,17 +11,17 @@ import type { ScenarioWorld } from '../world.ts';
 import { isWanted, type StandbyCache } from './standby.ts';
 
 export interface StandbyView {
-  /** Undefined when there is none. */
+  /** Undefined if there is no standby. */
   readonly status: StandbyStatus | undefined;
-  /** Undefined when there is nothing new to say. */
+  /** Undefined to keep the current condition. */
   readonly condition: ConditionUpdate | undefined;
 }
 
-/** Limits of the schema. */
-const LISTED = 16;
-const REASONS = 32;
-/** Objects named in a condition; the status lists more. */
-const NAMED = 3;
+/** The schema's limits. */
+const MAX_LISTED_DIFFERENCES = 16;
+const MAX_LISTED_REASONS = 32;
+/** Limits the objects named in the condition. The status lists more. */
+const MAX_OBJECTS_IN_MESSAGE = 3;
 
 export function standbyView(
   world: ScenarioWorld,
@@ -29,83 +29,88 @@ export function standbyView(
   cache: StandbyCache | undefined,
 ): StandbyView {
   const before = world.parsed.status.standby;
-  const { inForce, activeRegion, running } = decision;
-  if (inForce === undefined || running !== undefined) return { status: before, condition: undefined };
-  // What a failover has put to work is no standby any more; nothing of it may be taken away as one.
-  if (activeRegion !== inForce.source.region)
-    return ended(world, 'FailedOver', 'a failover has put it to work');
-  if (isLeft(world.parsed.status, inForce.recovery.region))
-    return ended(
+  const { effectiveSpec, activeRegion, running } = decision;
+  if (effectiveSpec === undefined || running !== undefined) return { status: before, condition: undefined };
+  // After a failover these objects are the running application, and must not be removed as a standby.
+  if (activeRegion !== effectiveSpec.source.region)
+    return withoutStandby(world, 'FailedOver', 'a failover has activated the standby');
+  if (isLeft(world.parsed.status, effectiveSpec.recovery.region))
+    return withoutStandby(
       world,
       'NoStandby',
-      `${inForce.recovery.region} is closed, and keeps the objects of the application's last time there`,
+      `${effectiveSpec.recovery.region} is fenced and still holds the objects from when the application last ran there`,
     );
-  if (before !== undefined && (!isWanted(inForce) || before.region !== inForce.recovery.region))
-    return leaving(world, before, cache);
-  if (inForce.replication.standby !== 'Warm')
-    return ended(world, 'NoStandby', 'spec.replication.standby is None');
-  if (!isWanted(inForce)) {
-    const message = 'Velero changes nothing that is there already: use engine: native, or standby: None';
-    return { status: undefined, condition: no('StandbyUnsupported', message) };
+  if (before !== undefined && (!isWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region))
+    return removalView(world, before, cache);
+  if (effectiveSpec.replication.standby !== 'Warm')
+    return withoutStandby(world, 'NoStandby', 'spec.replication.standby is None');
+  if (!isWanted(effectiveSpec)) {
+    const message =
+      'Velero cannot update existing objects, so it cannot activate a standby. Set engine: native or standby: None';
+    return { status: undefined, condition: notReady('StandbyUnsupported', message) };
   }
   if (cache === undefined || cache.answer.kind === 'ended')
-    return { status: before, condition: pending(world) };
+    return { status: before, condition: pendingCondition(world) };
   if (cache.answer.kind === 'unknown')
     return { status: before, condition: condition('Unknown', 'StandbyUnknown', cache.answer.message) };
   const { point, report } = cache.answer;
   return {
     status: statusOf(cache.request.region, point, report, cache.at),
-    condition: judged(cache.request.region, point, report),
+    condition: reportCondition(cache.request.region, point, report),
   };
 }
 
-/** Said only where a standby was spoken of before: most scenarios never have one. */
-function ended(world: ScenarioWorld, reason: DRScenarioReason, message: string): StandbyView {
+/** Sets the condition only if it already exists, because most scenarios never have a standby. */
+function withoutStandby(world: ScenarioWorld, reason: DRScenarioReason, message: string): StandbyView {
   const known = findCondition(world.parsed.status.conditions ?? [], 'StandbyReady');
-  return { status: undefined, condition: known === undefined ? undefined : no(reason, message) };
+  return { status: undefined, condition: known === undefined ? undefined : notReady(reason, message) };
 }
 
-function leaving(world: ScenarioWorld, before: StandbyStatus, cache: StandbyCache | undefined): StandbyView {
+function removalView(
+  world: ScenarioWorld,
+  before: StandbyStatus,
+  cache: StandbyCache | undefined,
+): StandbyView {
   const { region } = before;
   const answer = cache?.request.region === region && cache.request.kind === 'end' ? cache.answer : undefined;
   if (answer?.kind === 'ended' && answer.removal.problems.length === 0)
-    return ended(
+    return withoutStandby(
       world,
       'NoStandby',
-      `the standby in ${region} was removed; its namespaces and definitions stay`,
+      `the standby in ${region} was removed; its namespaces and CRDs remain`,
     );
   if (answer === undefined || answer.kind === 'kept')
-    return { status: before, condition: no('NoStandby', `the standby in ${region} is being removed`) };
-  const message = answer.kind === 'unknown' ? answer.message : named(answer.removal.problems);
+    return { status: before, condition: notReady('NoStandby', `the standby in ${region} is being removed`) };
+  const message = answer.kind === 'unknown' ? answer.message : describeDifferences(answer.removal.problems);
   return {
     status: before,
-    condition: no('StandbyIncomplete', `the standby in ${region} cannot be removed: ${message}`),
+    condition: notReady('StandbyIncomplete', `the standby in ${region} cannot be removed: ${message}`),
   };
 }
 
-function pending(world: ScenarioWorld): ConditionUpdate | undefined {
+function pendingCondition(world: ScenarioWorld): ConditionUpdate | undefined {
   const { conditions = [], recoveryPoint } = world.parsed.status;
-  // What an earlier process has said holds until this one has looked.
+  // Keep the condition from an earlier process until this one has synced the standby.
   const known = findCondition(conditions, 'StandbyReady');
   if (known !== undefined && known.reason !== 'NoStandby') return undefined;
   const message =
-    recoveryPoint === undefined
-      ? 'there is no recovery point yet'
-      : 'the recovery cluster is being looked at';
+    recoveryPoint === undefined ? 'there is no recovery point yet' : 'checking the recovery cluster';
   return condition('Unknown', 'StandbyPending', message);
 }
 
-function judged(region: string, point: string, report: StandbyReport): ConditionUpdate {
+function reportCondition(region: string, point: string, report: StandbyReport): ConditionUpdate {
   const { applied, objects, collisions, inUse, differences } = report;
   const counts = `${applied} of ${objects} objects of ${point} are held in standby in ${region}`;
-  if (collisions.length > 0) return no('StandbyCollision', `${named(collisions)}; nothing was changed`);
+  if (collisions.length > 0)
+    return notReady('StandbyCollision', `${describeDifferences(collisions)}; nothing was changed`);
   if (inUse.length > 0) {
-    const message = `${list(inUse)} in ${region} are at work since an execution and left as they are: delete them there to have them held in standby again`;
-    return no('StandbyInUse', message);
+    const message = `${list(inUse)} in ${region} were activated by an execution and are left unchanged. Delete them there to return them to standby`;
+    return notReady('StandbyInUse', message);
   }
-  if (differences.length > 0) return no('StandbyIncomplete', `${counts}: ${named(differences)}`);
+  if (differences.length > 0)
+    return notReady('StandbyIncomplete', `${counts}: ${describeDifferences(differences)}`);
   const held = heldBack(report);
-  const rest = held === 0 ? '' : `, ${held} are created by a failover only`;
+  const rest = held === 0 ? '' : `, ${held} are created only on failover`;
   return condition('True', 'StandbyApplied', `${counts}${rest}`);
 }
 
@@ -119,12 +124,12 @@ function statusOf(region: string, point: string, report: StandbyReport, at: Inst
     applied,
     heldBack: heldBack(report),
     heldBackWhy: [...report.heldBack]
-      .slice(0, REASONS)
+      .slice(0, MAX_LISTED_REASONS)
       .map(([reason, count]) => ({ reason, objects: count })),
     drifted: repaired.length,
     pruned: pruned.length,
     differences: [...collisions, ...differences]
-      .slice(0, LISTED)
+      .slice(0, MAX_LISTED_DIFFERENCES)
       .map(({ object, message }) => ({ object, message })),
   };
 }
@@ -132,14 +137,14 @@ function statusOf(region: string, point: string, report: StandbyReport, at: Inst
 const heldBack = (report: StandbyReport): number =>
   [...report.heldBack.values()].reduce((sum, count) => sum + count, 0);
 
-const list = (texts: readonly string[]): string => firstFew(texts, NAMED);
+const list = (texts: readonly string[]): string => firstFew(texts, MAX_OBJECTS_IN_MESSAGE);
 
-const named = (differences: readonly Difference[]): string =>
+const describeDifferences = (differences: readonly Difference[]): string =>
   list(
     differences.map(({ object, message }) => (message.includes(object) ? message : `${object}: ${message}`)),
   );
 
-const no = (reason: DRScenarioReason, message: string): ConditionUpdate =>
+const notReady = (reason: DRScenarioReason, message: string): ConditionUpdate =>
   condition('False', reason, message);
 
 function condition(

@@ -1,8 +1,6 @@
 /**
- * One look at the standby of a scenario: brought to the newest recovery point
- * when that is another or some time has passed, or taken away when it is wanted
- * no more. When looks happen is the business of standbys.ts, what is said of
- * them that of standby-view.ts.
+ * The background job that syncs a scenario's warm standby. It applies the newest recovery point when that changes and
+ * at intervals, and removes the standby when it is no longer wanted. standby-view.ts turns the results into status.
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -22,106 +20,109 @@ import { explainFailure } from '../explain-failure.ts';
 import { isLeft } from '../fencing/view.ts';
 import { identityOf, type ScenarioWorld } from '../world.ts';
 
-interface Wanted {
+interface StandbyTarget {
   readonly scenario: ScenarioIdentity;
   /** The scenario itself, for Events. */
   readonly object: KubeObject;
-  /** The recovery region it is about. */
+  /** The region of the standby. */
   readonly region: string;
-  /** With the store that the point is in. */
+  /** Refers to the store that holds the point. */
   readonly spec: DRScenarioSpec;
-  /** Why the region is known to be away, which makes asking pointless; undefined when it is not. */
-  readonly away: string | undefined;
+  /** Set if the region is known to be down, in which case it is not queried. */
+  readonly outage: string | undefined;
 }
 
 export type StandbyRequest =
-  | (Wanted & {
+  | (StandbyTarget & {
       readonly kind: 'keep';
       readonly generation: number;
       readonly point: string;
-      /** The instant at which the source was seen to be as the point has it. */
+      /** When the source was last seen to match the point. */
       readonly asOf: Instant | undefined;
-      /** Whether what the point does not have is taken away. */
+      /** Whether to delete standby objects that are not in the point. */
       readonly isPruning: boolean;
     })
-  | (Wanted & { readonly kind: 'end' });
+  | (StandbyTarget & { readonly kind: 'end' });
 
 export type StandbyAnswer =
   | { readonly kind: 'kept'; readonly point: string; readonly report: StandbyReport }
   | { readonly kind: 'ended'; readonly removal: Removal }
   | { readonly kind: 'unknown'; readonly message: string };
 
-/** What this process remembers of the last look. Lost with it, and then all is looked at once more. */
+/** The in-memory result of the last sync. After a restart everything is synced again. */
 export interface StandbyCache {
   readonly answer: StandbyAnswer;
   readonly request: StandbyRequest;
   readonly at: Instant;
   readonly tick: Tick;
-  /** Kinds that there may be something of; undefined until every kind was looked at. */
+  /** The kinds that may have standby objects. Undefined until all kinds have been scanned. */
   readonly kinds: ReadonlySet<string> | undefined;
 }
 
 export interface StandbyDeps extends Pick<ActDeps, 'clusters' | 'engine' | 'clock'> {
   readonly log: Log;
   readonly events: EventRecorder;
-  /** Throws when this replica no longer leads. */
+  /** Throws when this replica is no longer the leader. */
   readonly assertLeading: () => void;
 }
 
-/** What somebody changes in the standby is put right within this time, also while nothing is captured. */
-const LOOK_AGAIN = minutes(1);
-/** And after a capture that found nothing new, when the last look is older than this. */
-const LOOK_AFTER_CAPTURE = seconds(15);
-/** After a look that did not end well. */
-const RETRY = seconds(15);
-/** Between two looks in any case: the source is captured as often as its RPO asks. */
-const REST = seconds(5);
+/** Drift in the standby is corrected within this time, even without captures. */
+const SYNC_INTERVAL = minutes(1);
+/** A capture that found no changes triggers a sync if the last one is older than this. */
+const SYNC_AFTER_CAPTURE = seconds(15);
+/** The delay after a sync that had problems. */
+const RETRY_DELAY = seconds(15);
+/** The minimum time between syncs, however often the RPO requires a capture. */
+const MIN_INTERVAL = seconds(5);
 
-/** @returns undefined when nothing is to be done: no standby is wanted, or the recovery cluster is needed for more */
+/** @returns undefined if no standby is wanted, or a failover may need the recovery cluster */
 export function standbyRequestOf(
   world: ScenarioWorld,
-  { inForce, capture, acceptedGeneration }: Decision,
+  { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): StandbyRequest | undefined {
-  if (inForce === undefined || capture.kind === 'held') return undefined;
-  // The source may be about to be judged lost: a failover must find the recovery cluster at rest.
-  if (world.regions.get(inForce.source.region)?.verdict === 'Unreachable') return undefined;
+  if (effectiveSpec === undefined || capture.kind === 'held') return undefined;
+  // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
+  if (world.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
   const { status } = world.parsed;
-  if (isLeft(status, inForce.recovery.region)) return undefined;
+  if (isLeft(status, effectiveSpec.recovery.region)) return undefined;
   const { standby } = status;
-  const wants = isWanted(inForce);
-  const wanted = (region: string): Wanted => ({
+  const wants = isWanted(effectiveSpec);
+  const wanted = (region: string): StandbyTarget => ({
     scenario: identityOf(world),
     object: world.object,
     region,
-    spec: inForce,
-    away: awayOf(world, region),
+    spec: effectiveSpec,
+    outage: outageOf(world, region),
   });
-  if (standby !== undefined && (!wants || standby.region !== inForce.recovery.region))
+  if (standby !== undefined && (!wants || standby.region !== effectiveSpec.recovery.region))
     return { kind: 'end', ...wanted(standby.region) };
   const { recoveryPoint } = status;
-  const made = captured?.kind === 'succeeded' ? captured.point.manifest.name : undefined;
-  const point = made ?? recoveryPoint?.name;
+  const capturedPoint = captured?.kind === 'succeeded' ? captured.point.manifest.name : undefined;
+  const point = capturedPoint ?? recoveryPoint?.name;
   if (!wants || point === undefined) return undefined;
   const asOf = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
-  const spec = made === undefined ? specToRead(recoveryPoint ?? {}, status.acceptedSpec, inForce) : inForce;
-  // What has vanished from the source may have by mistake: here it is still.
-  const isPruning = status.vanished?.point === undefined && vanishedIn(captured) === undefined;
+  const spec =
+    capturedPoint === undefined
+      ? specToRead(recoveryPoint ?? {}, status.acceptedSpec, effectiveSpec)
+      : effectiveSpec;
+  // A mass deletion in the source may be a mistake, so keep the standby's copies.
+  const isPruning = status.vanished?.point === undefined && massDeletionIn(captured) === undefined;
   const common = { spec, generation: acceptedGeneration ?? 0, point, asOf, isPruning };
-  return { kind: 'keep', ...wanted(inForce.recovery.region), ...common };
+  return { kind: 'keep', ...wanted(effectiveSpec.recovery.region), ...common };
 }
 
-const vanishedIn = (captured: CaptureOutcome | undefined) =>
+const massDeletionIn = (captured: CaptureOutcome | undefined) =>
   captured?.kind === 'succeeded' ? captured.vanished : undefined;
 
-/** Velero never changes what is there already, so it could not put a standby to work. */
+/** Requires the native engine. Velero never updates existing objects, so it could not activate a standby. */
 export const isWanted = ({ replication }: DRScenarioSpec): boolean =>
   replication.standby === 'Warm' && replication.engine === 'native';
 
-function awayOf(world: ScenarioWorld, region: string): string | undefined {
+function outageOf(world: ScenarioWorld, region: string): string | undefined {
   const facts = world.regions.get(region);
-  const isAway = facts?.verdict === 'Unreachable' || facts?.verdict === 'Failed';
-  return isAway ? `${region} is ${facts.verdict}: ${facts.message}` : undefined;
+  const isDown = facts?.verdict === 'Unreachable' || facts?.verdict === 'Failed';
+  return isDown ? `${region} is ${facts.verdict}: ${facts.message}` : undefined;
 }
 
 /**
@@ -132,15 +133,15 @@ export function createStandbys(deps: StandbyDeps & JobQueues): BackgroundJobs<St
   return createBackgroundJobs({
     queue: deps.queue,
     callers: deps.callers,
-    work: (request, cache, signal) => look(request, cache, deps, signal),
+    work: (request, cache, signal) => syncStandby(request, cache, deps, signal),
   });
 }
 
 /**
- * One look, if one is due; else `cache` itself. What goes wrong is an answer
- * `unknown`; thrown is only the abort of `signal`, and the loss of the lease.
+ * Syncs the standby if that is due, and otherwise returns `cache` itself. An error becomes an `unknown` result.
+ * @throws only when `signal` aborts or leadership is lost
  */
-async function look(
+async function syncStandby(
   request: StandbyRequest,
   cache: StandbyCache | undefined,
   deps: StandbyDeps,
@@ -149,14 +150,14 @@ async function look(
   if (cache !== undefined && !isDue(cache, request, deps.clock.tick())) return cache;
   deps.assertLeading();
   const kinds = cache?.request.region === request.region ? cache.kinds : undefined;
-  const answer = await answerTo(request, kinds, deps, signal).catch((error: unknown): StandbyAnswer => {
+  const answer = await applyRequest(request, kinds, deps, signal).catch((error: unknown): StandbyAnswer => {
     signal.throwIfAborted();
     const { namespace, name } = request.scenario;
     const fields = { scenario: `${namespace}/${name}`, cluster: request.region };
-    deps.log.warn({ ...fields, error: describeError(error) }, 'the standby could not be looked after');
+    deps.log.warn({ ...fields, error: describeError(error) }, 'cannot sync the standby');
     return { kind: 'unknown', message: explainFailure(error) };
   });
-  if (answer.kind === 'kept') tell(request, answer.report, deps);
+  if (answer.kind === 'kept') reportChanges(request, answer.report, deps);
   const known = answer.kind === 'kept' ? answer.report.kinds : kinds;
   return { answer, request, at: deps.clock.now(), tick: deps.clock.tick(), kinds: known };
 }
@@ -166,13 +167,13 @@ function isDue({ answer, request: before, tick }: StandbyCache, request: Standby
   if (before.kind !== request.kind || before.region !== request.region) return true;
   if (request.kind === 'keep' && before.kind === 'keep') {
     if (before.generation !== request.generation) return true;
-    if (before.point !== request.point && answer.kind === 'kept') return age >= REST;
-    if (before.asOf !== request.asOf && isGood(answer)) return age >= LOOK_AFTER_CAPTURE;
+    if (before.point !== request.point && answer.kind === 'kept') return age >= MIN_INTERVAL;
+    if (before.asOf !== request.asOf && isHealthy(answer)) return age >= SYNC_AFTER_CAPTURE;
   }
-  return age >= (isGood(answer) ? LOOK_AGAIN : RETRY);
+  return age >= (isHealthy(answer) ? SYNC_INTERVAL : RETRY_DELAY);
 }
 
-function isGood(answer: StandbyAnswer): boolean {
+function isHealthy(answer: StandbyAnswer): boolean {
   if (answer.kind === 'unknown') return false;
   if (answer.kind === 'ended') return answer.removal.problems.length === 0;
   const { differences, collisions } = answer.report;
@@ -180,47 +181,52 @@ function isGood(answer: StandbyAnswer): boolean {
 }
 
 /** @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError */
-async function answerTo(
+async function applyRequest(
   request: StandbyRequest,
   kinds: ReadonlySet<string> | undefined,
   deps: StandbyDeps,
   signal: AbortSignal,
 ): Promise<StandbyAnswer> {
-  const reached = reach(request, deps);
-  if (reached.kind === 'unreachable') return { kind: 'unknown', message: reached.message };
-  const { cluster } = reached;
+  const connection = connect(request, deps);
+  if (connection.kind === 'unreachable') return { kind: 'unknown', message: connection.message };
+  const { cluster } = connection;
   const { scenario, spec } = request;
   const engine = deps.engine(spec);
   if (request.kind === 'end')
     return { kind: 'ended', removal: await engine.endStandby(scenario, cluster, signal) };
   const { point, isPruning } = request;
   const report = await engine.keepStandby?.({ scenario, spec, point, kinds, isPruning }, cluster, signal);
-  if (report === undefined) return { kind: 'unknown', message: 'the engine of the scenario keeps none' };
+  if (report === undefined)
+    return { kind: 'unknown', message: 'the replication engine does not support a standby' };
   return { kind: 'kept', point, report };
 }
 
-type Reached =
+type Connection =
   | { readonly kind: 'reached'; readonly cluster: Cluster }
   | { readonly kind: 'unreachable'; readonly message: string };
 
-function reach({ region, away }: StandbyRequest, { clusters }: StandbyDeps): Reached {
-  if (away !== undefined) return { kind: 'unreachable', message: away };
+function connect({ region, outage }: StandbyRequest, { clusters }: StandbyDeps): Connection {
+  if (outage !== undefined) return { kind: 'unreachable', message: outage };
   const access = clusters.region(region);
   return access.kind === 'available'
     ? { kind: 'reached', cluster: access.cluster }
     : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
 }
 
-function tell({ object, region, scenario }: StandbyRequest, report: StandbyReport, deps: StandbyDeps): void {
+function reportChanges(
+  { object, region, scenario }: StandbyRequest,
+  report: StandbyReport,
+  deps: StandbyDeps,
+): void {
   const fields = { scenario: `${scenario.namespace}/${scenario.name}`, cluster: region };
   for (const repaired of report.repaired) {
-    const message = `${repaired.object} was changed in ${region} (${repaired.message}) and was put right`;
+    const message = `${repaired.object} was changed in ${region} (${repaired.message}) and has been reverted`;
     deps.events.record(object, 'Warning', 'StandbyRepaired', message);
     deps.log.warn(fields, message);
   }
   if (report.pruned.length > 0)
     deps.log.info(
       { ...fields, objects: report.pruned.slice(0, 16) },
-      'removed what is no longer needed from the standby',
+      'removed obsolete objects from the standby',
     );
 }

@@ -50,23 +50,29 @@ export interface MaintenanceDeps extends JobQueues {
   readonly log: Log;
 }
 
-const RETRY = seconds(30);
+const RETRY_DELAY = seconds(30);
 /** Without pre-filling, one PVC is restored this often as a check. */
-const CHECK_EVERY = minutes(24 * 60);
-/** After a start of the operator, so that one that restarts often still prunes. */
-const FIRST_PRUNE = minutes(10);
+const CHECK_INTERVAL = minutes(24 * 60);
+/** The delay after the operator starts. It is short, so that an operator that restarts often still prunes. */
+const FIRST_PRUNE_DELAY = minutes(10);
 
 /** @returns undefined while an execution runs or the scenario is not replicated, which cancels the job */
 export function maintenanceRequestOf(
   world: ScenarioWorld,
-  { inForce, capture }: Decision,
+  { effectiveSpec, capture }: Decision,
 ): Request | undefined {
   const { recoveryPoint: point } = world.parsed.status;
-  if (inForce === undefined || capture.kind === 'held' || point === undefined) return undefined;
+  if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this engine.
-  if (inForce.replication.store.s3 === undefined || point.store !== undefined) return undefined;
+  if (effectiveSpec.replication.store.s3 === undefined || point.store !== undefined) return undefined;
   const listed = new Set([...world.points.offered, ...world.points.missing].map(({ name }) => name));
-  return { scenario: identityOf(world), spec: inForce, point: point.name, asOf: point.capturedAt, listed };
+  return {
+    scenario: identityOf(world),
+    spec: effectiveSpec,
+    point: point.name,
+    asOf: point.capturedAt,
+    listed,
+  };
 }
 
 export function createMaintenance(deps: MaintenanceDeps): Maintenance {
@@ -92,13 +98,13 @@ async function work(
   if (last !== undefined && now >= last.pruneAt) {
     const pruned = await attempt({ ...request, task: 'Prune', isCheckDue: false }, deps, signal);
     for (const problem of typeof pruned === 'string' ? [pruned] : pruned.warnings)
-      deps.log.warn({ scenario: keyText(request.scenario), problem }, 'volume data is pruned later');
+      deps.log.warn({ scenario: keyText(request.scenario), problem }, 'cannot prune volume data, will retry');
     return work(request, { ...last, pruneAt: tick(deps.clock.tick() + pruneInterval(spec)) }, deps, signal);
   }
   const hasFailed = last !== undefined && (last.problem !== undefined || hasProblem(last.restores));
-  if (last?.point === point && !(hasFailed && between(last.attemptedAt, now) >= RETRY)) return last;
+  if (last?.point === point && !(hasFailed && between(last.attemptedAt, now) >= RETRY_DELAY)) return last;
   const isCheckDue =
-    hasFailed || last?.restoredAt === undefined || between(last.restoredAt, now) >= CHECK_EVERY;
+    hasFailed || last?.restoredAt === undefined || between(last.restoredAt, now) >= CHECK_INTERVAL;
   const result = await attempt({ ...request, task: 'Restore', isCheckDue }, deps, signal);
   const restores: RestoreResults = typeof result === 'string' ? new Map() : result.restores;
   const attemptedAt = deps.clock.tick();
@@ -110,14 +116,14 @@ async function work(
     problem: typeof result === 'string' ? result : undefined,
     attemptedAt,
     restoredAt: restores.size > 0 && !hasProblem(restores) ? attemptedAt : last?.restoredAt,
-    pruneAt: last?.pruneAt ?? tick(attemptedAt + Math.min(FIRST_PRUNE, pruneInterval(spec))),
+    pruneAt: last?.pruneAt ?? tick(attemptedAt + Math.min(FIRST_PRUNE_DELAY, pruneInterval(spec))),
   };
 }
 
 const hasProblem = (restores: RestoreResults): boolean =>
   [...restores.values()].some(({ problem }) => problem !== undefined);
 
-const EXPECTED = [KubeError, StoreError, PointDamagedError, InvalidTransformsError, InvalidRulesError];
+const EXPECTED_ERRORS = [KubeError, StoreError, PointDamagedError, InvalidTransformsError, InvalidRulesError];
 
 /** @returns the message of an expected error */
 async function attempt(
@@ -131,7 +137,7 @@ async function attempt(
     return await deps.engine(request.spec).maintainVolumes(request, access.cluster, signal);
   } catch (error) {
     signal.throwIfAborted();
-    if (error instanceof Error && EXPECTED.some((type) => error instanceof type)) return error.message;
+    if (error instanceof Error && EXPECTED_ERRORS.some((type) => error instanceof type)) return error.message;
     throw error;
   }
 }

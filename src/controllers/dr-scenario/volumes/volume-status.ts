@@ -25,22 +25,24 @@ export interface VolumeNews {
 
 export function volumeStatuses(
   before: readonly VolumeStatus[] | undefined,
-  news: VolumeNews,
+  observations: VolumeNews,
   spec: DRScenarioSpec | undefined,
   now: Instant,
 ): VolumeStatus[] | undefined {
   const earlier = new Map(before?.map((volume) => [volume.claim, volume]));
   const region = spec?.recovery.region ?? '';
-  const wasTested = news.executions.some((execution) => hasRestoredData(execution, region));
-  return (news.seen === undefined ? before : describeAll(news.seen))?.map((listed) => {
+  const wasTested = observations.executions.some((execution) => hasRestoredData(execution, region));
+  return (observations.seen === undefined ? before : describeAll(observations.seen))?.map((listed) => {
     const { restored: _, prefill: __, ...volume } = listed;
     const known = earlier.get(volume.claim);
     const isSame = known?.strategy === volume.strategy && isCopied(volume);
-    const prefill = prefillOf(volume, isSame ? known.prefill : undefined, news.maintenance, spec);
+    const prefill = prefillOf(volume, isSame ? known.prefill : undefined, observations.maintenance, spec);
     const result =
-      news.maintenance?.region === region ? news.maintenance.restores.get(volume.claim) : undefined;
+      observations.maintenance?.region === region
+        ? observations.maintenance.restores.get(volume.claim)
+        : undefined;
     const isRestored =
-      news.sampled?.includes(volume.claim) === true ||
+      observations.sampled?.includes(volume.claim) === true ||
       (result !== undefined && result.problem === undefined && traitsOf(volume)?.isMaintained === true) ||
       (wasTested && isRestoredByVelero(volume));
     const fresh = isRestored ? { region, at: toRfc3339(now) } : undefined;
@@ -69,7 +71,7 @@ function prefillOf(
   return result?.isPrefilled === true ? { state: 'Ready', asOf: maintenance.asOf } : undefined;
 }
 
-/** Those without a copy come first, since the list is limited. */
+/** Lists PVCs without a copy first, because the list is truncated. */
 function describeAll({ volumes, record: { volumesWithoutData } }: Seen): readonly VolumeStatus[] {
   const missing = new Set(volumesWithoutData);
   const rank = ({ claim, consistency }: PointVolume): number =>
