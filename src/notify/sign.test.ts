@@ -15,8 +15,8 @@ describe('a Standard Webhooks signature', () => {
     expect(signed(`${other} ${KEY}\n`)).toBe(`${signed(other)} ${signed(KEY)}`);
   });
 
-  it.each(['is not created with the invalid secret %j', 'secret', 'whsec_', 'whsec_c2hvcnQ=', `${KEY} old`])(
-    'is not made with %j',
+  it.each(['', 'secret', 'whsec_', 'whsec_c2hvcnQ=', `${KEY} old`])(
+    'is not created with the invalid secret %j',
     (secret) => {
       expect(signed(secret)).toBeUndefined();
     },

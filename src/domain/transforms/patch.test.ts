@@ -73,17 +73,14 @@ describe('the examples of RFC 6902, appendix A', () => {
 });
 
 describe('pointers', () => {
-  it.each(['rejects %j', 'spec', '/a~2b', '/a~'])('does not take %j for one', (text) => {
+  it.each(['', 'spec', '/a~2b', '/a~'])('rejects %j', (text) => {
     expect(parsePointer(text)).toBeUndefined();
   });
 
-  it.each(['rejects %s as an index into a list of two', '-1', '1e0', '2', '-'])(
-    'takes %s for no element of a list of two',
-    (token) => {
-      expect(apply({ list: ['a', 'b'] }, { op: 'remove', path: ['list', token] }).kind).toBe('failed');
-      expect(valueAt({ list: ['a', 'b'] }, ['list', token])).toBeUndefined();
-    },
-  );
+  it.each(['01', '-1', '1e0', '2', '-'])('rejects %s as an index into a list of two', (token) => {
+    expect(apply({ list: ['a', 'b'] }, { op: 'remove', path: ['list', token] }).kind).toBe('failed');
+    expect(valueAt({ list: ['a', 'b'] }, ['list', token])).toBeUndefined();
+  });
 
   it('reads own fields only', () => {
     expect(valueAt({}, ['constructor'])).toBeUndefined();

@@ -21,9 +21,6 @@ test("reports the result and error of each PVC's data transfer", () => {
   ]);
 });
 
-test.each([undefined, null, {}, [null, 'a malformed file yields no operations: %o', {}]])(
-  'a file of another shape tells of nothing: %o',
-  (file) => {
-    expect(claimOperations(file)).toEqual([]);
-  },
-);
+test.each([undefined, null, {}, [null, 'x', {}]])('a malformed file yields no operations: %o', (file) => {
+  expect(claimOperations(file)).toEqual([]);
+});
