@@ -1,78 +1,78 @@
-/** How a point is restored or rehearsed, and what came of it for each object. */
+/** Options for restores and dry runs of a recovery point, and their per-object outcomes. */
 import type { KubeObject } from '../api/object.ts';
 import type { VolumesSpec } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 
-/** Why an object was not applied, and what a person can do; the `message` beside it says both. */
+/** Why an object was not applied and how to fix it. The outcome's `message` contains both. */
 export interface Why {
   readonly cause: string;
   readonly remedy: string;
 }
 
 export type ApplyOutcome =
-  /** Is in the target as it should be; `note` says what of it could not be kept, e.g. an owner that is not there. */
+  /** The object is in the target. `note` reports anything that could not be preserved, such as a missing owner. */
   | { readonly kind: 'applied'; readonly object: KubeObject; readonly note?: string }
-  /** Left to a controller of the target, which makes it out of what was restored; looked for again soon. */
+  /** A controller in the target is expected to create it from the restored objects. It is checked again soon. */
   | {
       readonly kind: 'awaited';
       readonly key: string;
       readonly message: string;
       readonly why?: Why;
-      /** Its data is being copied. */
+      /** Whether its volume data is still being copied. */
       readonly isProgressing?: boolean;
     }
-  /** Exists in the target and is not ours: never touched. */
+  /** The object exists in the target and Antipode does not own it, so it is never modified. */
   | { readonly kind: 'foreign'; readonly key: string; readonly message: string; readonly why?: Why }
-  /** The target refuses it for now (quota, terminating namespace, webhook, unreachable): worth trying again. */
+  /** A temporary rejection (quota, terminating namespace, webhook, unreachable) that is worth retrying. */
   | {
       readonly kind: 'blocked';
       readonly key: string;
       readonly message: string;
       readonly why?: Why;
-      /** By a preflight: it could not even be seen what the target has of the kind. Default: it was. */
+      /** Set by a preflight that could not even read the target's objects of this kind. */
       readonly isUnseen?: boolean;
     }
-  /** The target will never take it as it is (invalid, forbidden, kind not served). */
+  /** A permanent rejection (invalid, forbidden, kind not served). */
   | { readonly kind: 'refused'; readonly key: string; readonly message: string; readonly why?: Why };
 
 /**
- * How far a rehearsal is and what it has found: handed back to go on where it
- * stopped. Values only, so that nothing is lost but time when it is dropped.
+ * The progress and findings of a dry run. Pass it back in to resume. It holds only plain values, so discarding it
+ * loses nothing but time.
  */
 export interface Rehearsal {
-  /** Objects of the point that were looked at. */
+  /** Number of objects checked so far. */
   readonly done: number;
-  /** Objects of the point in all. */
+  /** Number of objects in the recovery point. */
   readonly total: number;
-  /** Objects the target would take. */
+  /** Number of objects that the target would accept. */
   readonly accepted: number;
-  /** By why the target could not be asked: how many objects. */
+  /** Number of objects that could not be checked, by reason. */
   readonly notRehearsed: ReadonlyMap<string, number>;
   readonly findings: readonly Finding[];
-  /** What would be otherwise than in the source and stops nothing, a sentence each. Default: nothing. */
+  /** Non-blocking differences from the source, one sentence each. */
   readonly notes?: readonly string[];
-  /** Objects the target does not have yet and would take. */
+  /** Objects that do not exist in the target yet and would be accepted. */
   readonly added: readonly { readonly key: string; readonly resource: string }[];
 }
 
-/** How much one call may do. */
+/** Limits the work of one call. */
 export interface RehearsalBudget {
   readonly clock: Pick<Clock, 'tick'>;
-  /** No further object is begun after this; at least some are, so that every call gets on. */
+  /** No new object is started after this time. Every call checks at least one batch, so it always makes progress. */
   readonly time: Millis;
 }
 
 export interface RestoreOptions {
-  /** What to do with an object of ours that cannot be changed into the captured one: spec.replication.conflicts. */
+  /** `spec.replication.conflicts`: how to handle an owned object that differs in immutable fields. */
   readonly conflicts: 'Report' | 'Recreate';
-  /** What the user says of volumes now: spec.replication.volumes. Default: as when the point was made. */
+  /** The current `spec.replication.volumes`. Defaults to the settings at capture time. */
   readonly volumes?: VolumesSpec;
   /**
-   * For where the application runs: what is there stays as it is, whosever it is, and only these keys
-   * are changed back. Default: what is ours there is brought to the state of the point.
+   * Set when restoring into the active region: existing objects are left unchanged, whoever owns them, except for
+   * these keys, which are reverted. If unset, all objects that Antipode owns are updated to match the point.
    */
   readonly overwrites?: ReadonlySet<string>;
-  /** Namespaces in which the application has run before: what it left there is made as the point has it, whoever owns its fields. */
+  /** Namespaces where the application ran before. Leftover objects there are reverted, whoever manages their fields. */
   readonly returnsTo?: readonly string[];
 }

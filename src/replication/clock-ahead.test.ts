@@ -50,7 +50,7 @@ function source(): Cluster {
   return { ...memory.cluster, discover: async () => [served('Namespace', false), served('ConfigMap', true)] };
 }
 
-/** One capture and prune by a replica that has just begun to lead; all points have passed their proof. */
+/** One capture and prune by a newly elected leader. All points are verified. */
 async function cycle(offered: readonly string[]) {
   const engine = nativeEngine({ store, clock, log: silent, objective: 'cluster-1' });
   const result = await engine.capture(shop, spec, { source: source(), recovery: undefined }, signal);
@@ -68,7 +68,7 @@ async function cycle(offered: readonly string[]) {
   return { made: name, listed: kept.map((point) => point.name) };
 }
 
-test('points that are made after a clock was found to be ahead are the newest, and push out those of that clock', async () => {
+test('points created after a fast clock is corrected count as newest and displace the future-dated ones', async () => {
   const ahead = minutes(30);
   clock.setWall(instant(clock.now() + ahead));
   let listed: readonly string[] = [];
@@ -85,7 +85,7 @@ test('points that are made after a clock was found to be ahead are the newest, a
   expect(listed).toEqual(made);
 });
 
-test('a point that was proven in this very run is kept, though the store tells of a higher count', async () => {
+test('a point verified in the current run is kept even if the store has a higher sequence number', async () => {
   const before = await cycle([]);
   const engine = nativeEngine({ store, clock, log: silent, objective: 'cluster-1' });
   for (let run = 1; run < KEEP; run += 1) await cycle([]);

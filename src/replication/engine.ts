@@ -1,7 +1,6 @@
 /**
- * What an engine does for a scenario: make recovery points, prove them, list
- * and prune them, and put their objects back. Native and Velero fulfil the
- * same interface; controllers know only this.
+ * The replication engine interface: create, verify, list, prune and restore a scenario's recovery points. The native
+ * and Velero engines both implement it, and controllers depend only on the interface.
  */
 import type { KubeObject } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
@@ -23,27 +22,27 @@ export interface PublishedPoint {
   readonly digest: string;
 }
 
-/** Where a scenario's copy is taken from, and where it is to work. */
+/** The clusters that a scenario replicates from and to. */
 export interface Regions {
   readonly source: Cluster;
-  /** Undefined while it cannot be reached: then nothing can be confirmed there. */
+  /** Undefined while the recovery region is unreachable. Nothing can be verified there in that case. */
   readonly recovery: Cluster | undefined;
-  /** Whether the source is judged Healthy: only then what is not ready there counts as how it is. Default: not known. */
+  /** Whether the source is Healthy. Only then does an unready object become part of the readiness baseline. */
   readonly isSourceHealthy?: boolean;
-  /** The application is stopped for a planned move, and waits for this copy. */
+  /** Whether the application has been stopped for a planned move that is waiting for this capture. */
   readonly isSourceFenced?: boolean;
 }
 
 export type CaptureResult =
-  /** `isResumed`: an earlier call had begun it, so it is of the source as it was then. */
+  /** `isResumed` means that an earlier call started the capture, so it reflects the source at that time. */
   | { readonly kind: 'captured'; readonly point: PublishedPoint; readonly isResumed?: true }
-  /** The newest point is still what the source has: it was so at `asOf`, which is its new age. Nothing was published. */
+  /** The newest point still matched the source at `asOf`, from which its age now counts. Nothing was published. */
   | { readonly kind: 'unchanged'; readonly point: PublishedPoint; readonly asOf: Instant }
-  /** Hooks or volumes did not do what was asked of them. Nothing was published. */
+  /** A hook or a volume copy failed. Nothing was published. */
   | { readonly kind: 'incomplete'; readonly messages: readonly string[] }
-  /** The selection cannot be replayed: a cycle or an edge that names nothing. Nothing was published. */
+  /** There is no restore order, because of a cycle or an edge that matches no object. Nothing was published. */
   | { readonly kind: 'unorderable'; readonly problem: Exclude<GraphResult, { kind: 'graph' }> }
-  /** No object matches the selection; `namespaces` are those that do not exist. */
+  /** No object matches the selection. */
   | { readonly kind: 'nothing-selected'; readonly missingNamespaces: readonly string[] };
 
 /** What a capture would have published, without its archive. */
@@ -57,15 +56,15 @@ export type VerifyResult =
       readonly at: Instant;
       readonly compared: number;
       readonly changedSince: number;
-      /** What could not be seen of it, for people. */
+      /** Describes what could not be verified. */
       readonly warnings: readonly string[];
-      /** Keys of the PVCs for whose method the recovery region has restored a volume. */
+      /** Keys of the PVCs whose replication method has been verified by restoring a volume in the recovery region. */
       readonly restored: readonly string[];
     }
-  /** The stored copy is not what was captured, or lacks something the source had. */
+  /** The stored point differs from what was captured, or lacks an object that the source had. */
   | { readonly kind: 'mismatch'; readonly differences: readonly string[] };
 
-/** What came of making a point of a backup that Velero made by itself. */
+/** The result of importing a Velero backup that Antipode did not create. */
 export type Imported =
   | { readonly kind: 'imported'; readonly point: PublishedPoint }
   /** The store has no finished backup of that name. */
@@ -75,11 +74,11 @@ export type Imported =
 /** The objects of one point, read and checked once, for any number of restores. */
 export interface OpenPoint {
   readonly manifest: PointManifest;
-  /** `sha256:<hex>` of the manifest as it was read: what it was published under, unless it was tampered with. */
+  /** `sha256:<hex>` of the manifest as read. It equals the published digest unless the manifest was tampered with. */
   readonly digest: string;
-  /** As captured, by refKey. */
+  /** Returns the captured object with this refKey. */
   object(key: string): KubeObject | undefined;
-  /** How its archive came; absent when nobody noted it. */
+  /** Download statistics for the archive, if they were measured. */
   readonly read?: ArchiveRead | undefined;
 }
 
@@ -91,16 +90,16 @@ export interface ArchiveRead {
   readonly at: Instant;
 }
 
-/** What is to be kept ready in the recovery region. */
+/** Describes the warm standby to maintain in the recovery region. */
 export interface StandbyRequest {
   readonly scenario: ScenarioIdentity;
-  /** What of the point is left out, and how it is transformed. */
+  /** Provides the exclusions and transforms to apply to the point. */
   readonly spec: DRScenarioSpec;
-  /** Name of a point. */
+  /** The name of the recovery point. */
   readonly point: string;
-  /** Kinds of earlier standbys; undefined when that is not known: then every kind is looked at. */
+  /** The kinds in earlier standbys. If undefined, every kind is scanned. */
   readonly kinds: ReadonlySet<string> | undefined;
-  /** Whether what the point does not have is taken away. */
+  /** Whether to delete standby objects that are not in the point. */
   readonly isPruning: boolean;
 }
 
@@ -120,7 +119,7 @@ export interface Engine {
     regions: Regions,
     signal: AbortSignal,
   ): Promise<CaptureResult>;
-  /** What a capture would find, by reading alone: neither the store nor a region is changed. @throws KubeError, InvalidRulesError */
+  /** Previews a capture without changing the store or any region. @throws KubeError, InvalidRulesError */
   survey(
     scenario: ScenarioIdentity,
     spec: DRScenarioSpec,
@@ -128,8 +127,8 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<SurveyResult>;
   /**
-   * Reads the point back from the store and compares with the source.
-   * @param spec the one the point was captured with
+   * Reads the point back from the store and compares it with the source.
+   * @param spec the spec that the point was captured with
    * @throws KubeError, StoreError
    */
   verify(
@@ -139,25 +138,23 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<VerifyResult>;
   /**
-   * Published points of the scenario, newest first, with those of other operators on the same store;
-   * half-written ones and those whose archive is gone are not listed.
+   * Lists the scenario's published points, newest first, including those of other operators that share the store.
+   * Incomplete points and points whose archive is missing are omitted.
    * @throws StoreError
    */
   points(scenario: ScenarioIdentity, signal: AbortSignal): Promise<readonly KeptPoint[]>;
   /**
-   * Removes points of this operator that the policy does not keep, unless
-   * something needs them, and what its killed captures have left in the store.
-   * What cannot be removed of one point holds up no other.
-   * @throws StoreError when the store cannot be looked through, and what `request.use` throws
+   * Removes this operator's points that are neither retained by the policy nor in use, and the leftovers of
+   * interrupted captures. A failure to remove one point does not block the others.
+   * @throws StoreError if the store cannot be listed, and whatever `request.use` throws
    */
   prune(scenario: ScenarioIdentity, request: PruneRequest, signal: AbortSignal): Promise<Pruned>;
   /**
-   * Removes from a region, its source or its recovery region, what was made for
-   * points that are not there any more: snapshots with their data, and what killed captures and
-   * restores have left. Nothing that a point in the making needs, nor of one that is listed, for
-   * a store may be empty by mistake.
-   * @param listed names of all points that are on offer or missing
-   * @returns why some of it is still there, to be found by the next call; undefined when nothing is
+   * Cleans up a source or recovery region: removes the snapshots and data of points that no longer exist, and the
+   * leftovers of interrupted captures and restores. It keeps everything that belongs to a point in progress or to a
+   * listed point, because the store may be empty by mistake.
+   * @param listed the names of all available and missing points
+   * @returns why some objects remain for the next call to retry, or undefined if none do
    */
   collectGarbage(
     scenario: ScenarioIdentity,
@@ -171,23 +168,23 @@ export interface Engine {
    */
   maintainVolumes(request: MaintenanceRequest, recovery: Cluster, signal: AbortSignal): Promise<Maintained>;
   /**
-   * Has a point kept beyond all retention, whoever prunes.
-   * @param reason undefined: not any more
+   * Exempts a point from retention, whichever operator prunes the store.
+   * @param reason undefined releases the hold
    * @throws StoreError
    */
   hold(name: string, reason: string | undefined, signal: AbortSignal): Promise<void>;
   /**
-   * Removes one point of this operator, whatever retention says; what its volumes have left is then
-   * found by {@link collectGarbage}. Idempotent.
-   * @returns false when it is another operator's, and nothing was done
+   * Removes one of this operator's points regardless of retention. {@link collectGarbage} later removes its volume
+   * data. Idempotent.
+   * @returns false if the point belongs to another operator, in which case nothing is removed
    * @throws StoreError
    */
   remove(scenario: ScenarioIdentity, name: string, signal: AbortSignal): Promise<boolean>;
-  /** What a point has, without its objects; undefined when it is not there. @throws StoreError */
+  /** Reads a point's manifest; undefined if the point does not exist. @throws StoreError */
   manifest(name: string, signal: AbortSignal): Promise<PointManifest | undefined>;
   /**
-   * The point of that name, made now of the Velero backup of that name if need be. Absent
-   * where no store is shared with Velero.
+   * Returns the point with this name, importing the Velero backup of the same name if necessary. Absent if the store
+   * is not shared with Velero.
    * @throws StoreError, InvalidRulesError
    */
   importBackup?(
@@ -199,9 +196,8 @@ export interface Engine {
   /** Reads and checks a whole point. @throws PointDamagedError, StoreError */
   open(name: string, signal: AbortSignal): Promise<OpenPoint>;
   /**
-   * What would stand in the way of restoring the whole point, found by reading
-   * only: foreign objects, namespaces being deleted, kinds that are not served.
-   * Empty when nothing is; never has an `applied`.
+   * A read-only check for anything that would block a restore of the whole point: conflicting objects, terminating
+   * namespaces and unserved kinds. Returns only blockers, never an `applied` outcome.
    */
   preflight(
     point: OpenPoint,
@@ -210,10 +206,9 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<readonly ApplyOutcome[]>;
   /**
-   * Asks the target what it would do with every object of the point, by
-   * server-side dry-run, prepared as for a restore; nothing is written. Goes on
-   * from `before` until the budget is used up; complete when `done` is `total`.
-   * @throws KubeError when the target cannot be asked (unreachable, overloaded, credentials)
+   * Runs a server-side dry run of every object in the point, prepared as for a restore. Resumes from `before` and
+   * stops when the budget is spent. The dry run is complete when `done` equals `total`.
+   * @throws KubeError if the target is unreachable, overloaded or rejects the credentials
    */
   rehearse(
     point: OpenPoint,
@@ -224,12 +219,12 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<Rehearsal>;
   /**
-   * Applies the named objects of a point, ownership rebuilt and server-set
-   * fields left out; many at once, but none before what stands earlier in `keys`
-   * and must be there first (namespace, definition, owner, role; for what is
-   * active, all of its unit). Idempotent. What has to come after an object that
-   * is not applied is not begun, and nothing more once the target does not answer;
-   * outcomes are in the order of `keys`, without those that were not begun.
+   * Applies the given objects of a point, with owner references rebuilt and server-set fields removed. Idempotent.
+   *
+   * Objects are applied concurrently, but each waits for its prerequisites earlier in `keys`: its namespace, CRD,
+   * owner and role and, for active kinds, the rest of its unit. An object is skipped if a prerequisite was not
+   * applied, and all remaining objects are skipped once the target stops responding. Outcomes follow the order of
+   * `keys` and omit skipped objects.
    */
   restore(
     point: OpenPoint,
@@ -240,15 +235,15 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<readonly ApplyOutcome[]>;
   /**
-   * Gives the fields of restored objects to those who had them in the source, so that the next release
-   * finds them as its own; idempotent. Absent where restores do so by themselves.
-   * @returns why some are still Antipode's, a sentence each
+   * Transfers the fields of restored objects to their field managers in the source, so that the next deployment owns
+   * them. Idempotent. Absent if the engine's restores already do this.
+   * @returns one sentence for each failure that left fields with Antipode
    */
   handOver?(point: OpenPoint, target: Cluster, signal: AbortSignal): Promise<readonly string[]>;
   /**
-   * Whether restored claims have the data of the point, by key; those of which
-   * the point has no data are left out. What served as proof may be removed once it was given.
-   * @param keys of claims. @throws KubeError
+   * Verifies that restored PVCs contain the point's data. PVCs without data in the point are omitted from the result.
+   * Objects used for the verification may be removed afterwards.
+   * @param keys the keys of the PVCs. @throws KubeError
    */
   prove(
     point: OpenPoint,
@@ -257,8 +252,8 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<ReadonlyMap<string, Evidence>>;
   /**
-   * Keeps the objects of a point in a region, stopped, so that a failover only has to start them. Absent
-   * where the engine changes nothing that is there already, and so could not start them.
+   * Maintains a stopped copy of a point's objects in a region, so that a failover only has to start them. Absent if
+   * the engine never updates existing objects and therefore could not start them.
    * @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError
    */
   readonly keepStandby?: (
@@ -266,13 +261,13 @@ export interface Engine {
     target: Cluster,
     signal: AbortSignal,
   ) => Promise<StandbyReport>;
-  /** Takes what is kept so away, whichever engine has made it. @throws KubeError */
+  /** Removes the standby objects, whichever engine created them. @throws KubeError */
   endStandby(scenario: ScenarioIdentity, target: Cluster, signal: AbortSignal): Promise<Removal>;
-  /** No capture of the scenario is to be expected: what is kept in memory for the next one goes. Its points stay. */
+  /** Drops the in-memory state for a scenario that will not be captured again. Its points are kept. */
   forget(scenario: ScenarioName): void;
 }
 
-/** A published point that no longer matches its digests. Never restored from. */
+/** A published point no longer matches its digests. Such a point is never restored. */
 export class PointDamagedError extends Error {
   override readonly name = 'PointDamagedError';
   readonly code = 'PointDamaged';

@@ -1,4 +1,4 @@
-/** Which engine a scenario's points are made and restored with; the same one for the same store and settings. */
+/** Selects the engine for a scenario. Scenarios with the same store and settings share one instance. */
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Clusters } from '../kube/cluster.ts';
@@ -18,9 +18,9 @@ export interface EnginesDeps {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Clock;
   readonly log: Log;
-  /** Of all that send to recovery clusters. */
+  /** Concurrency limits, shared by everything that sends requests to recovery clusters. */
   readonly limits: ClusterLimits;
-  /** Of the source regions, shared by all engines. */
+  /** Mirrors of the source regions, shared by all engines. */
   readonly mirrors: Mirrors;
   readonly moverServices: MoverServices;
   /** Uid of the objective cluster, when known. */
@@ -29,15 +29,15 @@ export interface EnginesDeps {
 
 export interface Engines {
   readonly of: (spec: DRScenarioSpec) => Engine;
-  /** As {@link Engine.forget}, by all of them: which one a scenario had is not known any more when it is gone. */
+  /** Calls {@link Engine.forget} on every engine, because a deleted scenario's engine is no longer known. */
   readonly forget: Engine['forget'];
 }
 
 export function createEngines(deps: EnginesDeps): Engines {
   const { stores, clock, log, limits, mirrors, objective } = deps;
   const engines = new Map<string, Engine>();
-  const once = (key: string, make: () => Engine): Engine => {
-    const engine = engines.get(key) ?? make();
+  const cached = (key: string, create: () => Engine): Engine => {
+    const engine = engines.get(key) ?? create();
     engines.set(key, engine);
     return engine;
   };
@@ -45,16 +45,16 @@ export function createEngines(deps: EnginesDeps): Engines {
     const place = stores.place(spec);
     const store = stores.at(place);
     const mover = { ...deps.moverServices, store, bucket: place.s3, clock, log };
-    const native = once(placeKey(place), () => ({
+    const native = cached(placeKey(place), () => ({
       ...nativeEngine({ store, clock, log, limits, mirrors, objective, mover }),
-      // Any store may have backups of Velero, whoever makes the points.
-      importBackup: (...asked) => importVeleroBackup({ store, clock }, ...asked),
+      // Any store can contain Velero backups, whichever engine creates the points.
+      importBackup: (...args) => importVeleroBackup({ store, clock }, ...args),
     }));
-    // Points of a former store that is a directory are restored without Velero: it cannot read them there.
+    // Velero cannot read a directory store, so points in a former directory store use the native engine.
     const settings = spec.replication.engine === 'velero' ? settingsOf(spec) : undefined;
     if (settings === undefined) return native;
     const key = `${placeKey(place)} ${JSON.stringify(settings)}`;
-    return once(key, () => veleroEngine({ ...deps, native, store }, settings));
+    return cached(key, () => veleroEngine({ ...deps, native, store }, settings));
   };
   return {
     of,

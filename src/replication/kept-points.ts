@@ -1,4 +1,4 @@
-/** What is known of the points of a store, and which of them have to stay. */
+/** Types for listing and pruning the recovery points in a store. */
 import type { PointData } from '../domain/protection/point-data.ts';
 import type { RetentionPolicy } from '../domain/protection/retention.ts';
 import type { ScenarioIdentity } from './scenario.ts';
@@ -6,76 +6,76 @@ import type { ScenarioIdentity } from './scenario.ts';
 /** A published point without the list of its objects, of which there may be thousands. */
 export interface PointSummary extends PointData {
   readonly name: string;
-  /** Of its manifest: which point is the newer one; absent for backups that Velero made by itself. */
+  /** Orders the points. Absent for Velero backups that Antipode did not create. */
   readonly sequence?: number | undefined;
   /** RFC 3339. */
   readonly capturedAt: string;
   readonly objects: number;
-  /** Of its archive. */
+  /** The size of the archive. */
   readonly bytes: number;
   /** `sha256:<hex>` of the manifest file. */
   readonly digest: string;
   readonly scenario: ScenarioIdentity;
   /** The region it was captured in. */
   readonly sourceRegion: string;
-  /** Uid of the objective cluster whose operator made it, when known. */
+  /** The uid of the objective cluster whose operator created it, if known. */
   readonly objective?: string;
-  /** Earlier points that have what the user has excluded since. */
+  /** Earlier points that contain objects which the user has since excluded. */
   readonly lastWith?: readonly string[];
-  /** Why it is kept beyond all retention; see {@link Engine.hold}. */
+  /** Why the point is exempt from retention. See {@link Engine.hold}. */
   readonly held?: string;
 }
 
-/** What needs recovery points of a scenario just now. */
+/** Describes which of a scenario's recovery points are currently needed. */
 export interface PointUse {
-  /** By name of a point: what needs it. */
+  /** The user of each point, by point name. */
   readonly inUse: ReadonlyMap<string, string>;
-  /** Names that the scenario's published status lists: an execution may choose one of them at any moment. */
+  /** The points listed in the scenario's status. An execution can choose any of them at any time. */
   readonly offered: ReadonlySet<string>;
-  /** An execution that has not chosen its point yet, so may need any. */
+  /** An execution that has not chosen its point yet and may therefore need any of them. */
   readonly undecided: string | undefined;
-  /** By name: why people want it kept, or undefined when they do not any more. Goes before what the store says. */
+  /** Hold reasons by point name; undefined means released. These take precedence over the holds in the store. */
   readonly holds?: ReadonlyMap<string, string | undefined>;
 }
 
-/** A point of this operator that the scenario's status lists, on offer or as missing: no prune has removed it. */
+/** One of this operator's points that the scenario's status lists as available or missing, so it was not pruned. */
 export interface ListedPoint {
   readonly name: string;
-  /** Undefined when that is not known. */
+  /** Undefined if unknown. */
   readonly claimsWithData?: number | undefined;
 }
 
 export interface PruneRequest {
   readonly listed: readonly ListedPoint[];
   readonly policy: RetentionPolicy;
-  /** Names of points that passed their proof. */
+  /** The names of the points that passed verification. */
   readonly verified: ReadonlySet<string>;
-  /** The point that was made, or found current, just now and passed its proof: never removed. */
+  /** The point that was just created or found current, and verified. It is never removed. */
   readonly proven?: string | undefined;
-  /** Asked anew, never from a cache, before each removal. @throws KubeError */
+  /** Called before each removal. It must not answer from a cache. @throws KubeError */
   use(signal: AbortSignal): Promise<PointUse>;
 }
 
 export interface Pruned {
-  /** To be offered from now on, newest first, with those of other operators on the same store. */
+  /** The points to list from now on, newest first, including those of other operators that share the store. */
   readonly kept: readonly KeptPoint[];
-  /** Names. A point that is not kept but still offered goes with a later prune. */
+  /** The names of the removed points. A point that is not kept but still listed is removed by a later prune. */
   readonly removed: readonly string[];
-  /** Why some of what should be gone is still there, to be removed by a later prune, a sentence each. Default: nothing is. */
+  /** One sentence for each failed removal. A later prune retries them. */
   readonly problems?: readonly string[];
-  /** Undefined when everything that was listed is in the store. */
+  /** Undefined if every listed point is in the store. */
   readonly missing?: Missing | undefined;
 }
 
 export interface KeptPoint extends PointSummary {
-  /** Not this operator's. Default: it is. */
+  /** Set if the point belongs to another operator. */
   readonly foreign?: true;
 }
 
-/** Listed points that somebody else has taken from the store, or that it has lost. */
+/** Listed points that were deleted from the store by something else, or lost. */
 export interface Missing {
-  /** Names. Nothing that is left of them was removed, nor may be. */
+  /** The names of the points. Their remains must not be removed. */
   readonly points: readonly string[];
-  /** For people, with the remedy. */
+  /** A user-facing message that includes the remedy. */
   readonly message: string;
 }

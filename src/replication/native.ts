@@ -1,6 +1,6 @@
 /**
- * The native engine makes recovery points of API objects: it reads them through the API, keeps
- * them in a store and puts them back through the API. This file only joins the parts.
+ * The native engine, which reads objects through the Kubernetes API, stores them, and restores them through the API.
+ * This file only wires its parts together.
  */
 
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
@@ -44,21 +44,15 @@ export interface NativeEngineDeps {
   readonly clock: Clock;
   readonly log: Log;
   /**
-   * The uid of the objective cluster tells whose points are whose on a shared store. Default:
-   * it is not known, and a scenario made anew leaves its former points alone.
+   * The uid of the objective cluster, which identifies the owner of each point in a shared store. Without it, a
+   * recreated scenario never removes its earlier points.
    */
   readonly objective?: string | undefined;
-  /**
-   * All engines of this process share the limits, since they may send to the same clusters.
-   * Default: the engine has its own.
-   */
+  /** Shared by all engines in this process, because they may use the same clusters. Defaults to a private instance. */
   readonly limits?: ClusterLimits;
-  /**
-   * All engines of this process share the mirrors of the sources. Default: there are none, and
-   * every capture reads the whole source.
-   */
+  /** Shared by all engines in this process. Without mirrors, every capture reads the whole source. */
   readonly mirrors?: Mirrors;
-  /** Default: the mover cannot be used. */
+  /** If absent, the mover is unavailable. */
   readonly mover?: Mover;
 }
 
@@ -82,7 +76,7 @@ export function nativeEngine({
     store: store.location,
   });
   const cache: CaptureCache = new Map();
-  const known = sessions(clock);
+  const restoreSessions = sessions(clock);
   const manifests = nothingKnown();
   const trials = createTrials(clock);
   const { samples } = trials;
@@ -106,18 +100,18 @@ export function nativeEngine({
       const owner = { ...scenario, objective };
       const listed = new Set(request.listed.map(({ name }) => name));
       const isNeeded = (name: string) => busy.has(name) || listed.has(name);
-      const halves = await collectHalfWritten(store, owner, isNeeded, clock.now(), signal);
-      if (halves.removed.length > 0)
+      const incomplete = await collectHalfWritten(store, owner, isNeeded, clock.now(), signal);
+      if (incomplete.removed.length > 0)
         log.info(
-          { points: halves.removed, store: store.location },
-          'removed recovery points never published',
+          { points: incomplete.removed, store: store.location },
+          'removed incomplete recovery points that were never published',
         );
       const found = await surveyWithHolds(store, scenario, manifests, log, signal);
       const missing = await missingPoints(request.listed, found, scenario, store, signal);
       const remove = (name: string) => erase(name, signal);
       const pruning = { log, now: clock.now(), remove, missing };
       const pruned = await pruneSurveyed(found, owner, request, pruning, signal);
-      return { ...pruned, problems: [...halves.problems, ...(pruned.problems ?? [])] };
+      return { ...pruned, problems: [...incomplete.problems, ...(pruned.problems ?? [])] };
     },
     collectGarbage: (scenario, region, listed, signal) => {
       const maker = makerFor(scenario);
@@ -149,11 +143,11 @@ export function nativeEngine({
     manifest: async (name, signal) => (await publishedPoint(store, name, signal))?.manifest,
     open: (name, signal) => openTimed(store, name, clock, signal),
     preflight: (point, scenario, target, signal) =>
-      preflight(point, scenario, known.of(point, limits.limited(target)).target, signal),
+      preflight(point, scenario, restoreSessions.of(point, limits.limited(target)).target, signal),
     rehearse: (point, scenario, target, before, budget, signal) =>
       rehearse(point, scenario, limits.limited(target), before, budget, signal),
     restore: (point, keys, scenario, target, options, signal) => {
-      const session = known.of(point, limits.limited(target));
+      const session = restoreSessions.of(point, limits.limited(target));
       const maker = makerFor(scenario);
       const data = session.claims(maker);
       const placing = { point, scenario, target: session.target.cluster, lists: session.lists, data };
@@ -161,7 +155,7 @@ export function nativeEngine({
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
     handOver: (point, target, signal) =>
-      handOver(point, known.of(point, limits.limited(target)).target, signal),
+      handOver(point, restoreSessions.of(point, limits.limited(target)).target, signal),
     keepStandby: async ({ spec, point: name, ...kept }, target, signal) => {
       const opened = await openPoint(store, name, signal);
       const point = wantedPoint(opened, spec.resources, spec.replication.transforms);
@@ -174,16 +168,13 @@ export function nativeEngine({
     },
     prove: (point, keys, cluster, signal) => {
       const target = limits.limited(cluster);
-      const { lists } = known.of(point, target);
+      const { lists } = restoreSessions.of(point, target);
       return proveClaims(point.manifest, keys, { target, lists }, signal);
     },
   };
 }
 
-/**
- * The limiter is that of one capture; the captures of a scenario follow one another, so it is
- * the scenario's.
- */
+/** Creates a limiter for one capture. A scenario's captures are sequential, so it limits the scenario as a whole. */
 function rateLimiterOf({ replication }: DRScenarioSpec, clock: Clock): RateLimiter | undefined {
   const rate = parseBandwidth(replication.schedule.maxBandwidth ?? '');
   return rate === undefined ? undefined : createRateLimiter(rate, clock);

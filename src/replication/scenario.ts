@@ -1,4 +1,4 @@
-/** By what a scenario is known, in stores and regions. */
+/** Identifies a scenario in stores and regions. */
 
 export interface ScenarioName {
   readonly namespace: string;

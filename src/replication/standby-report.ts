@@ -1,4 +1,4 @@
-/** What engines say of a warm standby after they have looked after it. */
+/** The results of reconciling or removing a warm standby. */
 
 export interface Difference {
   readonly object: string;
@@ -6,29 +6,29 @@ export interface Difference {
 }
 
 export interface StandbyReport {
-  /** The point has so many objects. */
+  /** Number of objects in the recovery point. */
   readonly objects: number;
-  /** So many objects were in standby as desired at the last look. */
+  /** Number of standby objects that matched the desired state at the last check. */
   readonly applied: number;
-  /** So many objects are held back, by why. */
+  /** Number of objects held back until a failover, by reason. */
   readonly heldBack: ReadonlyMap<string, number>;
-  /** Others had changed these objects, and they were put right; each names the fields. */
+  /** Objects that had drifted and were repaired. Each message lists the fields. */
   readonly repaired: readonly Difference[];
-  /** The objects with these keys were removed. */
+  /** Keys of the removed objects. */
   readonly pruned: readonly string[];
-  /** These objects are not as desired; each says why. */
+  /** Objects that do not match the desired state, with the reason. */
   readonly differences: readonly Difference[];
-  /** Somebody else has objects under the same names. With any, nothing was touched. */
+  /** Objects with the same names that Antipode does not own. If there are any, nothing was changed. */
   readonly collisions: readonly Difference[];
-  /** An execution has put the objects with these keys to work: they are left alone. */
+  /** Keys of objects that an execution has activated. They are left unchanged. */
   readonly inUse: readonly string[];
-  /** The cluster may have something of these kinds: they are to be looked at the next time. */
+  /** The kinds that may have standby objects in the cluster, to be scanned next time. */
   readonly kinds: ReadonlySet<string>;
 }
 
-/** What came of taking a standby away. */
+/** The result of removing standby objects. */
 export interface Removal {
-  /** Keys. */
+  /** Keys of the removed objects. */
   readonly removed: readonly string[];
   readonly problems: readonly Difference[];
 }

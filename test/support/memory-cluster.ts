@@ -1,7 +1,6 @@
 /**
- * A cluster that holds objects and nothing else: no controller acts on them but
- * what a test says. Its answers to reads and writes are those of an API server as
- * far as the code under test asks for them.
+ * An in-memory cluster for tests. It stores objects and has no controllers other than those that a test supplies. It
+ * imitates an API server only as far as the code under test requires.
  */
 import { groupOf, type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../src/kube/cluster.ts';
@@ -12,11 +11,11 @@ export interface MemoryCluster {
   readonly cluster: Cluster;
   /** By refKey, e.g. `VolumeSnapshot.snapshot.storage.k8s.io/shop/data`. */
   readonly objects: ReadonlyMap<string, KubeObject>;
-  /** What is there of a kind. */
+  /** Returns all objects of a kind. */
   all(kind: KindName): readonly KubeObject[];
-  /** As a user or a controller would: created, or changed as a whole. */
+  /** Creates or replaces objects, as a user or a controller would. */
   put(...objects: readonly KubeObject[]): void;
-  /** Changes the status of one that is there. */
+  /** Replaces the status of an existing object. */
   say(key: string, status: object): void;
   take(key: string): void;
   /** Verb and kind of every call but dry runs, e.g. `list VolumeSnapshot`. */
@@ -24,82 +23,85 @@ export interface MemoryCluster {
 }
 
 /**
- * @param kinds that it serves, by API group
- * @param acts called after each write with the key of what was written, as a controller would be
+ * @param kinds the served kinds, by API group
+ * @param onWrite a fake controller, called with the object's key after each write
  */
 export function memoryCluster(
   name: string,
   kinds: Readonly<Record<string, readonly string[]>>,
-  acts: (key: string, cluster: MemoryCluster) => void = () => {},
+  onWrite: (key: string, cluster: MemoryCluster) => void = () => {},
 ): MemoryCluster {
   const objects = new Map<string, KubeObject>();
-  let made = 0;
+  let uidCounter = 0;
   const written = (object: KubeObject): KubeObject => {
     const key = objectKey(object);
-    if (!objects.has(key)) made += 1;
-    const uid = object.metadata.uid ?? objects.get(key)?.metadata.uid ?? `${name}-${made}`;
+    if (!objects.has(key)) uidCounter += 1;
+    const uid = object.metadata.uid ?? objects.get(key)?.metadata.uid ?? `${name}-${uidCounter}`;
     objects.set(key, { ...object, metadata: { ...object.metadata, uid } });
     return object;
   };
-  const kept: Kept = {
+  const store: ObjectStore = {
     objects,
     all: (kind) => [...objects.values()].filter((object) => isOf(object, kind)),
     put: (...given) => void given.map(written),
-    say: (key, status) => void written({ ...found(objects, key, name), status }),
+    say: (key, status) => void written({ ...mustGet(objects, key, name), status }),
     take: (key) => void objects.delete(key),
     calls: [],
   };
   const types = Object.entries(kinds).flatMap(([group, served]) => served.map((kind) => typeOf(group, kind)));
-  const state: MemoryCluster = { ...kept, cluster: serving(name, types, kept, (key) => acts(key, state)) };
+  const state: MemoryCluster = {
+    ...store,
+    cluster: serving(name, types, store, (key) => onWrite(key, state)),
+  };
   return state;
 }
 
-type Kept = Omit<MemoryCluster, 'cluster'>;
+type ObjectStore = Omit<MemoryCluster, 'cluster'>;
 
 function serving(
   name: string,
   types: readonly ResourceType[],
-  { objects, all, put, take, calls }: Kept,
-  acts: (key: string) => void,
+  { objects, all, put, take, calls }: ObjectStore,
+  onWrite: (key: string) => void,
 ): Cluster {
-  const told = (verb: string, { kind }: { readonly kind: string }): void =>
+  const recordCall = (verb: string, { kind }: { readonly kind: string }): void =>
     void calls.push(`${verb} ${kind}`);
-  const acted = (object: KubeObject): KubeObject => {
+  const writeAndNotify = (object: KubeObject): KubeObject => {
     put(object);
-    acts(objectKey(object));
+    onWrite(objectKey(object));
     return objects.get(objectKey(object)) ?? object;
   };
   return partialCluster(name, {
     discover: async () => types,
     typeFor: async ({ kind }) => types.find((type) => type.kind === kind),
     get: async (type, key) => {
-      told('get', type);
+      recordCall('get', type);
       return objects.get(keyOf(type, key));
     },
     list: async (type, options) => {
-      told('list', type);
-      return { items: all(type).filter((object) => fits(object, options)), resourceVersion: '1' };
+      recordCall('list', type);
+      return { items: all(type).filter((object) => matches(object, options)), resourceVersion: '1' };
     },
     create: async (object, _signal, { dryRun = false } = {}) => {
-      if (!dryRun) told('create', object);
+      if (!dryRun) recordCall('create', object);
       if (objects.has(objectKey(object)))
-        throw new KubeError('AlreadyExists', `${objectKey(object)} is there`, { cluster: name });
-      return dryRun ? object : acted(object);
+        throw new KubeError('AlreadyExists', `${objectKey(object)} already exists`, { cluster: name });
+      return dryRun ? object : writeAndNotify(object);
     },
     apply: async (object) => {
-      told('apply', object);
-      return acted(merged(objects.get(objectKey(object)) ?? object, object));
+      recordCall('apply', object);
+      return writeAndNotify(merged(objects.get(objectKey(object)) ?? object, object));
     },
     mergePatch: async (type, key, patch) => {
-      told('patch', type);
-      return acted(merged(found(objects, keyOf(type, key), name), patch));
+      recordCall('patch', type);
+      return writeAndNotify(merged(mustGet(objects, keyOf(type, key), name), patch));
     },
     remove: async (type, key) => {
-      told('remove', type);
-      const wasThere = objects.has(keyOf(type, key));
+      recordCall('remove', type);
+      const existed = objects.has(keyOf(type, key));
       take(keyOf(type, key));
-      acts(keyOf(type, key));
-      return wasThere;
+      onWrite(keyOf(type, key));
+      return existed;
     },
   });
 }
@@ -118,26 +120,26 @@ const typeOf = (group: string, kind: string): ResourceType => ({
   version: 'v1',
   resource: `${kind.toLowerCase()}s`,
   kind,
-  // Nobody asks: what has no namespace is asked for without one.
+  // Never checked: cluster-scoped objects are simply requested without a namespace.
   namespaced: true,
   verbs: ['get', 'list', 'create'],
 });
 
-function found(objects: ReadonlyMap<string, KubeObject>, key: string, cluster: string): KubeObject {
+function mustGet(objects: ReadonlyMap<string, KubeObject>, key: string, cluster: string): KubeObject {
   const object = objects.get(key);
-  if (object === undefined) throw new KubeError('NotFound', `${key} is not there`, { cluster });
+  if (object === undefined) throw new KubeError('NotFound', `${key} not found`, { cluster });
   return object;
 }
 
 const isOf = ({ apiVersion, kind }: KubeObject, of: KindName): boolean =>
   kind === of.kind && groupOf(apiVersion) === of.group;
 
-function fits({ metadata }: KubeObject, { namespace, labelSelector = '' }: ListOptions): boolean {
-  const wanted = labelSelector.split(',').filter((one) => one !== '');
+function matches({ metadata }: KubeObject, { namespace, labelSelector = '' }: ListOptions): boolean {
+  const wanted = labelSelector.split(',').filter((term) => term !== '');
   return (
     (namespace === undefined || metadata.namespace === namespace) &&
-    wanted.every((one) => {
-      const [label = '', value] = one.split('=');
+    wanted.every((term) => {
+      const [label = '', value] = term.split('=');
       return metadata.labels?.[label] === value;
     })
   );

@@ -1,5 +1,5 @@
 /**
- * Builds Kubernetes objects for tests from the little that a test is about:
+ * Builds Kubernetes objects for tests from only the fields that matter:
  * `anObject('Deployment', 'shop/web', { spec: … })`.
  */
 import type { KubeObject, ObjectMeta } from '../../src/api/object.ts';
@@ -32,7 +32,7 @@ const API_VERSIONS: Readonly<Record<string, string>> = {
   VolumeSnapshot: 'snapshot.storage.k8s.io/v1',
 };
 
-/** Whatever of an object matters to the test; metadata is completed, the rest taken as it is. */
+/** The fields that matter to the test. Metadata is completed, and the rest is used unchanged. */
 export interface ObjectParts {
   readonly apiVersion?: string;
   readonly metadata?: Partial<ObjectMeta>;

@@ -1,10 +1,10 @@
-/** For tests: an engine of which every call that a test did not give is an error. */
+/** A stub engine for tests. Any method that the test does not supply throws. */
 import type { Engine } from '../../src/replication/engine.ts';
 import { UnexpectedCallError } from './region.ts';
 
 export function partialEngine(calls: Partial<Engine>): Engine {
   const unexpected = (): never => {
-    throw new UnexpectedCallError('a call to the engine that this test does not know');
+    throw new UnexpectedCallError('unexpected call to the engine');
   };
   return {
     capture: unexpected,

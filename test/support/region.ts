@@ -1,4 +1,4 @@
-/** For tests: a region that can be broken, and the objective's RegionHealth objects, in memory. */
+/** In-memory test doubles: a region that can be made to fail, and an objective cluster with RegionHealth objects. */
 import type { KubeObject } from '../../src/api/object.ts';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { type RegionHealthStatus, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
@@ -11,10 +11,10 @@ export class UnexpectedCallError extends Error {
   override readonly name = 'UnexpectedCallError';
 }
 
-/** A cluster of which every call that a test did not give is an error. */
+/** A stub cluster. Any method that the test does not supply throws. */
 export function partialCluster(name: string, calls: Partial<Cluster>): Cluster {
   const unexpected = (): never => {
-    throw new UnexpectedCallError(`a call to ${name} that this test does not know`);
+    throw new UnexpectedCallError(`unexpected call to ${name}`);
   };
   return {
     name,
@@ -44,12 +44,12 @@ export type ControlPlaneMode = 'up' | 'dead' | 'black-hole';
 
 export interface TestRegion {
   controlPlane: ControlPlaneMode;
-  /** Ready nodes of each zone, of three. */
+  /** The number of ready nodes in each zone, out of three. */
   readonly ready: Map<string, number>;
   /** Names of probes that are refused. */
   readonly refusing: Set<string>;
   readonly cluster: Cluster;
-  /** Calls that have not ended. */
+  /** The number of calls in progress. */
   inFlight: number;
 }
 
@@ -110,7 +110,7 @@ function aborted(signal: AbortSignal): Promise<never> {
   });
 }
 
-/** Probes by TCP whose host is the name of a region's probe. */
+/** A fake prober that treats the target's host as the name of a region's probe. */
 export function testProber(regions: readonly TestRegion[]): Prober {
   return async (target) => {
     const host = target.kind === 'tcp' ? target.host : target.url.hostname;
@@ -127,7 +127,7 @@ export interface TestObjective {
   put(name: string, spec: object): void;
   remove(name: string): void;
   status(name: string): RegionHealthStatus;
-  /** Replaces the status, as another version may have left it. */
+  /** Replaces the status, for example with one written by another version. */
   tell(name: string, status: object): void;
   /** Number of times a status was written. */
   writes: number;

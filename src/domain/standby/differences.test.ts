@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { differences } from './differences.ts';
 
-it('names every field that is not as desired', () => {
+it('lists every field that differs from the desired state', () => {
   const desired = {
     spec: { replicas: 0, template: { spec: { containers: [{ name: 'web', image: 'a' }] } } },
   };
@@ -9,7 +9,7 @@ it('names every field that is not as desired', () => {
   expect(differences(desired, live)).toEqual(['spec.replicas', 'spec.template.spec.containers[web].image']);
 });
 
-it('takes what the cluster has added for no difference', () => {
+it('ignores fields that the cluster added', () => {
   const desired = { spec: { containers: [{ name: 'web', image: 'a' }], nodeSelector: {} } };
   const live = {
     spec: {
@@ -24,7 +24,7 @@ it('takes what the cluster has added for no difference', () => {
   expect(differences(desired, live)).toEqual([]);
 });
 
-it('sees what is missing, of another type, or in another order', () => {
+it('detects missing fields, changed types and changed order', () => {
   expect(differences({ data: { a: '1' } }, {})).toEqual(['data']);
   expect(differences({ data: { a: '1' } }, { data: { b: '1' } })).toEqual(['data.a']);
   expect(differences({ args: ['a', 'b'] }, { args: ['b', 'a'] })).toEqual(['args[0]', 'args[1]']);
@@ -37,7 +37,7 @@ const pod = (container: object) => ({
   spec: { template: { spec: { containers: [{ name: 'web', ...container }] } } },
 });
 
-it('takes a quantity that is written otherwise for the same', () => {
+it('treats different notations of a quantity as equal', () => {
   const desired = { memory: '1024Mi', cpu: 0.7, 'nvidia.com/gpu': 1, 'hugepages-2Mi': '1.5Gi' };
   const live = { memory: '1Gi', cpu: '700m', 'nvidia.com/gpu': '1', 'hugepages-2Mi': '1536Mi' };
   expect(
@@ -47,7 +47,7 @@ it('takes a quantity that is written otherwise for the same', () => {
   expect(differences(range('0.5'), range('500m'))).toEqual([]);
 });
 
-it('sees another quantity, and compares what is none as the text that it is', () => {
+it('detects a changed quantity, and compares other values as text', () => {
   const requests = (memory: string) => pod({ resources: { requests: { memory } } });
   expect(differences(requests('1024Mi'), requests('1023Mi'))).toEqual([
     'spec.template.spec.containers[web].resources.requests.memory',
@@ -59,7 +59,7 @@ it('sees another quantity, and compares what is none as the text that it is', ()
   ).toHaveLength(1);
 });
 
-it('does not miss what a type leaves out: empty texts, zero, false', () => {
+it('ignores zero values that the API server omits: empty strings, zero, false', () => {
   const desired = pod({
     env: [{ name: 'A', value: '' }],
     stdin: false,
@@ -69,12 +69,12 @@ it('does not miss what a type leaves out: empty texts, zero, false', () => {
   expect(differences({ spec: { a: null } }, { spec: {} })).toEqual([]);
 });
 
-it('misses what somebody took away of what keeps a container in bounds', () => {
+it('detects removed security context fields', () => {
   const securityContext = { allowPrivilegeEscalation: false, runAsUser: 0 };
   expect(differences(pod({ securityContext }), pod({ securityContext: {} }))).toHaveLength(2);
 });
 
-it('misses the same in custom resources and among words of the user, where it is kept', () => {
+it('detects missing zero values in custom resources and free-form maps, which preserve them', () => {
   const rollout = (spec: object) => ({ apiVersion: 'argoproj.io/v1alpha1', spec });
   expect(differences(rollout({ replicas: 0 }), rollout({}))).toEqual(['spec.replicas']);
   const config = (data: object) => ({ apiVersion: 'v1', kind: 'ConfigMap', data });

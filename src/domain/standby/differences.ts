@@ -15,6 +15,7 @@ interface FieldContext {
   readonly name: string;
   readonly parent: string;
   /** Whether the kind is built in, so that the API server decodes it into a Go type. */
+  readonly isTyped: boolean;
 }
 
 /** @returns readable paths such as `spec.template.spec.containers[web].image`; empty if nothing differs */

@@ -45,7 +45,7 @@ describe('a workload in standby', () => {
       expect(at(inertOf(anObject(kind, 'shop/nightly', { spec: {} })), 'spec', 'suspend')).toBe(true);
   });
 
-  it('has no node to run on when it is a DaemonSet', () => {
+  it('is unschedulable when it is a DaemonSet', () => {
     const path = ['spec', 'template', 'spec', 'nodeSelector'];
     const bare = anObject('DaemonSet', 'shop/agent', { spec: { template: { spec: { containers: [] } } } });
     expect(at(inertOf(bare), ...path)).toEqual({ [NO_NODE]: 'true' });
@@ -55,7 +55,7 @@ describe('a workload in standby', () => {
     expect(at(inertOf(picky), ...path)).toEqual({ disk: 'ssd', [NO_NODE]: 'true' });
   });
 
-  it('keeps the claims of a StatefulSet that would give them up', () => {
+  it('retains the PVCs of a StatefulSet whose policy would delete them', () => {
     const policy = { whenDeleted: 'Retain', whenScaled: 'Delete' };
     const object = anObject('StatefulSet', 'shop/db', {
       spec: { replicas: 1, persistentVolumeClaimRetentionPolicy: policy },
@@ -66,18 +66,18 @@ describe('a workload in standby', () => {
     });
   });
 
-  it('of a custom kind has no replicas, when its definition says that these are its scale', () => {
+  it('of a custom kind has no replicas if its CRD has a scale subresource', () => {
     const object = anObject('Engine', 'shop/e', { apiVersion: 'example.com/v1', spec: { replicas: 3 } });
     const scaled = customDefinition({ specReplicasPath: '.spec.replicas' });
     expect(at(inertOf(object, scaled), 'spec', 'replicas')).toBe(0);
     const other = customDefinition({ specReplicasPath: '.spec.members' });
-    expect(reasonOf(object, other)).toBe('what its operator would do with it is not known');
-    expect(reasonOf(object)).toBe('what its operator would do with it is not known');
+    expect(reasonOf(object, other)).toBe('Antipode cannot tell what its operator would do with it');
+    expect(reasonOf(object)).toBe('Antipode cannot tell what its operator would do with it');
   });
 });
 
 describe('a Service in standby', () => {
-  it('has no address from outside, and nothing that only such a Service may have', () => {
+  it('has no external address and no fields specific to external Services', () => {
     const service = anObject('Service', 'shop/web', {
       metadata: {
         annotations: { 'external-dns.alpha.kubernetes.io/hostname': 'shop.example.com', team: 'shop' },
@@ -101,13 +101,13 @@ describe('a Service in standby', () => {
     expect(revert(made)).toEqual(service);
   });
 
-  it('is left as it is when it is for the inside only', () => {
+  it('is unchanged if it is cluster-internal', () => {
     const service = anObject('Service', 'shop/db', { spec: { clusterIP: 'None', type: 'ClusterIP' } });
     expect(changesOf(inertOf(service))).toEqual([]);
   });
 });
 
-describe('what cannot be there without doing something', () => {
+describe('an object that cannot exist without side effects', () => {
   it.each([
     ['Pod', {}],
     ['PersistentVolumeClaim', {}],
@@ -144,7 +144,7 @@ it.each([
   expect(revert(inertOf(object))).toEqual(object);
 });
 
-it('a mark that somebody has put on an object does not make it run', () => {
+it('a forged standby annotation does not make an object run', () => {
   const forged = anObject('Deployment', 'shop/web', {
     metadata: { annotations: { [STANDBY_ANNOTATION]: '{"changes":[]}' } },
     spec: { replicas: 3 },
@@ -210,7 +210,7 @@ const objects = fc
   );
 
 describe('any object', () => {
-  it('is the same again when what is inert already is made inert', () => {
+  it('is unchanged when made inert twice', () => {
     fc.assert(
       fc.property(objects, (object) => {
         expect(inert(inertOf(object))).toEqual(inert(object));
@@ -218,7 +218,7 @@ describe('any object', () => {
     );
   });
 
-  it('can be had back as it was', () => {
+  it('can be reverted to its original form', () => {
     fc.assert(
       fc.property(objects, (object) => {
         expect(revert(inertOf(object))).toEqual(object);
@@ -226,7 +226,7 @@ describe('any object', () => {
     );
   });
 
-  it('runs nothing, and announces nothing', () => {
+  it('runs nothing and publishes nothing', () => {
     fc.assert(
       fc.property(objects, (object) => {
         const made = inertOf(object);

@@ -3,8 +3,8 @@ import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { STANDBY_ANNOTATION } from './mark.ts';
 import { stoppingOf } from './stopped.ts';
 
-describe('a workload that is to stop', () => {
-  it('is scaled to nothing, keeps its claims and its finalizers, and says how it was', () => {
+describe('stopping a workload', () => {
+  it('scales it to zero, keeps its PVCs and finalizers, and records the original values', () => {
     const policy = { whenScaled: 'Delete' };
     const set = aWorkload(
       'StatefulSet',
@@ -26,11 +26,11 @@ describe('a workload that is to stop', () => {
     });
   });
 
-  it('is left alone when it is at rest', () => {
+  it('does nothing if it is already stopped', () => {
     expect(stoppingOf(aWorkload('Deployment', 'shop/web', {}, { replicas: 0 }))).toEqual({ kind: 'at-rest' });
   });
 
-  it('is told of when nothing is known that would stop it', () => {
+  it('reports a kind that no rule can stop', () => {
     const cluster = anObject('Cluster', 'shop/pg', {
       apiVersion: 'postgresql.cnpg.io/v1',
       spec: { instances: 3 },

@@ -29,7 +29,7 @@ const spec = drScenarioSpec.parse({
 });
 
 describe('a point has the same content', () => {
-  test('whatever its name, its time, and the state and versions of its objects', () => {
+  test('regardless of its name, its time, and the status and versions of its objects', () => {
     const later = {
       ...manifest,
       name: 'another',
@@ -61,7 +61,7 @@ describe('a point has the same content', () => {
   });
 });
 
-test('a point is told anew when an object has become ready since, not when it no longer is', () => {
+test('content differs when an object has become ready, but not when it has become unready', () => {
   const ready = { ...manifest, objects: [object({ shown: ['Ready'] })] };
 
   expect(isSameContent(ready, manifest)).toBe(false);
@@ -69,7 +69,7 @@ test('a point is told anew when an object has become ready since, not when it no
   expect(isSameContent(manifest, ready)).toBe(true);
 });
 
-test('a point is told anew when an object stands otherwise at its best, not while that has yet to last', () => {
+test('content differs when a readiness baseline changes, but not while a degradation is still recent', () => {
   const unready = { ...manifest, objects: [object({ stood: { message: 'never bound' } })] };
   const worse = { ...manifest, objects: [object({ worseSince: '2027-01-01T00:00:00Z' })] };
 
@@ -78,21 +78,21 @@ test('a point is told anew when an object stands otherwise at its best, not whil
   expect(isSameContent(worse, manifest)).toBe(true);
 });
 
-test('data that is copied changes unseen; that of a claim which is left out does not count', () => {
+test('copied volume data prevents reuse of a point, but an excluded PVC does not', () => {
   const volume = { claim: 'PersistentVolumeClaim/shop/a', reason: 'as asked' };
   expect(hasCopiedData({ volumes: [{ ...volume, strategy: 'Exclude' }] })).toBe(false);
   expect(hasCopiedData({ volumes: [{ ...volume, strategy: 'SnapshotHandle' }] })).toBe(true);
   expect(hasCopiedData({})).toBe(false);
 });
 
-test('what is asked of the source is another question for another selection or other kinds, not for another store', () => {
+test('the inputs key changes with the selection and the served kinds, but not with the store', () => {
   const question = questionText(spec, 'kinds');
   expect(questionText({ ...spec, resources: { namespaces: ['mail'] } }, 'kinds')).not.toBe(question);
   expect(questionText(spec, 'other kinds')).not.toBe(question);
   expect(questionText({ ...spec, replication: { ...spec.replication, keep: 99 } }, 'kinds')).toBe(question);
 });
 
-test('only the very point that was proven counts as verified', () => {
+test('only the exact point that was verified is marked as verified', () => {
   const point = { manifest, digest: 'sha256:m' };
   const seen = { included: new Map(), chosen: new Set<string>() };
   const { namespace, name } = manifest.scenario;

@@ -1,7 +1,6 @@
 /**
- * This process caches the last capture of each scenario, so that a source in
- * which nothing has changed costs nothing. The cache is lost with the process:
- * then only a point is made that says the same as the one before it.
+ * An in-memory cache of each scenario's last capture, which makes capturing an unchanged source nearly free.
+ * Losing the cache on restart only causes one extra recovery point with the same content as the previous one.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
@@ -15,22 +14,22 @@ import type { Standings } from './standings.ts';
 
 export interface CachedCapture {
   readonly point: PublishedPoint;
-  /** See {@link questionText}. */
+  /** The capture inputs. See {@link captureInputsKey}. */
   readonly question: string;
-  /** The source was seen to have this: for this point, or at the last look that found nothing else. */
+  /** What was read from the source for this point, or at the last check that found no change. */
   readonly reads: readonly Read[];
   /**
-   * These parts support it and may not be read: they are asked for at every look, since rights
-   * are given without the source changing.
+   * Dependencies that Antipode is not permitted to read. They are retried on every check, because RBAC permissions
+   * can be granted without any change to the source objects.
    */
   readonly withheld: readonly Part[];
-  /** Its objects stood so at the last look, which the point need not tell. */
+  /** The readiness baselines at the last check, which may be newer than those in the point. */
   readonly standings: Standings;
-  /** This belongs to the scenario; it is kept until the point is verified. */
+  /** The scenario's objects at capture time, retained until the point is verified. */
   readonly seen?: Seen | undefined;
   /**
-   * The point was last read back at this moment. It is undefined until the point was read and
-   * compared: only then it may stand for the present.
+   * When the point was last read back from the store. Undefined until it has been verified; only a verified point
+   * can be reused for an unchanged source.
    */
   readonly provenAt: Tick | undefined;
 }
@@ -40,7 +39,10 @@ export type CaptureCache = Map<string, CachedCapture>;
 export const scenarioKey = ({ namespace, name }: { readonly namespace: string; readonly name: string }) =>
   `${namespace}/${name}`;
 
-/** Returns everything but the source that decides what a point has in it. @param view how the source is seen */
+/**
+ * Serialises every input, other than the source objects, that determines the content of a point.
+ * @param view the fingerprint of the source view
+ */
 export function questionText(
   { source, resources, dependencies, replication: { volumes, hooks } }: DRScenarioSpec,
   view: string,
@@ -48,45 +50,41 @@ export function questionText(
   return JSON.stringify([source, resources, dependencies, volumes, hooks, view]);
 }
 
-/** Data changes without the API seeing it: then an unchanged API is no unchanged source. */
+/** Volume data changes without any API change, so a point with copied data can never be reused. */
 export function hasCopiedData({ volumes = [] }: Pick<PointManifest, 'volumes'>): boolean {
   return volumes.some(isCopied);
 }
 
-/** A manifest need not be published yet to be compared. */
+/** A manifest can be compared before it is published. */
 type Content = Omit<PointManifest, 'archive'>;
 
 /**
- * Decides whether a point would be restored to the same as an earlier one. It does not count
- * when they were made, nor the state of their objects, nor what was left out of them. Of the
- * state it counts how an object stood at its best, and that it has become ready, which the
- * earlier one would not wait for. That it is not ready any more does not count: it was known
- * to be once.
+ * Whether restoring a new point would give the same result as restoring an earlier one. Capture times, object status
+ * and excluded objects are ignored, with two exceptions: an object's readiness baseline, and a new readiness signal,
+ * which a restore of the earlier point would not wait for. A signal that has disappeared is ignored, because the
+ * object is known to have shown it once.
  */
 export function isSameContent(now: Content, earlier: Content): boolean {
   const isSameFormat = now.formatVersion === earlier.formatVersion;
-  return isSameFormat && areSameObjects(now, earlier) && contentText(now) === contentText(earlier);
+  return isSameFormat && areSameObjects(now, earlier) && contentKey(now) === contentKey(earlier);
 }
 
-/**
- * The objects are compared apart, because it is there that points differ, and the rest of a
- * large one is long.
- */
+/** Objects are compared first: that is where points usually differ, and serialising the rest is expensive. */
 function areSameObjects({ objects: now }: Content, { objects: earlier }: Content): boolean {
   return (
     now.length === earlier.length &&
     now.every((object, index) => {
       const { key, apiVersion, digest, why, stood, ran, shown = [] } = earlier[index] ?? {};
-      const isTold =
+      const isSameMetadata =
         JSON.stringify([object.why, object.stood, object.ran]) === JSON.stringify([why, stood, ran]);
       const isSame = object.key === key && object.apiVersion === apiVersion && object.digest === digest;
       const isKnown = (object.shown ?? []).every((sign) => shown.includes(sign));
-      return isSame && isKnown && isTold;
+      return isSame && isKnown && isSameMetadata;
     })
   );
 }
 
-function contentText(content: Content): string {
+function contentKey(content: Content): string {
   const { missingNamespaces, dangling, units, edges, longestPath, lacks, warnings, volumes } = content;
   return JSON.stringify([
     content.scenario,
@@ -96,18 +94,18 @@ function contentText(content: Content): string {
   ]);
 }
 
-/** From now on it may stand for the present, unless another was captured meanwhile. */
+/** Allows the point to be reused, unless a newer one has been captured in the meantime. */
 export function markVerified(
   cache: CaptureCache,
   { digest, manifest: { scenario } }: PublishedPoint,
-  provenAt: Tick,
+  verifiedAt: Tick,
 ): void {
-  const known = cache.get(scenarioKey(scenario));
-  if (known?.point.digest === digest)
-    cache.set(scenarioKey(scenario), { ...known, seen: undefined, provenAt });
+  const cached = cache.get(scenarioKey(scenario));
+  if (cached?.point.digest === digest)
+    cache.set(scenarioKey(scenario), { ...cached, seen: undefined, provenAt: verifiedAt });
 }
 
-/** It is not what was published: another one is made. */
+/** Evicts a damaged point, so that the next capture creates a new one. */
 export function forgetPoint(cache: CaptureCache, { digest, manifest: { scenario } }: PublishedPoint): void {
   if (cache.get(scenarioKey(scenario))?.point.digest === digest) cache.delete(scenarioKey(scenario));
 }

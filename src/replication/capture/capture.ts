@@ -1,8 +1,7 @@
 /**
- * This file makes a recovery point: it reads the source, decides what belongs to it and in
- * which order it goes back, and publishes it; or finds that the last point still says all
- * there is to say. Nothing is written before the order is known: what cannot be replayed is no
- * recovery point.
+ * Creates a recovery point: reads the source, selects the objects, computes their restore order and publishes them.
+ * If nothing has changed, it reuses the last point instead. Nothing is written until the order is known, because a
+ * point that cannot be restored is useless.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
@@ -44,10 +43,10 @@ import { captureWithData, claimsIn, type SeenWithData } from './with-data.ts';
 export interface CaptureDeps extends ViewDeps {
   readonly store: Store;
   readonly log: Log;
-  /** This process is writing the points of these names: they are never collected as half-written. */
+  /** Names of the points that this process is writing. They are never garbage-collected as incomplete. */
   readonly busy: Set<string>;
   readonly cache: CaptureCache;
-  /** This process has read these manifests of the store. */
+  /** The manifests that this process has already read from the store. */
   readonly manifests: Known;
   readonly trials: VolumeDeps['trials'];
   readonly mover?: VolumeDeps['mover'];
@@ -55,7 +54,7 @@ export interface CaptureDeps extends ViewDeps {
   readonly objective?: string | undefined;
 }
 
-/** One capture is about these things. */
+/** The inputs of one capture. */
 interface Capture {
   readonly deps: CaptureDeps;
   readonly scenario: ScenarioIdentity;
@@ -63,9 +62,9 @@ interface Capture {
   readonly regions: Regions;
   readonly view: View;
   readonly question: string;
-  /** This is the last point of this scenario, as far as this process knows. */
+  /** The scenario's last point, if this process has one cached. */
   readonly last: CachedCapture | undefined;
-  /** The point is published with these warnings, whatever is seen for it. */
+  /** Warnings to publish with the point, in addition to those found while capturing. */
   readonly warnings: readonly string[];
 }
 
@@ -78,41 +77,41 @@ export async function capture(
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { source } = regions;
-  const known = deps.cache.get(scenarioKey(scenario));
-  if (known === undefined) await tryWriting(deps.store, scenario, signal);
+  const cached = deps.cache.get(scenarioKey(scenario));
+  if (cached === undefined) await tryWriting(deps.store, scenario, signal);
   const view = await viewOf(deps, { ...scenario, spec, source }, signal);
   const { kinds } = view.reader;
   if (kinds.failed.length > 0) {
     const { store, log, manifests } = deps;
-    const newest = known?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
+    const newest = cached?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
     const captured = newest?.manifest.objects.map(({ key }) => key) ?? [];
     refuseToForget(kinds, captured, spec.resources, source.name);
   }
-  const question = questionText(spec, viewText(view));
+  const inputsKey = questionText(spec, viewText(view));
   const { last, warnings } = await recall(deps, scenario, signal);
-  const current: Capture = { deps, scenario, spec, regions, view, question, last, warnings };
+  const current: Capture = { deps, scenario, spec, regions, view, question: inputsKey, last, warnings };
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
-  return captureAnew(current, signal);
+  return captureNewPoint(current, signal);
 }
 
-/** Decides whether the last point may stand for the present if nothing has changed. */
-function mayStand({ deps, question }: Capture, last: CachedCapture): boolean {
+/** Whether the last point can be reused if the source has not changed. */
+function isReusable({ deps, question: inputsKey }: Capture, last: CachedCapture): boolean {
   return (
     deps.mirrors !== undefined &&
     last.provenAt !== undefined &&
-    last.question === question &&
+    last.question === inputsKey &&
     !hasCopiedData(last.point.manifest)
   );
 }
 
-/** Tells whether the source has, object by object and version by version, what it had at the last look. */
+/** Whether the source still has exactly the objects and resource versions that it had at the last check. */
 async function isCurrent(current: Capture, last: CachedCapture, signal: AbortSignal): Promise<boolean> {
-  if (!mayStand(current, last)) return false;
-  // What kept data from being copied is not in the namespaces that are looked at: classes, drivers, storage.
+  if (!isReusable(current, last)) return false;
+  // Obstacles to copying data (classes, drivers, storage) are outside the watched namespaces, so retry periodically.
   const { trials } = current.deps;
   if (last.point.manifest.volumesWithoutData.length > 0 && trials.isDue(scenarioKey(current.scenario)))
     return false;
-  if (areDue(last.standings, lookOf(current))) return false;
+  if (areDue(last.standings, observationOf(current))) return false;
   if (!(await isStored(current.deps.store, last.point, signal))) return false;
   const { reader } = current.view;
   return (
@@ -120,89 +119,101 @@ async function isCurrent(current: Capture, last: CachedCapture, signal: AbortSig
   );
 }
 
-const lookOf = ({ deps, regions }: Capture): Look => ({
+const observationOf = ({ deps, regions }: Capture): Look => ({
   isHealthy: regions.isSourceHealthy ?? false,
   at: deps.clock.now(),
 });
 
-/** This is the point before the new one; after a restart it is read from the store. */
-async function pointBefore(
+/** Returns the previous point's manifest. After a restart it is read from the store. */
+async function previousManifest(
   { deps: { store, manifests, log }, scenario, last }: Capture,
   signal: AbortSignal,
 ): Promise<PointManifest | undefined> {
   return (last?.point ?? (await newestPoint(store, scenario, manifests, log, signal)))?.manifest;
 }
 
-function unchanged({ deps, scenario, view, question }: Capture, last: CachedCapture): CaptureResult {
+function unchanged(
+  { deps, scenario, view, question: inputsKey }: Capture,
+  last: CachedCapture,
+): CaptureResult {
   const { point } = last;
   view.done();
-  remember(deps.cache, scenario, { ...last, question, reads: view.reads() ?? [] });
+  remember(deps.cache, scenario, { ...last, question: inputsKey, reads: view.reads() ?? [] });
   return { kind: 'unchanged', point, asOf: view.asOf() };
 }
 
-async function captureAnew(current: Capture, signal: AbortSignal): Promise<CaptureResult> {
+async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<CaptureResult> {
   const { deps, scenario, spec, view } = current;
   const collection = await collectFrom(spec, view.reader, signal);
   view.done();
   const order = orderIn(collection, spec);
   if (order.kind !== 'graph') return order;
-  const claims = claimsIn(collection);
-  const nothing = { again: undefined, data: NO_DATA, dataAt: undefined, warnings: [] };
+  const pvcs = claimsIn(collection);
+  const noVolumeData = { again: undefined, data: NO_DATA, dataAt: undefined, warnings: [] };
   const hasHooks = spec.replication.hooks.some(({ when }) => when !== 'AfterRestore');
-  if (claims.length === 0 && !hasHooks) return conclude(current, collection, nothing, undefined, signal);
+  if (pvcs.length === 0 && !hasHooks) return conclude(current, collection, noVolumeData, undefined, signal);
   const { clock, log, store, objective, trials, mover } = deps;
   const maker = { owner: { ...scenario, objective }, store: store.location };
   const volumes = { clock, log, trials, maker, mover };
-  const concludeSeen = (seen: SeenWithData, name: string) =>
+  const concludeWithData = (seen: SeenWithData, name: string) =>
     conclude(current, collection, seen, name, signal);
   return captureWithData(
-    { ...deps, ...current, view: deps, volumes, conclude: concludeSeen },
-    claims,
+    { ...deps, ...current, view: deps, volumes, conclude: concludeWithData },
+    pvcs,
     signal,
   );
 }
 
-/** @param name undefined: any that is free */
+/** @param name the name of the point, or undefined to use any free name */
 async function conclude(
-  began: Capture,
+  initial: Capture,
   first: Collection,
-  { again, data, dataAt, warnings: ofHooks }: SeenWithData,
+  { again, data, dataAt, warnings: hookWarnings }: SeenWithData,
   name: string | undefined,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
-  const current = again === undefined ? began : { ...began, view: again.view };
+  const current = again === undefined ? initial : { ...initial, view: again.view };
   const { deps, scenario, spec, view, last } = current;
   const collection = again?.collection ?? first;
   const order = orderIn(collection, spec);
   if (order.kind !== 'graph') return order;
-  const evidence = evidenceOf(collection);
-  const before = await pointBefore(current, signal);
-  const known = last?.standings ?? standingsIn(before, spec.source.region);
-  const standings = standingsNow(collection, known, lookOf(current));
+  const dependencies = evidenceOf(collection);
+  const before = await previousManifest(current, signal);
+  const previousBaselines = last?.standings ?? standingsIn(before, spec.source.region);
+  const baselines = standingsNow(collection, previousBaselines, observationOf(current));
   const excluded = excludedSince(before, collection.leftOut);
   const warnings = [
     ...current.warnings,
     ...excluded.warnings,
     ...order.warnings,
-    ...readerWarnings(collection, evidence, view, spec.source.region),
+    ...readerWarnings(collection, dependencies, view, spec.source.region),
     ...spreadWarnings(data.volumes, orderOf(order.graph)),
-    ...ofHooks,
+    ...hookWarnings,
   ];
   const capturedAt = instant(Math.min(view.asOf(), dataAt ?? view.asOf()));
-  const seen = { collection, evidence, standings, graph: order.graph, warnings, capturedAt, data, excluded };
-  const draft = draftOf({ ...seen, scenario, spec, name: name ?? '', clock: deps.clock });
-  // What changed is not copied: the state of objects, or what is left out.
-  if (last !== undefined && mayStand(current, last) && isSameContent(draft, last.point.manifest)) {
-    if (await isStored(deps.store, last.point, signal)) return unchanged(current, { ...last, standings });
+  const parts = { collection, graph: order.graph, warnings, capturedAt, data, excluded };
+  const draft = draftOf({
+    ...parts,
+    evidence: dependencies,
+    standings: baselines,
+    scenario,
+    spec,
+    name: name ?? '',
+    clock: deps.clock,
+  });
+  // Reuse the last point if only uncaptured things changed, such as object status or excluded objects.
+  if (last !== undefined && isReusable(current, last) && isSameContent(draft, last.point.manifest)) {
+    if (await isStored(deps.store, last.point, signal))
+      return unchanged(current, { ...last, standings: baselines });
   }
-  return published(current, draft, collection, standings, signal);
+  return publishPoint(current, draft, collection, baselines, signal);
 }
 
-async function published(
-  { deps, scenario, spec, view, question, last }: Capture,
+async function publishPoint(
+  { deps, scenario, spec, view, question: inputsKey, last }: Capture,
   unnamed: Draft,
   { included, chosen, withheld }: Collection,
-  standings: Standings,
+  baselines: Standings,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy, log, cache, store, manifests, objective } = deps;
@@ -218,13 +229,21 @@ async function published(
     const point = await publish({ draft, objects, namespaces, like }, store, log, signal);
     const reads = view.reads() ?? [];
     const seen = { included, chosen };
-    remember(cache, scenario, { point, question, reads, withheld, standings, seen, provenAt: undefined });
+    remember(cache, scenario, {
+      point,
+      question: inputsKey,
+      reads,
+      withheld,
+      standings: baselines,
+      seen,
+      provenAt: undefined,
+    });
     return { kind: 'captured', point };
   } finally {
     busy.delete(name);
   }
 }
 
-function remember(cache: CaptureCache, scenario: ScenarioIdentity, what: CachedCapture): void {
-  cache.set(scenarioKey(scenario), what);
+function remember(cache: CaptureCache, scenario: ScenarioIdentity, entry: CachedCapture): void {
+  cache.set(scenarioKey(scenario), entry);
 }

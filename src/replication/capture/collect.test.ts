@@ -69,18 +69,18 @@ describe('a collection', () => {
     { what: 'labels', resources: { labelSelector: { matchLabels: labels } } },
     { what: 'kinds', resources: { includeKinds: ['Deployment'] } },
   ])(
-    'chosen by $what holds what serves its workloads, and says what was not chosen',
+    'selected by $what includes the objects that serve its workloads, and lists unselected objects',
     async ({ resources }) => {
       const found = await collected([web, ...ofWeb, idle, shop], resources);
 
       expect(found.keys).toEqual(keysOf(web, ...ofWeb, shop));
       expect([...found.chosen]).toEqual(keysOf(web));
-      // What is of a kind that was not asked for is not even listed.
+      // Kinds that are not selected are not even listed.
       expect(found.notChosen).toEqual(resources.includeKinds === undefined ? keysOf(idle) : []);
     },
   );
 
-  it('never holds what the user excludes, whatever it serves', async () => {
+  it('never includes an object that the user excludes, even if it is a dependency', async () => {
     const found = await collected([web, ...ofWeb, shop], {
       labelSelector: { matchLabels: labels },
       exclude: ['Ingress/shop/front'],
@@ -92,7 +92,7 @@ describe('a collection', () => {
     expect(found.keys).toContain('Service/shop/web');
   });
 
-  it('holds what answers for a Service of another namespace, and what allows it to be referred to', async () => {
+  it('includes the backend of a Service in another namespace, and the grant that allows the reference', async () => {
     const behind = aWorkload('Deployment', 'pay/checkout', { serviceAccountName: 'checkout' });
     const account = anObject('ServiceAccount', 'pay/checkout');
     const binding = anObject('RoleBinding', 'pay/checkout', {
@@ -116,7 +116,7 @@ describe('a collection', () => {
     expect(evidenceOf(found).unanswered).toEqual([]);
   });
 
-  it('goes without what it may not read, and says which right would bring it', async () => {
+  it('skips forbidden dependencies and names the missing permission', async () => {
     const issuer = anObject('ClusterIssuer', 'authority', { apiVersion: 'cert-manager.io/v1' });
     const annotations = { 'cert-manager.io/cluster-issuer': 'authority' };
     const front = anObject('Ingress', 'shop/front', {
@@ -129,15 +129,17 @@ describe('a collection', () => {
     expect(found.leftOut).toEqual([{ key: objectKey(issuer), reason: 'NotReadable' }]);
     expect(evidenceOf(found).dangling).toEqual([]);
     expect(withheldWarnings(found.withheld, 'eu-west')).toEqual([
-      `${objectKey(issuer)}, to which ${objectKey(front)} refers, may not be read and is not in the copy: give the operator's user in eu-west the right to get clusterissuers.cert-manager.io`,
+      `${objectKey(issuer)}, referenced by ${objectKey(front)}, cannot be read and is not in the recovery point: grant the operator's user in eu-west permission to get clusterissuers.cert-manager.io`,
     ]);
   });
 
-  it('fails when it may not read what was chosen', async () => {
-    await expect(collected([web, shop], {}, ['Deployment'])).rejects.toThrow('the right to list deployments');
+  it('fails if reading a selected kind is forbidden', async () => {
+    await expect(collected([web, shop], {}, ['Deployment'])).rejects.toThrow(
+      'permission to list deployments',
+    );
   });
 
-  it('says which Services are copied with nothing behind them', async () => {
+  it('reports Services that are replicated without a backend', async () => {
     const found = await collected([route, checkout, shop, pay]);
 
     expect(found.keys).toContain('Service/pay/checkout');

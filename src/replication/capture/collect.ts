@@ -1,7 +1,6 @@
 /**
- * This file collects everything of the source that belongs to a scenario, as it is now: what
- * is selected in its namespaces, what that refers to, what that refers to in turn, and the
- * bindings that give it rights. Capture and verification both collect in this way.
+ * Collects all source objects that belong to a scenario: the selected objects in its namespaces, their transitive
+ * dependencies, and the RBAC bindings that grant them permissions. Used by both capture and verification.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -23,43 +22,37 @@ import { type Found, keyOf, type Listed, listNamespaces } from '../source/source
 import { addSupport, objectsOf, type Withheld } from './supporting.ts';
 
 export interface Collection {
-  /** These objects are to be copied; the keys are refKeys. */
+  /** The objects to replicate, by refKey. */
   readonly included: ReadonlyMap<string, Found>;
-  /** The selection itself names these keys of `included`; the others only support them. */
+  /** The keys in `included` that the selection matches directly. The others are dependencies. */
   readonly chosen: ReadonlySet<string>;
-  /** This is everything in the selected namespaces by refKey, whatever became of it. */
+  /** Every object listed in the selected namespaces, included or not, by refKey. */
   readonly listed: ReadonlyMap<string, Found>;
   readonly leftOut: readonly LeftOut[];
-  /** These would support it, and may not be read. */
+  /** Dependencies that Antipode is not permitted to read. */
   readonly withheld: readonly Withheld[];
-  /**
-   * The source has these MutatingWebhookConfigurations; they are not copied, and the user has
-   * not excluded them.
-   */
+  /** The source's MutatingWebhookConfigurations that are neither replicated nor excluded by the user. */
   readonly injectors: readonly KubeObject[];
-  /** These refKeys are in the namespaces, neither chosen nor left out, and support nothing. They are sorted. */
+  /** Sorted refKeys of objects in the namespaces that are not selected, not excluded and not a dependency. */
   readonly notChosen: readonly string[];
   readonly resourceVersions: Readonly<Record<string, string>>;
   readonly missingNamespaces: readonly string[];
-  /**
-   * The selection names these and the source does not have them, a sentence each; there are
-   * none while APIs cannot be discovered.
-   */
+  /** One warning for each name in the selection that the source lacks. Empty while API discovery is failing. */
   readonly strange: readonly string[];
   readonly kinds: Kinds;
-  /** Support was looked for in this way; its rules are the user's, for building the graph. */
+  /** The options used to find dependencies. They include the user's rules, which the graph also needs. */
   readonly support: SupportOptions;
 }
 
-/** A recovery point says this of its objects; verification, which asks nothing of it, goes without. */
+/** Dependency details that a recovery point records. Verification does not need them. */
 export interface Evidence {
-  /** Each object, by refKey, is included for this reason. */
+  /** Why each object is included, by refKey. */
   readonly why: ReadonlyMap<string, Inclusion>;
-  /** These are referred to and needed, and are not in the source. */
+  /** Required references whose targets do not exist in the source. */
   readonly dangling: readonly Reference[];
-  /** These are referred to and not looked for: they lie in namespaces that are not protected. */
+  /** References that were not followed because they point into unprotected namespaces. */
   readonly beyond: readonly Reference[];
-  /** These refKeys are of Services that only support, and that nothing in the point answers. */
+  /** RefKeys of Services that are included as dependencies but have no backing workload in the point. */
   readonly unanswered: readonly string[];
 }
 
@@ -74,7 +67,7 @@ export function evidenceOf({ included, chosen, leftOut, support }: Collection): 
   };
 }
 
-/** Asks the cluster for everything. @throws KubeError, InvalidRulesError */
+/** Reads everything directly from the API server. @throws KubeError, InvalidRulesError */
 export async function collect(
   spec: DRScenarioSpec,
   source: Cluster,
@@ -112,7 +105,7 @@ export async function collectFrom(
     options,
     signal,
   );
-  const seen = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
+  const inventory = { kinds: kinds.all, lookup: kinds.lookup, keys: listed.objects.keys(), isListed: wanted };
   return {
     included: supported,
     chosen: new Set(chosen.keys()),
@@ -123,7 +116,7 @@ export async function collectFrom(
     notChosen: selection.notChosen.map((object) => objectKey(object)).filter((key) => !supported.has(key)),
     resourceVersions: listed.resourceVersions,
     missingNamespaces: listed.missingNamespaces,
-    strange: kinds.failed.length > 0 ? [] : strangeNames(resources, seen),
+    strange: kinds.failed.length > 0 ? [] : strangeNames(resources, inventory),
     kinds,
     support: options,
   };

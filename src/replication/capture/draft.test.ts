@@ -13,7 +13,7 @@ const spec = drScenarioSpec.parse({
   resources: { namespaces: ['shop'] },
 });
 
-test('a point tells by which signs a custom resource was ready in the source, and of others nothing', () => {
+test('a point records readiness signals for custom resources only', () => {
   const ready = { conditions: [{ type: 'Ready', status: 'True' }] };
   const objects = [
     anObject('Cluster', 'shop/db', { apiVersion: 'postgresql.cnpg.io/v1', status: ready }),

@@ -1,4 +1,4 @@
-/** The manifest of a point as it follows from what was collected and how it depends on each other. Pure but for the end it is dated with. */
+/** Builds a recovery point's manifest from the collected objects and their graph. Pure, except for `finishedAt`. */
 
 import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -32,23 +32,23 @@ export interface DraftParts {
   readonly warnings: readonly string[];
   readonly capturedAt: Instant;
   readonly clock: Clock;
-  /** Earlier points that have what is excluded since. Default: none. */
+  /** Earlier points that contain objects which have since been excluded. */
   readonly excluded?: ExcludedSince;
-  /** Default: nothing is known of volumes, and no claim has its data in the point. */
+  /** If absent, every PVC is recorded as having no data in the point. */
   readonly data?: VolumeData;
 }
 
-/** Objects that nobody chose may be all of a namespace but one: more than these are only counted. */
-const NOT_CHOSEN_NAMED = 1_000;
+/** Nearly a whole namespace can be unselected. Objects beyond this limit are counted but not listed. */
+const MAX_LISTED_UNSELECTED = 1_000;
 
-/** The manifest of what was collected, but for its archive. */
+/** Builds the manifest, without its `archive` field. */
 export function draftOf({
   name,
   scenario,
   spec,
   collection,
-  evidence,
-  standings,
+  evidence: dependencies,
+  standings: baselines,
   graph,
   warnings,
   capturedAt,
@@ -57,7 +57,7 @@ export function draftOf({
   excluded,
 }: DraftParts): Draft {
   const { included, missingNamespaces, resourceVersions } = collection;
-  const { why, dangling } = evidence;
+  const { why, dangling } = dependencies;
   const keys = [...included.keys()];
   return {
     formatVersion: POINT_FORMAT,
@@ -72,14 +72,14 @@ export function draftOf({
     ),
     objects: [...included].map(([key, found]) => ({
       ...pointObject(key, found, why.get(key)),
-      ...standingFields(standings.objects.get(key) ?? { shown: shownBy(found.object) }),
+      ...standingFields(baselines.objects.get(key) ?? { shown: shownBy(found.object) }),
     })),
-    ...(standings.isKnown ? { isStandingKnown: true } : {}),
+    ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),
     ...(missingNamespaces.length === 0 ? {} : { missingNamespaces: [...missingNamespaces] }),
     ...(dangling.length === 0 ? {} : { dangling: dangling.map(danglingEdge) }),
     ...orderOf(graph),
-    ...lacksOf(collection, evidence, spec),
+    ...missingDependenciesOf(collection, dependencies, spec),
     ...(excluded === undefined || excluded.lastWith.length === 0
       ? {}
       : { lastWith: [...excluded.lastWith], exclusionWarnings: [...excluded.warnings] }),
@@ -91,23 +91,25 @@ export function draftOf({
   };
 }
 
-function lacksOf(
+function missingDependenciesOf(
   { included, injectors }: Collection,
   { beyond }: Evidence,
   { source, recovery }: DRScenarioSpec,
 ): Pick<Draft, 'lacks'> {
   const objects = [...included.values()].map(({ object }) => object);
-  const places = { source: source.region, recovery: recovery.region };
+  const regions = { source: source.region, recovery: recovery.region };
   const lacks = [
     ...missingInjectors(objects, injectors, recovery.region),
     ...missingBeyond(beyond, recovery.region),
-    ...missingBalancers(objects, places),
+    ...missingBalancers(objects, regions),
   ];
   return lacks.length === 0 ? {} : { lacks };
 }
 
 function leftOutOf({ leftOut, notChosen }: Collection): Pick<Draft, 'leftOut' | 'notChosen'> {
-  const named = notChosen.slice(0, NOT_CHOSEN_NAMED).map((key): LeftOut => ({ key, reason: 'NotChosen' }));
+  const named = notChosen
+    .slice(0, MAX_LISTED_UNSELECTED)
+    .map((key): LeftOut => ({ key, reason: 'NotChosen' }));
   return {
     leftOut: [...leftOut, ...named].map(({ key, reason }) => ({ key, reason })),
     ...(notChosen.length === 0 ? {} : { notChosen: notChosen.length }),

@@ -1,4 +1,4 @@
-/** The order of what was collected, as a point of it would go back; or why it could not. Pure. */
+/** Computes the restore order of the collected objects, or reports why there is none. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { buildGraph } from '../../domain/graph/order.ts';
 import { selectsNothing } from '../../domain/graph/selects-nothing.ts';

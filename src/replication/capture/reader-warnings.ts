@@ -1,11 +1,11 @@
-/** What people are told of what a capture could not see, or did not look for: a sentence each. Pure. */
+/** Builds the warnings about objects that a capture could not read or did not look for. Pure. */
 import { refKey } from '../../api/object.ts';
 import { failedApiWarnings } from '../source/failed-apis.ts';
 import type { View } from '../source/view.ts';
 import type { Collection, Evidence } from './collect.ts';
 import type { Withheld } from './supporting.ts';
 
-/** @param region name of the source */
+/** @param region the name of the source region */
 export function readerWarnings(
   { kinds, strange, withheld }: Pick<Collection, 'kinds' | 'strange' | 'withheld'>,
   { unanswered }: Evidence,
@@ -15,32 +15,33 @@ export function readerWarnings(
   return [
     ...strange,
     ...withheldWarnings(withheld, region),
-    ...unanswered.map(describeUnanswered),
+    ...unanswered.map(describeServiceWithoutBackend),
     ...failedApiWarnings(kinds),
     ...unwatched.map(describeUnwatched),
   ];
 }
 
-/** @param region name of the source */
+/** @param region the name of the source region */
 export const withheldWarnings = (withheld: readonly Withheld[], region: string): readonly string[] =>
-  withheld.map((part) => describeWithheld(part, region));
+  withheld.map((part) => describeForbidden(part, region));
 
-function describeWithheld({ type, namespace, name, by }: Withheld, region: string): string {
+function describeForbidden({ type, namespace, name, by }: Withheld, region: string): string {
   const { group, kind, resource } = type;
-  const right = group === '' ? resource : `${resource}.${group}`;
-  const give = (verb: string) => `give the operator's user in ${region} the right to ${verb} ${right}`;
+  const qualifiedResource = group === '' ? resource : `${resource}.${group}`;
+  const remedy = (verb: string) =>
+    `grant the operator's user in ${region} permission to ${verb} ${qualifiedResource}`;
   if (name === undefined) {
     const where = namespace === undefined ? '' : ` in namespace ${namespace}`;
-    return `${kind}${where} may not be listed, so those that what is copied needs are not in the copy: ${give('list')}`;
+    return `listing ${kind}${where} is forbidden, so dependencies of that kind are not in the recovery point: ${remedy('list')}`;
   }
   const key = refKey({ group, kind, name, ...(namespace === undefined ? {} : { namespace }) });
-  return `${key}, to which ${by ?? 'something'} refers, may not be read and is not in the copy: ${give('get')}`;
+  return `${key}, referenced by ${by ?? 'another object'}, cannot be read and is not in the recovery point: ${remedy('get')}`;
 }
 
 function describeUnwatched(kind: string): string {
-  return `${kind} may not be watched in the source and is listed at every capture: give the operator the right to list and watch it everywhere`;
+  return `watching ${kind} is forbidden in the source region, so every capture lists it: grant the operator permission to list and watch it cluster-wide`;
 }
 
-function describeUnanswered(service: string): string {
-  return `${service} is copied because something refers to it, but has no workload among what is copied: nothing will answer it`;
+function describeServiceWithoutBackend(service: string): string {
+  return `${service} is replicated as a dependency, but its workload is not: it will have no endpoints after a recovery`;
 }

@@ -40,7 +40,7 @@ const look = (
     isHealthy,
     at: instant(at),
   });
-/** What a point tells, read by an operator that was started since. */
+/** The baselines that a restarted operator loads from a point. */
 const restarted = ({ objects, isKnown }: Standings, region = 'eu-west') => {
   const known = { key: KEY, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 1 };
   const told = [...objects].map(([key, standing]) => ({ ...known, key, ...standingFields(standing) }));
@@ -48,8 +48,8 @@ const restarted = ({ objects, isKnown }: Standings, region = 'eu-west') => {
   return standingsIn(isKnown ? { ...manifest, isStandingKnown: true } : manifest, region);
 };
 
-describe('how a workload stood at its best', () => {
-  test('outlasts a restart of the operator', () => {
+describe('the readiness baseline of a workload', () => {
+  test('survives an operator restart', () => {
     const before = restarted(look(web(2), NOTHING_KNOWN, 0));
 
     expect(look(web(0), before, 1).objects.get(KEY)?.stood).toBeUndefined();
@@ -60,12 +60,12 @@ describe('how a workload stood at its best', () => {
     });
   });
 
-  test('is not known in another region, nor from a point that was made while none was looked at', () => {
+  test('is unknown in another region, and for a point that recorded no baselines', () => {
     expect(restarted(look(web(2), NOTHING_KNOWN, 0), 'eu-north')).toEqual(NOTHING_KNOWN);
     expect(restarted(look(web(2), NOTHING_KNOWN, 0, false))).toEqual(NOTHING_KNOWN);
   });
 
-  test('comes with the template that it ran by, also when nothing runs any more', () => {
+  test('includes the template that last ran, even if nothing is running now', () => {
     const older = anObject('ReplicaSet', 'shop/web-1', {
       metadata: {
         ownerReferences: [
@@ -84,10 +84,10 @@ describe('how a workload stood at its best', () => {
   });
 });
 
-describe('objects that have not changed are looked at again', () => {
+describe('unchanged objects are evaluated again', () => {
   const at = (now: number, isHealthy = true) => ({ isHealthy, at: instant(now) });
 
-  test('as soon as their region is Healthy, or is no more, and once', () => {
+  test('once, when their region becomes or stops being Healthy', () => {
     const unknown = look(web(0), NOTHING_KNOWN, 0, false);
 
     expect(areDue(unknown, at(1, false))).toBe(false);
@@ -96,7 +96,7 @@ describe('objects that have not changed are looked at again', () => {
     expect(areDue(look(web(0), unknown, 1), at(2, false))).toBe(true);
   });
 
-  test('when one has stood worse for a day', () => {
+  test('when one has been degraded for a day', () => {
     const worse = look(web(0), look(web(2), NOTHING_KNOWN, 0), 0);
 
     expect(areDue(worse, at(LASTING - 1))).toBe(false);

@@ -1,7 +1,6 @@
 /**
- * How the objects of a scenario stand in the source, look by look: what a point
- * remembers of that (domain/standing), and when objects that have not changed are
- * to be looked at again all the same.
+ * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/readiness-baseline),
+ * and decides when unchanged objects must be evaluated again.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -21,17 +20,17 @@ import type { Found } from '../source/source.ts';
 import type { Collection } from './collect.ts';
 
 export interface Standings {
-  /** By refKey; without objects of which nothing is known. */
+  /** By refKey. Objects without a known baseline are omitted. */
   readonly objects: ReadonlyMap<string, Standing>;
-  /** Whether the region was Healthy at some look, so that objects that have no standing were ready. */
+  /** Whether the region was Healthy at any check. If so, objects without a baseline were ready. */
   readonly isKnown: boolean;
-  /** Whether it was at the last one. */
+  /** Whether the region was Healthy at the last check. */
   readonly wasHealthy: boolean;
 }
 
 export const NOTHING_KNOWN: Standings = { objects: new Map(), isKnown: false, wasHealthy: false };
 
-/** What a point tells, for the capture after it. @param region that is looked at now: in another one nothing is known */
+/** Loads the baselines from a point. @param region the current source; baselines from another region are ignored */
 export function standingsIn(manifest: PointManifest | undefined, region: string): Standings {
   if (manifest?.isStandingKnown !== true || manifest.sourceRegion !== region) return NOTHING_KNOWN;
   const objects = manifest.objects.map(({ key, stood, worseSince, shown, ran }) => {
@@ -43,32 +42,32 @@ export function standingsIn(manifest: PointManifest | undefined, region: string)
 export function standingsNow(
   collection: Pick<Collection, 'included' | 'listed' | 'support'>,
   before: Standings,
-  look: Look,
+  observation: Look,
 ): Standings {
   const context = contextOf(collection);
-  const made = madeIn(collection.listed);
+  const revisions = revisionsByOwner(collection.listed);
   const objects = [...collection.included].flatMap(([key, { object }]) => {
-    const ran = ranBy(object, made.get(object.metadata.uid ?? '') ?? []);
-    const seen = { stood: stoodOf(object, context), shown: shownBy(object), ran };
-    const standing = standingAfter(seen, before.objects.get(key), look);
-    return standing === undefined ? [] : [[key, standing] as const];
+    const ran = ranBy(object, revisions.get(object.metadata.uid ?? '') ?? []);
+    const observed = { stood: stoodOf(object, context), shown: shownBy(object), ran };
+    const baseline = standingAfter(observed, before.objects.get(key), observation);
+    return baseline === undefined ? [] : [[key, baseline] as const];
   });
   return {
     objects: new Map(objects),
-    isKnown: before.isKnown || look.isHealthy,
-    wasHealthy: look.isHealthy,
+    isKnown: before.isKnown || observation.isHealthy,
+    wasHealthy: observation.isHealthy,
   };
 }
 
-/** Whether objects that are as they were at the last look may stand otherwise all the same. */
+/** Whether baselines can have changed even though the objects have not. */
 export function areDue({ objects, wasHealthy }: Standings, { isHealthy, at: now }: Look): boolean {
   if (isHealthy !== wasHealthy) return true;
-  return isHealthy && [...objects.values()].some((standing) => hasLasted(standing, now));
+  return isHealthy && [...objects.values()].some((baseline) => hasLasted(baseline, now));
 }
 
-/** What the source shows beside an object itself. */
+/** Provides the other source objects that a readiness check needs. */
 function contextOf({ included, listed, support }: Parameters<typeof standingsNow>[0]): ReadinessContext {
-  const slices = slicesIn(listed);
+  const slices = slicesByService(listed);
   return {
     bindingMode: (storageClass) => {
       const found = included.get(`StorageClass.storage.k8s.io/${storageClass}`)?.object;
@@ -83,8 +82,8 @@ function contextOf({ included, listed, support }: Parameters<typeof standingsNow
   };
 }
 
-/** What knows the templates that workloads have had, by the uid of the workload. */
-function madeIn(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, readonly KubeObject[]> {
+/** Returns ReplicaSets and ControllerRevisions, which record earlier Pod templates, by the uid of their workload. */
+function revisionsByOwner(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, readonly KubeObject[]> {
   const revisions = [...listed].flatMap(([key, { object }]) =>
     key.startsWith('ReplicaSet.apps/') || key.startsWith('ControllerRevision.apps/') ? [object] : [],
   );
@@ -94,8 +93,8 @@ function madeIn(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, readonl
   );
 }
 
-/** By `namespace/name` of their Service. */
-function slicesIn(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, readonly KubeObject[]> {
+/** Returns EndpointSlices by the `namespace/name` of their Service. */
+function slicesByService(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, readonly KubeObject[]> {
   const slices = [...listed].flatMap(([key, { object }]) =>
     key.startsWith('EndpointSlice.discovery.k8s.io/') ? [object] : [],
   );
@@ -105,11 +104,11 @@ function slicesIn(listed: ReadonlyMap<string, Found>): ReadonlyMap<string, reado
   );
 }
 
-/** By the API's definition an endpoint that does not say whether it is ready is. */
+/** The API defines an endpoint with no `ready` condition as ready. */
 const hasReadyEndpoint = (slice: KubeObject): boolean =>
   arrayAt(slice, 'endpoints').some((endpoint) => at(endpoint, 'conditions', 'ready') !== false);
 
-/** What the manifest tells of one object. */
+/** Converts a baseline to the fields that the manifest stores for one object. */
 export function standingFields({
   stood,
   worseSince,

@@ -52,7 +52,7 @@ async function flipAByte(file: string): Promise<void> {
 }
 
 test.each(['archive', 'manifest'] as const)(
-  'a point whose %s has rotted is not seen by the names of its files, and forgotten when its proof has become old',
+  'a point with a corrupt %s passes the existence check, and is evicted when it is next read back',
   async (part) => {
     const { name } = point.manifest;
     await flipAByte(part === 'archive' ? archiveKey(name) : manifestKey(name));
@@ -69,7 +69,7 @@ test.each(['archive', 'manifest'] as const)(
   },
 );
 
-test('a point that is as it was published stays, and is not read again before its proof is old again', async () => {
+test('an intact point is kept and is not read again until the next interval', async () => {
   await clock.advance(READ_AGAIN);
   expect(await recalled()).toMatchObject({ last: { point, provenAt: clock.tick() }, warnings: [] });
   await flipAByte(archiveKey(point.manifest.name));
@@ -78,7 +78,7 @@ test('a point that is as it was published stays, and is not read again before it
   expect(await recalled()).toMatchObject({ last: undefined });
 });
 
-test('a point that is gone is remembered, to be missed by whoever asks whether it may stand for the present', async () => {
+test('a deleted point stays cached, and the reuse check detects that it is missing', async () => {
   await store.remove(archiveKey(point.manifest.name), signal);
   await clock.advance(READ_AGAIN);
   expect(await recalled()).toMatchObject({ last: { point }, warnings: [] });

@@ -1,8 +1,6 @@
 /**
- * This file checks that the last point is still in the store as it was published, while it
- * stands for a source in which nothing changes. That its files are there is asked every time;
- * what is in them is read again from time to time, since a file that was overwritten or has
- * rotted keeps its name.
+ * Checks that a reused recovery point is still intact in the store. The existence of its files is checked on every
+ * capture. Their content is read again periodically, because an overwritten or corrupted file keeps its name.
  */
 import { between, type Clock, type Millis, minutes } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
@@ -20,8 +18,8 @@ import {
 } from './capture-cache.ts';
 
 /**
- * A proof of what is stored holds for so long. Damage is not found sooner, so a recovery may
- * meet it for so long; reading costs one download of the point.
+ * How often a reused point is read back. Damage can go unnoticed, and affect a recovery, for this long. Each check
+ * costs one download of the point.
  */
 export const READ_AGAIN: Millis = minutes(60);
 
@@ -33,13 +31,13 @@ export interface StoredDeps {
 }
 
 export interface Recalled {
-  /** This is the last point of the scenario, as far as this process knows, unless it was found damaged. */
+  /** The scenario's cached last point, unless it was found to be damaged. */
   readonly last: CachedCapture | undefined;
-  /** These say that it was damaged, for the point that takes its place. */
+  /** Warnings about the damage, to be published with the replacement point. */
   readonly warnings: readonly string[];
 }
 
-/** Somebody may have emptied the store, or a Velero on the same bucket deleted the backup. @throws StoreError */
+/** The store may have been emptied, or a Velero on the same bucket may have deleted the backup. @throws StoreError */
 export async function isStored(
   store: Store,
   { manifest: { name } }: PublishedPoint,
@@ -51,9 +49,8 @@ export async function isStored(
 }
 
 /**
- * Returns what is cached of the last capture. A point that may stand for the present and was
- * not read for long is read now, and forgotten when it is not what was published, so that
- * another one is made.
+ * Returns the cached last capture. A reusable point that has not been read recently is read back first. If it is
+ * damaged, it is evicted so that a new point is created.
  * @throws StoreError
  */
 export async function recall(
@@ -62,11 +59,11 @@ export async function recall(
   signal: AbortSignal,
 ): Promise<Recalled> {
   const last = cache.get(scenarioKey(scenario));
-  const sound = { last, warnings: [] };
-  // Data that is copied gets a new point every time, and a point that is not proven yet is about to be read.
-  if (last?.provenAt === undefined || hasCopiedData(last.point.manifest)) return sound;
+  const intact = { last, warnings: [] };
+  // Points with volume data are never reused, and an unverified point is about to be read anyway.
+  if (last?.provenAt === undefined || hasCopiedData(last.point.manifest)) return intact;
   const now = clock.tick();
-  if (between(last.provenAt, now) < READ_AGAIN || !(await isStored(store, last.point, signal))) return sound;
+  if (between(last.provenAt, now) < READ_AGAIN || !(await isStored(store, last.point, signal))) return intact;
   try {
     await storedArchive(store, last.point, signal);
   } catch (error) {
@@ -74,9 +71,9 @@ export async function recall(
     forgetPoint(cache, last.point);
     const { name } = last.point.manifest;
     log.warn({ point: name, store: store.location }, error.message);
-    return { last: undefined, warnings: [`this point replaces one that was damaged: ${error.message}`] };
+    return { last: undefined, warnings: [`this recovery point replaces a damaged one: ${error.message}`] };
   }
-  const proven = { ...last, provenAt: now };
-  cache.set(scenarioKey(scenario), proven);
-  return { last: proven, warnings: [] };
+  const reverified = { ...last, provenAt: now };
+  cache.set(scenarioKey(scenario), reverified);
+  return { last: reverified, warnings: [] };
 }

@@ -1,7 +1,6 @@
 /**
- * This file adds to what was chosen all that supports it: what it refers to, what that refers
- * to in turn, and what serves it. What of this the operator's account may not read is told of,
- * and the copy is made without it.
+ * Adds the dependencies of the selected objects: everything they reference, transitively, and the objects that serve
+ * them. Dependencies that the operator is not permitted to read are reported, and the capture continues without them.
  */
 import { type KubeObject, refKey, refOf } from '../../api/object.ts';
 import { leavingOut } from '../../domain/graph/left-out.ts';
@@ -14,94 +13,91 @@ import type { Part } from '../source/mirror-kind.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { type Found, keyOf, type Listed, listClusterWide, listKinds, readAll } from '../source/source.ts';
 
-/**
- * This is a reference to what the operator's account may not read, or a kind of which all
- * would have to be seen.
- */
+/** A referenced object that the operator is not permitted to read, or a kind that it is not permitted to list. */
 export interface Withheld extends Part {
-  /** The object with this refKey refers to it. */
+  /** The refKey of the referencing object. */
   readonly by?: string | undefined;
 }
 
 /**
- * References are followed this deep. Real chains need far less (workload, Service, Ingress,
- * other Services, their workloads, account, binding, role); whatever is not real has to end.
+ * The maximum reference depth, which guarantees termination. Real chains are far shorter (workload, Service, Ingress,
+ * other Services, their workloads, ServiceAccount, binding, role).
  */
-const ROUNDS = 64;
+const MAX_DEPTH = 64;
 
 export const objectsOf = (found: ReadonlyMap<string, Found>): readonly KubeObject[] =>
   [...found.values()].map(({ object }) => object);
 
-interface Start {
+interface Selection {
   readonly chosen: ReadonlyMap<string, Found>;
   readonly listed: Listed;
   readonly leftOut: readonly LeftOut[];
 }
 
 interface Supported {
-  /** These are the chosen among them, sorted by key. */
+  /** The selected objects and their dependencies, sorted by key. */
   readonly supported: ReadonlyMap<string, Found>;
   readonly leftOut: readonly LeftOut[];
   readonly withheld: readonly Withheld[];
-  /** These MutatingWebhookConfigurations of the source serve nothing of it. */
+  /** The source's MutatingWebhookConfigurations that serve none of the included objects. */
   readonly injectors: readonly KubeObject[];
 }
 
-/** This is known while support is looked for. */
-interface Closing {
+/** The working state of the dependency search. */
+interface SearchState {
   readonly supported: Map<string, Found>;
   readonly left: LeftOut[];
   readonly withheld: Withheld[];
-  /** Everything that was read is here, whatever became of it: the owners of what is seen are found in it. */
+  /** Every object read so far, included or not. Used to look up owners. */
   readonly seen: Map<string, Found>;
-  /** These keys need not be looked for again. */
-  readonly asked: Set<string>;
-  /** These objects may serve: see {@link candidatesOf}. */
+  /** Keys that need not be looked up again. */
+  readonly visited: Set<string>;
+  /** Objects that might serve an included object. See {@link candidatesOf}. */
   readonly candidates: Map<string, Found>;
-  /** The candidates are from these namespaces. */
-  readonly looked: Set<string>;
+  /** The namespaces that have been listed for candidates. */
+  readonly listedNamespaces: Set<string>;
 }
 
-/** Adds to the chosen what supports them, until nothing new is referred to and nothing more serves them. */
+/** Adds dependencies to the selected objects until no new reference or serving object is found. */
 export async function addSupport(
-  { chosen, listed, leftOut }: Start,
+  { chosen, listed, leftOut }: Selection,
   source: SourceReader,
   options: SupportOptions,
   signal: AbortSignal,
 ): Promise<Supported> {
-  const withheld: Withheld[] = [];
-  const closing: Closing = {
+  const forbidden: Withheld[] = [];
+  const state: SearchState = {
     supported: new Map(chosen),
     left: [...leftOut],
-    withheld,
+    withheld: forbidden,
     seen: new Map(listed.objects),
-    asked: new Set(leftOut.map(({ key }) => key)),
-    candidates: options.infer ? await candidatesOf(source, listed, withheld, signal) : new Map(),
-    looked: new Set(listed.namespaces),
+    visited: new Set(leftOut.map(({ key }) => key)),
+    candidates: options.infer ? await candidatesOf(source, listed, forbidden, signal) : new Map(),
+    listedNamespaces: new Set(listed.namespaces),
   };
-  const { supported, left, asked, candidates } = closing;
-  for (let round = 0; round < ROUNDS; round += 1) {
-    if (options.infer) await lookAround(closing, source, options, signal);
+  const { supported, left, visited, candidates } = state;
+  for (let round = 0; round < MAX_DEPTH; round += 1) {
+    if (options.infer) await listNewNamespaces(state, source, options, signal);
     const known = objectsOf(supported);
-    const wanted = nextReferences(known, asked, options);
+    const wanted = nextReferences(known, visited, options);
     const serving = servingOf(known, objectsOf(candidates), options.excluded, options.lookup);
     const found = [
-      ...(await readWanted(closing, wanted, source, signal)),
+      ...(await readWanted(state, wanted, source, signal)),
       ...serving.flatMap(({ object }) => candidates.get(keyOf({ object })) ?? []),
-    ].filter((candidate) => !supported.has(keyOf(candidate)) && !asked.has(keyOf(candidate)));
+    ].filter((candidate) => !supported.has(keyOf(candidate)) && !visited.has(keyOf(candidate)));
     if (found.length === 0 && wanted.length === 0) break;
-    take(closing, found);
-    for (const { to } of wanted) asked.add(refKey(to));
+    includeOrExclude(state, found);
+    for (const { to } of wanted) visited.add(refKey(to));
   }
   const unserved = [...candidates].filter(([key]) => !supported.has(key)).map(([, { object }]) => object);
   const injectors = unserved.filter(
     (object) => object.kind === 'MutatingWebhookConfiguration' && !options.excluded(refOf(object)),
   );
-  return { supported: sortedByKey(supported), leftOut: left, withheld, injectors };
+  return { supported: sortedByKey(supported), leftOut: left, withheld: forbidden, injectors };
 }
 
 async function readWanted(
-  { left, withheld }: Closing,
+  { left, withheld: forbidden }: SearchState,
   wanted: readonly Reference[],
   source: SourceReader,
   signal: AbortSignal,
@@ -113,37 +109,37 @@ async function readWanted(
     const place = namespace === undefined ? { name } : { namespace, name };
     const key = refKey({ group: type.group, kind: type.kind, ...place });
     left.push({ key, reason: 'NotReadable' });
-    withheld.push({ ...part, by: referring.get(key) });
+    forbidden.push({ ...part, by: referring.get(key) });
   });
 }
 
-/** Lists what may answer in namespaces that were not selected, and into which references have led. */
-async function lookAround(
-  { supported, seen, candidates, looked, withheld }: Closing,
+/** Lists possible Service backends in unselected namespaces that references have led into. */
+async function listNewNamespaces(
+  { supported, seen, candidates, listedNamespaces, withheld: forbidden }: SearchState,
   source: SourceReader,
   { excluded }: SupportOptions,
   signal: AbortSignal,
 ): Promise<void> {
-  const places = objectsOf(supported).flatMap(({ metadata: { namespace } }) => namespace ?? []);
-  const joined = [...new Set(places)].filter((namespace) => !looked.has(namespace));
-  if (joined.length === 0) return;
+  const namespaces = objectsOf(supported).flatMap(({ metadata: { namespace } }) => namespace ?? []);
+  const newNamespaces = [...new Set(namespaces)].filter((namespace) => !listedNamespaces.has(namespace));
+  if (newNamespaces.length === 0) return;
   const types = typesOf(source, [...ANSWERING_KINDS]);
   const wanted = types.filter(({ group, kind }) => !excluded({ group, kind, name: '' }));
-  const { objects } = await listKinds(source, wanted, joined, signal, (part) => withheld.push(part));
+  const { objects } = await listKinds(source, wanted, newNamespaces, signal, (part) => forbidden.push(part));
   for (const [key, found] of objects) {
     seen.set(key, found);
     candidates.set(key, found);
   }
-  for (const namespace of joined) looked.add(namespace);
+  for (const namespace of newNamespaces) listedNamespaces.add(namespace);
 }
 
-/** Each is copied, or left out for a reason. */
-function take({ supported, left, seen, asked }: Closing, found: readonly Found[]): void {
+/** Includes each object, or records why it is excluded. */
+function includeOrExclude({ supported, left, seen, visited }: SearchState, found: readonly Found[]): void {
   for (const candidate of found) seen.set(keyOf(candidate), candidate);
   const reasonOf = leavingOut({ get: (neighbour) => seen.get(neighbour)?.object });
   for (const candidate of found) {
     const key = keyOf(candidate);
-    asked.add(key);
+    visited.add(key);
     const reason = reasonOf(candidate.object);
     if (reason === undefined) supported.set(key, candidate);
     else left.push({ key, reason });
@@ -151,23 +147,23 @@ function take({ supported, left, seen, asked }: Closing, found: readonly Found[]
 }
 
 /**
- * Lists what may serve the chosen without their referring to it: whole kinds of the cluster,
- * and whatever is in the namespaces.
+ * Lists the objects that might serve a selected object without being referenced by it: certain cluster-scoped kinds,
+ * and everything in the selected namespaces.
  */
 async function candidatesOf(
   source: SourceReader,
   listed: Listed,
-  withheld: Withheld[],
+  forbidden: Withheld[],
   signal: AbortSignal,
 ): Promise<Map<string, Found>> {
   const types = typesOf(source, CLUSTER_WIDE_SERVING_KINDS);
   const wide = await Promise.all(
-    types.map((type) => listClusterWide(source, type, signal, (part) => withheld.push(part))),
+    types.map((type) => listClusterWide(source, type, signal, (part) => forbidden.push(part))),
   );
   return new Map([...wide.flat(), ...listed.objects.values()].map((found) => [keyOf(found), found]));
 }
 
-/** Returns those of these kinds that the source serves. */
+/** Resolves kind names, skipping those that the source does not serve. */
 function typesOf(source: SourceReader, kinds: readonly string[]): readonly ResourceType[] {
   return kinds.flatMap((name) => {
     const [kind = '', ...group] = name.split('.');
@@ -175,7 +171,7 @@ function typesOf(source: SourceReader, kinds: readonly string[]): readonly Resou
   });
 }
 
-/** The same collection is the same whatever order the lists came in. */
+/** Makes the result independent of the order in which the lists arrived. */
 function sortedByKey(found: ReadonlyMap<string, Found>): ReadonlyMap<string, Found> {
   return new Map([...found].toSorted(([a], [b]) => (a < b ? -1 : 1)));
 }

@@ -1,7 +1,4 @@
-/**
- * What a recovery point of a spec would have, found by reading alone: for people who want to see that before
- * anything is copied.
- */
+/** Previews what a recovery point for a spec would contain, without writing or copying anything. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { spreadWarnings } from '../../domain/volumes/spread.ts';
 import type { Regions, SurveyResult } from '../engine.ts';
@@ -27,7 +24,7 @@ export async function survey(
   regions: Regions,
   signal: AbortSignal,
 ): Promise<SurveyResult> {
-  // Without mirrors: nothing is to be watched for a scenario that rests.
+  // Bypass the mirrors, so that a preview starts no watches for an idle scenario.
   const view = await viewOf({ clock }, { ...scenario, spec, source: regions.source }, signal);
   const collection = await collectFrom(spec, view.reader, signal);
   const order = orderIn(collection, spec);
@@ -41,10 +38,19 @@ export async function survey(
     ...readerWarnings(collection, evidence, view, spec.source.region),
     ...spreadWarnings(data.volumes, orderOf(graph)),
   ];
-  const seen = { collection, evidence, standings: NOTHING_KNOWN, graph, warnings, data };
+  const parts = { collection, graph, warnings, data };
   return {
     kind: 'seen',
-    draft: draftOf({ ...seen, scenario, spec, name: '', capturedAt: view.asOf(), clock }),
+    draft: draftOf({
+      ...parts,
+      evidence,
+      standings: NOTHING_KNOWN,
+      scenario,
+      spec,
+      name: '',
+      capturedAt: view.asOf(),
+      clock,
+    }),
   };
 }
 

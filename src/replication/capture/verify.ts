@@ -1,10 +1,10 @@
 /**
- * This file proves a point: it reads it back from the store as a recovery would, checks every
- * digest, and compares it with the source, object by object. One object of the stored copy is
- * in memory at a time.
+ * Verifies a recovery point: reads it back from the store as a recovery would, checks every digest, and compares each
+ * object with the source. Only one stored object is in memory at a time.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { firstLines } from '../../domain/first-few.ts';
 import type { PointFormat, PointManifest } from '../../domain/protection/point.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
@@ -23,8 +23,8 @@ import type { Samples } from '../volumes/verify/samples.ts';
 import { type CaptureCache, forgetPoint, markVerified, questionText, scenarioKey } from './capture-cache.ts';
 import { collectFrom } from './collect.ts';
 
-/** A result names so many differences; there may be thousands. */
-const NAMED = 20;
+/** There can be thousands of differences. */
+const MAX_LISTED_DIFFERENCES = 20;
 
 export interface VerifyDeps extends ViewDeps {
   readonly store: Store;
@@ -32,7 +32,7 @@ export interface VerifyDeps extends ViewDeps {
   readonly samples: Samples;
   readonly mover?: Mover | undefined;
   readonly log: Log;
-  /** This is the uid of the objective cluster, when known. */
+  /** The uid of the objective cluster, if known. */
   readonly objective?: string | undefined;
 }
 
@@ -46,7 +46,7 @@ export async function verify(
 ): Promise<VerifyResult> {
   const at = deps.clock.now();
   const view: View = await viewOf(deps, { ...point.manifest.scenario, spec, source }, signal);
-  const now = await seenNow(deps.cache, point, spec, view, signal);
+  const now = await currentObjects(deps.cache, point, spec, view, signal);
   view.done();
   const readAt = deps.clock.tick();
   let fields: ReadonlyMap<string, readonly string[]>;
@@ -78,17 +78,14 @@ export async function verify(
     const { compared: count, changedSince } = compared;
     return { kind: 'verified', at, compared: count, changedSince, warnings, restored };
   }
-  const rest = differences.length - NAMED;
-  const more = rest > 0 ? [`and ${rest} more`] : [];
-  return { kind: 'mismatch', differences: [...differences.slice(0, NAMED), ...more] };
+  return { kind: 'mismatch', differences: firstLines(differences, MAX_LISTED_DIFFERENCES) };
 }
 
 /**
- * Returns what belongs to the scenario now. When everything that the capture has read is there
- * in the same versions, the result is what the capture found, and need not be worked out
- * again.
+ * Returns the scenario's current objects. If everything that the capture read still has the same resource version,
+ * the capture's result is reused.
  */
-async function seenNow(
+async function currentObjects(
   cache: CaptureCache,
   { digest, manifest }: PublishedPoint,
   spec: DRScenarioSpec,
@@ -96,16 +93,17 @@ async function seenNow(
   signal: AbortSignal,
 ): Promise<Seen> {
   const { reader } = view;
-  const known = cache.get(scenarioKey(manifest.scenario));
-  const isOfPoint = known?.point.digest === digest && known.question === questionText(spec, viewText(view));
-  if (isOfPoint && known.seen !== undefined && known.reads.length > 0)
-    if (await areUnchanged(known.reads, reader, signal)) return known.seen;
+  const cached = cache.get(scenarioKey(manifest.scenario));
+  const isCacheValid =
+    cached?.point.digest === digest && cached.question === questionText(spec, viewText(view));
+  if (isCacheValid && cached.seen !== undefined && cached.reads.length > 0)
+    if (await areUnchanged(cached.reads, reader, signal)) return cached.seen;
   return collectFrom(spec, reader, signal);
 }
 
 /**
- * Reads what is stored and checks every digest.
- * @returns of objects that the source has in the same version and yet with other content: which fields
+ * Reads the stored point and checks every digest.
+ * @returns the differing fields of objects whose content differs from the source at the same resource version
  * @throws PointDamagedError, StoreError
  */
 async function readBack(
@@ -116,7 +114,7 @@ async function readBack(
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const { manifest } = point;
   const read = await digestsOf(await storedArchive(store, point, signal), manifest.formatVersion, now);
-  const problem = problemInside(manifest, read.digests);
+  const problem = findArchiveProblem(manifest, read.digests);
   if (problem !== undefined) throw damaged(store, manifest.name, problem);
   return read.fields;
 }
@@ -138,13 +136,13 @@ async function digestsOf(archive: Uint8Array, format: PointFormat, now: Seen) {
 const isSameVersion = (a: KubeObject, b: KubeObject): boolean =>
   a.metadata.resourceVersion === b.metadata.resourceVersion;
 
-function problemInside(
+function findArchiveProblem(
   { objects, archive }: PointManifest,
   digests: ReadonlyMap<string, string>,
 ): string | undefined {
   const expected = archive.objects ?? objects.length;
   if (digests.size !== expected)
-    return `its archive holds ${digests.size} objects, its manifest tells of ${expected}`;
+    return `its archive contains ${digests.size} objects, but its manifest lists ${expected}`;
   for (const { key, digest } of objects) {
     const stored = digests.get(key);
     if (stored === undefined) return `${key} is missing from its archive`;

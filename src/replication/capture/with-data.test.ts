@@ -28,7 +28,7 @@ const claim = anObject('PersistentVolumeClaim', 'shop/db', {
   spec: { volumeName: 'pv-1' },
   status: { phase: 'Bound' },
 });
-/** Neither has snapshots, VolSync, nor the volume any more. */
+/** Neither region has snapshots, VolSync or the volume any more. */
 const bare = (name: string) => partialCluster(name, { discover: async () => [] });
 
 let root: string;
@@ -39,7 +39,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-test('data that the newest point has is not left out when there is no way to copy it any more', async () => {
+test('data in the newest point is not dropped when no replication method is available any more', async () => {
   const last = await publishedWith('SnapshotHandle');
 
   for (const known of [{ point: last }, undefined]) {
@@ -53,7 +53,7 @@ test('data that the newest point has is not left out when there is no way to cop
   }
 });
 
-test('data that the newest point does not have, or has of other regions, is left out with the reason', async () => {
+test('data that the newest point lacks, or has for other regions, is excluded with a reason', async () => {
   const without = await publishedWith('Exclude');
   const elsewhere = await publishedWith('SnapshotHandle', 'eu-south');
 
@@ -64,7 +64,7 @@ test('data that the newest point does not have, or has of other regions, is left
   }
 });
 
-test('what VolSync copies is not left out because the recovery region cannot be reached', async () => {
+test('data replicated by VolSync is not dropped because the recovery region is unreachable', async () => {
   const served = {
     ...SERVED,
     [SNAPSHOT.group]: ['VolumeSnapshotClass'],
@@ -83,7 +83,7 @@ test('what VolSync copies is not left out because the recovery region cannot be 
 
   expect(result).toEqual({
     kind: 'incomplete',
-    messages: [`${CLAIM}: eu-north cannot be reached, and VolSync copies it there`],
+    messages: [`${CLAIM}: eu-north cannot be reached, so VolSync cannot copy the PVC there`],
   });
   expect(concluded).toEqual([]);
 });
@@ -92,7 +92,7 @@ const LOG = 'PersistentVolumeClaim/shop/log';
 const DRIVER = 'csi.example.com';
 const pending = anObject('PersistentVolumeClaim', 'shop/log', { status: { phase: 'Pending' } });
 
-test('a claim that gets its volume while the others are cut is copied too, by another cut', async () => {
+test('a PVC that is bound while snapshots are being taken is included by a second attempt', async () => {
   const bound = { ...pending, spec: { volumeName: 'pv-2' }, status: { phase: 'Bound' } };
 
   const { concluded } = await captureAfter(undefined, cutting(bound), [claim, pending]);
@@ -110,19 +110,19 @@ test('a claim that gets its volume while the others are cut is copied too, by an
   ]);
 });
 
-test('a claim that names its volume and is not bound to it yet has no data, and is not waited for', async () => {
+test('a PVC that names its volume but is not bound yet has no data and is not waited for', async () => {
   const named = { ...pending, spec: { volumeName: 'pv-2' } };
 
   const { concluded } = await captureAfter(undefined, cutting(named), [claim, named]);
 
   const volumes = [
     { claim: CLAIM, strategy: 'SnapshotHandle' },
-    { claim: LOG, strategy: 'Exclude', reason: 'the claim has no volume yet, so no data' },
+    { claim: LOG, strategy: 'Exclude', reason: 'the PVC has no volume yet, so it has no data' },
   ];
   expect(concluded).toMatchObject([{ data: { volumes, withoutData: [] } }]);
 });
 
-/** Regions that cut snapshots and read them, with the claim `log` as it is by then. */
+/** Regions that support snapshots, with the PVC `log` in its later state. */
 function cutting(log: KubeObject): Regions {
   const source = memoryCluster('eu-west', SERVED, cutSnapshot);
   const csi = { spec: { csi: { driver: DRIVER } } };
@@ -142,7 +142,7 @@ function cutting(log: KubeObject): Regions {
   return { source: source.cluster, recovery: recovery.cluster };
 }
 
-/** As the snapshot controller and the driver do. */
+/** Imitates the snapshot controller and the CSI driver. */
 function cutSnapshot(key: string, cluster: MemoryCluster): void {
   const object = cluster.objects.get(key);
   if (object?.kind !== SNAPSHOT.kind || object['status'] !== undefined) return;

@@ -1,8 +1,7 @@
 /**
- * This file makes a capture with the data of volumes: the snapshots are cut first, then the
- * objects are read, so that the instant of the point is that of the snapshots and what is
- * reported lost is what was lost. The claims are known from a look before; should another one
- * have appeared or got its volume by then, all is done once more.
+ * Captures a recovery point with volume data. Snapshots are taken first and objects are read afterwards, so the
+ * point's timestamp is that of the snapshots and the reported data loss is accurate. The PVCs come from an earlier
+ * read. If another PVC has appeared or been bound since then, the capture is repeated once.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -28,25 +27,25 @@ export interface DataCapture {
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
   readonly store: Store;
-  /** This process has read these manifests of the store. */
+  /** The manifests that this process has already read from the store. */
   readonly manifests: Known;
-  /** This process is making the points of these names. */
+  /** Names of the points that this process is writing. */
   readonly busy: Set<string>;
   readonly view: ViewDeps;
   readonly volumes: VolumeDeps;
-  /** This is the last point, when this process has captured the scenario before. */
+  /** The last point, if this process has captured the scenario before. */
   readonly last: { readonly point: PublishedPoint } | undefined;
-  /** Makes the point from what was seen; `name` is taken for it. */
+  /** Publishes the point under the reserved `name`. */
   readonly conclude: (seen: SeenWithData, name: string) => Promise<CaptureResult>;
 }
 
 export interface SeenWithData {
-  /** It is undefined when nothing was cut, and then the first look counts. */
+  /** The objects as read after the snapshots. Undefined if no snapshot was taken; the first read is then used. */
   readonly again: { readonly view: View; readonly collection: Collection } | undefined;
   readonly data: VolumeData;
-  /** This is the earliest instant of the data. */
+  /** The time of the earliest snapshot. */
   readonly dataAt: Instant | undefined;
-  /** The point is published with these warnings. */
+  /** Warnings to publish with the point. */
   readonly warnings: readonly string[];
 }
 
@@ -56,33 +55,40 @@ export function claimsIn({ included }: Pick<Collection, 'included'>): readonly K
   );
 }
 
-/** @param claims that belong to the point. @throws KubeError, StoreError */
+/** @param pvcs the PVCs in the point. @throws KubeError, StoreError */
 export async function captureWithData(
   capture: DataCapture,
-  claims: readonly KubeObject[],
+  pvcs: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy } = capture;
-  const learnt = { ...capture, ...(await learnFromNewest(capture, signal)) };
+  const context = { ...capture, ...(await learnFromNewest(capture, signal)) };
   const names: string[] = [];
   try {
-    // Each attempt has a name of its own: the snapshots of the first may not be gone when the second asks.
-    const first = await captureOnce(learnt, await takeName(capture, names, signal), claims, signal);
+    // Each attempt uses its own name, because the first attempt's snapshots may still be terminating.
+    const first = await captureOnce(context, await reserveName(capture, names, signal), pvcs, signal);
     if (first.kind !== 'missed') return first;
-    const second = await captureOnce(learnt, await takeName(capture, names, signal), first.claims, signal);
+    const second = await captureOnce(
+      context,
+      await reserveName(capture, names, signal),
+      first.claims,
+      signal,
+    );
     if (second.kind !== 'missed') return second;
     const named = second.unseen.join(', ');
     return {
       kind: 'incomplete',
-      messages: [`claims appear faster than snapshots can be cut (${named}); the next capture has them`],
+      messages: [
+        `new PVCs appeared while snapshots were being taken (${named}); the next capture will include them`,
+      ],
     };
   } finally {
     for (const name of names) busy.delete(name);
   }
 }
 
-/** Takes a name that is busy from here on, and one of `names`. */
-async function takeName(
+/** Reserves a free name by adding it to both `busy` and `names`. */
+async function reserveName(
   { store, scenario, busy, volumes }: DataCapture,
   names: string[],
   signal: AbortSignal,
@@ -95,9 +101,8 @@ async function takeName(
 }
 
 /**
- * What the newest point has of these regions must not be left out now because it
- * cannot be copied at the moment. After a restart, it also tells of which drivers the
- * recovery region has provisioned a volume.
+ * Finds the PVCs whose data the newest point holds for this region pair: a temporary failure must not drop them from
+ * the next point. After a restart, also relearns which CSI drivers have provisioned a volume in the recovery region.
  */
 async function learnFromNewest(
   { store, scenario, spec, regions, manifests, volumes: { trials, log }, last }: DataCapture,
@@ -111,70 +116,70 @@ async function learnFromNewest(
   return { copiedBefore: copied, previous: newest?.manifest.volumes };
 }
 
-type Once =
+type AttemptResult =
   | CaptureResult
-  /** Claims have a volume that were not known, or had none, when the snapshots were cut. */
+  /** Some PVCs have a volume now but were unknown or unbound when the snapshots were taken. */
   | { readonly kind: 'missed'; readonly claims: readonly KubeObject[]; readonly unseen: readonly string[] };
 
 async function captureOnce(
   capture: DataCapture & Pick<CutRequest, 'copiedBefore' | 'previous'>,
   name: string,
-  claims: readonly KubeObject[],
+  pvcs: readonly KubeObject[],
   signal: AbortSignal,
-): Promise<Once> {
+): Promise<AttemptResult> {
   const { spec, regions, volumes, previous } = capture;
-  const request = { point: name, claims, spec, regions, copiedBefore: capture.copiedBefore, previous };
+  const request = { point: name, claims: pvcs, spec, regions, copiedBefore: capture.copiedBefore, previous };
   const result = await cutBetweenHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;
   const { cut, warnings } = result;
   try {
-    const once = await concludeCut(capture, name, { cut, warnings }, signal);
-    if (once.kind !== 'captured') await cut.discard(signal);
-    return once;
+    const attempt = await concludeSnapshots(capture, name, { cut, warnings }, signal);
+    if (attempt.kind !== 'captured') await cut.discard(signal);
+    return attempt;
   } catch (error) {
-    // Another operator may have published a point of this name: nothing of that is removed.
+    // On StoreBusy another operator may have published a point with this name, so nothing is removed.
     if (!(error instanceof StoreError && error.code === 'StoreBusy')) await cut.discard(signal);
     throw error;
   }
 }
 
-async function concludeCut(
+async function concludeSnapshots(
   capture: DataCapture,
   name: string,
   { cut, warnings }: { readonly cut: Cut; readonly warnings: readonly string[] },
   signal: AbortSignal,
-): Promise<Once> {
+): Promise<AttemptResult> {
   const { scenario, spec, regions } = capture;
   if (cut.at === undefined) {
     const settled = await cut.settle(signal);
     if (settled.kind === 'incomplete') return settled;
     return capture.conclude({ again: undefined, data: settled.data, dataAt: undefined, warnings }, name);
   }
-  const looker = { ...scenario, spec, source: regions.source, anew: true };
-  const view = await viewOf(capture.view, looker, signal);
+  const request = { ...scenario, spec, source: regions.source, bypassCache: true };
+  const view = await viewOf(capture.view, request, signal);
   const collection = await collectFrom(spec, view.reader, signal);
   view.done();
-  const claims = claimsIn(collection);
-  const unseen = claims
+  const pvcs = claimsIn(collection);
+  const unseen = pvcs
     .filter(hasVolume)
     .map((claim) => objectKey(claim))
     .filter((key) => !cut.claims.has(key));
-  if (unseen.length > 0) return { kind: 'missed', claims, unseen };
+  if (unseen.length > 0) return { kind: 'missed', claims: pvcs, unseen };
   const settled = await cut.settle(signal);
   if (settled.kind === 'incomplete') return settled;
-  const data = ofPoint(settled.data, claims);
+  const data = reconcileWithPvcs(settled.data, pvcs);
   return capture.conclude({ again: { view, collection }, data, dataAt: cut.at, warnings }, name);
 }
 
-/** Leaves out the claims that have gone since the cut, and adds those that came and have no volume yet. */
-function ofPoint({ volumes, withoutData }: VolumeData, claims: readonly KubeObject[]): VolumeData {
-  const keys = new Set(claims.map((claim) => objectKey(claim)));
+/** Drops PVCs that were deleted since the snapshots, and adds new ones that have no volume yet. */
+function reconcileWithPvcs({ volumes, withoutData }: VolumeData, pvcs: readonly KubeObject[]): VolumeData {
+  const keys = new Set(pvcs.map((claim) => objectKey(claim)));
   const known = new Set(volumes.map(({ claim }) => claim));
   const added = [...keys].filter((key) => !known.has(key));
   return {
     volumes: [
       ...volumes.filter(({ claim }) => keys.has(claim)),
-      ...added.map((key) => excluded(key, 'the claim has no volume yet, so no data')),
+      ...added.map((key) => excluded(key, 'the PVC has no volume yet, so it has no data')),
     ],
     withoutData: withoutData.filter((key) => keys.has(key)),
   };

@@ -58,7 +58,7 @@ test('a source that has not changed is equal', () => {
   });
 });
 
-test('what was changed, deleted or made since is counted and no difference', () => {
+test('objects modified, deleted or created since the capture are counted but are not differences', () => {
   const manifest = manifestOf([secret('changed', '1', 'x'), secret('deleted', '2', 'y')]);
   const made = secret('made', '9', 'z', { creationTimestamp: '2026-11-23T12:00:02Z' });
   expect(compare(manifest, now(secret('changed', '8', 'X'), made))).toEqual({
@@ -73,14 +73,14 @@ test('another value under the same resourceVersion is a difference, and the valu
   expect(differences).toEqual(['Secret/shop/a differs from the source although it has not changed there']);
 });
 
-test('an object that was there before the capture and is not in the copy is a difference', () => {
+test('an object that existed before the capture and is missing from the point is a difference', () => {
   const missed = secret('missed', '3', 'x');
   expect(compare(manifestOf([]), now(missed)).differences).toEqual([
-    'Secret/shop/missed was in the source and is missing from the copy',
+    'Secret/shop/missed existed in the source but is missing from the recovery point',
   ]);
 });
 
-test('an old object that was changed after the capture may have been selected only then', () => {
+test('an old object modified after the capture is not a difference, as it may have been selected only then', () => {
   const labelled = secret('late', '9', 'x', { managedFields: [{ time: '2026-11-23T12:00:05Z' }] });
   expect(compare(manifestOf([]), now(labelled))).toMatchObject({ differences: [], changedSince: 1 });
 });
@@ -95,37 +95,37 @@ test('a change of status after the capture does not hide that an object was miss
   expect(compare(manifestOf([]), now(busy)).differences).toHaveLength(1);
 });
 
-test('what was left out on purpose, or merely supports the selection, is not missed', () => {
+test('excluded objects and mere dependencies are not reported as missing', () => {
   const left = secret('left', '3', 'x');
   expect(compare(manifestOf([], [key(left)]), now(left)).differences).toEqual([]);
   expect(compare(manifestOf([]), { ...now(left), chosen: new Set() }).differences).toEqual([]);
 });
 
-test('a clock of the source that is half a minute behind makes no false alarm', () => {
+test('a source clock that is half a minute behind causes no false alarm', () => {
   const made = secret('made', '9', 'z', { creationTimestamp: '2026-11-23T11:59:30Z' });
   expect(compare(manifestOf([]), now(made)).differences).toEqual([]);
 });
 
-test('an object that is no newer than the list of its kind was there, whatever the clocks say', () => {
+test('an object no newer than the list of its kind counts as missed, regardless of clocks', () => {
   const young = secret('young', '41', 'x', { creationTimestamp: '2026-11-23T12:00:30Z' });
   const manifest = (listed: string) => ({ ...manifestOf([]), resourceVersions: { 'Secret/shop': listed } });
   expect(compare(manifest('41'), now(young)).differences).toHaveLength(1);
   expect(compare(manifest('40'), now(young))).toMatchObject({ differences: [], changedSince: 1 });
 });
 
-test('an object that is newer than the list of its kind was made since, though a clock of the source is minutes behind', () => {
+test('an object newer than the list of its kind counts as new, even if the source clock is minutes behind', () => {
   const made = secret('made', '105', 'x', { creationTimestamp: '2026-11-23T11:58:05Z' });
   const manifest = { ...manifestOf([]), resourceVersions: { 'Secret/shop': '100' } };
   expect(compare(manifest, now(made))).toMatchObject({ differences: [], changedSince: 1 });
 });
 
-test('dates decide where versions have no order', () => {
+test('timestamps decide when resource versions are not comparable', () => {
   const missed = secret('missed', 'opaque', 'x');
   const manifest = { ...manifestOf([]), resourceVersions: { 'Secret/shop': '100' } };
   expect(compare(manifest, now(missed)).differences).toHaveLength(1);
 });
 
-test('a difference names the fields that are known to differ, and not all of many', () => {
+test('a difference lists the differing fields, truncated if there are many', () => {
   const fields = new Map([['Secret/shop/a', ['data.a', 'data.b', 'data.c', 'data.d', 'data.e', 'data.f']]]);
   const { differences } = compare(manifestOf([secret('a', '1', 'x')]), now(secret('a', '1', 'y')), fields);
   expect(differences).toEqual([
@@ -133,7 +133,7 @@ test('a difference names the fields that are known to differ, and not all of man
   ]);
 });
 
-test('differing fields are told by their deepest path, never by their value', () => {
+test('differing fields are reported by their deepest path, never by value', () => {
   const before = { spec: { ports: [{ port: 80 }, { port: 81 }], selector: { a: 'b' } }, kind: 'X' };
   const after = { spec: { ports: [{ port: 80 }, { port: 82 }], type: 'secret' }, kind: 'X' };
   expect(differingFields(before, after)).toEqual(['spec.ports[1].port', 'spec.selector', 'spec.type']);

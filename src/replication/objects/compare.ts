@@ -1,8 +1,7 @@
 /**
- * Compares what a point says was captured with what the source has now. Pure.
- * The source goes on living, so a difference is a fault of the copy only where
- * the source cannot have changed since. Names fields, never their values: they
- * may be a Secret's.
+ * Compares a recovery point with the current source. The source keeps changing, so a difference counts as an error
+ * only if the source object cannot have changed since the capture. Messages name fields but never their values,
+ * which may come from a Secret. Pure.
  */
 import { arrayAt, isFields, textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey, refKey } from '../../api/object.ts';
@@ -12,10 +11,10 @@ import { elapsed, fromRfc3339, type Instant, type Millis, minutes } from '../../
 import { compareVersions } from '../../kube/resource-version.ts';
 import { canonicalJson, objectDigest } from './digest.ts';
 
-/** What the source has now, seen as the capture saw it. */
+/** The current source objects, collected in the same way as for the capture. */
 export interface Seen {
   readonly included: ReadonlyMap<string, { readonly object: KubeObject }>;
-  /** Keys the selection itself names. */
+  /** The keys that the selection matches directly. */
   readonly chosen: ReadonlySet<string>;
 }
 
@@ -26,16 +25,16 @@ export interface Comparison {
 }
 
 /**
- * Where versions do not tell, an object counts as older than the point only when its last write is older
- * by this much. The write is dated by the source's clock, the point by ours;
- * a younger object that was missed is in the next point anyway.
+ * If resource versions are inconclusive, an object counts as older than the point only if its last write is older by
+ * this margin. The write is timed by the source's clock and the point by ours. A newer object that was missed will be
+ * in the next point anyway.
  */
 const CLOCK_TOLERANCE: Millis = minutes(1);
 
 /**
- * An unchanged resourceVersion demands an unchanged digest. Another one, or
- * none, means that the object was changed or deleted since: counted only.
- * @param fields by refKey, what is known of which fields differ
+ * An object with an unchanged resourceVersion must have an unchanged digest. Objects that were modified or deleted
+ * since the capture are only counted.
+ * @param fields the differing fields by refKey, where known
  */
 export function compare(
   manifest: PointManifest,
@@ -49,7 +48,7 @@ export function compare(
     if (live === undefined || live.metadata.resourceVersion !== resourceVersion) changedSince += 1;
     else if (objectDigest(live, manifest.formatVersion) !== digest)
       differences.push(
-        `${key} differs from the source although it has not changed there${where(fields.get(key))}`,
+        `${key} differs from the source although it has not changed there${fieldSuffix(fields.get(key))}`,
       );
   }
   const settled = new Set([...manifest.objects, ...manifest.leftOut].map(({ key }) => key));
@@ -58,24 +57,24 @@ export function compare(
     const live = now.included.get(key)?.object;
     if (settled.has(key) || live === undefined || capturedAt === undefined) continue;
     if (wasListed(manifest, key, live) ?? isOlder(live, capturedAt))
-      differences.push(`${key} was in the source and is missing from the copy`);
+      differences.push(`${key} existed in the source but is missing from the recovery point`);
     else changedSince += 1;
   }
   return { differences, compared: manifest.objects.length, changedSince };
 }
 
-const FIELDS_NAMED = 5;
+const MAX_LISTED_FIELDS = 5;
 
-function where(fields: readonly string[] | undefined): string {
+function fieldSuffix(fields: readonly string[] | undefined): string {
   if (fields === undefined || fields.length === 0) return '';
-  return `: ${firstFew(fields, FIELDS_NAMED)}`;
+  return `: ${firstFew(fields, MAX_LISTED_FIELDS)}`;
 }
 
-/** The paths at which two values differ, the deepest that say it, sorted. */
+/** Returns the deepest paths at which two values differ, sorted. */
 export function differingFields(a: unknown, b: unknown, path = ''): readonly string[] {
   if ((a === undefined) === (b === undefined) && canonicalJson(a) === canonicalJson(b)) return [];
   const isArrays = Array.isArray(a) && Array.isArray(b) && a.length === b.length;
-  if (!isArrays && !(isFields(a) && isFields(b))) return [path === '' ? '(all of it)' : path];
+  if (!isArrays && !(isFields(a) && isFields(b))) return [path === '' ? '(entire object)' : path];
   const [left, right] = [new Map(Object.entries(a)), new Map(Object.entries(b))];
   return [...new Set([...left.keys(), ...right.keys()])].toSorted().flatMap((name) => {
     const step = isArrays ? `[${name}]` : path === '' ? name : `.${name}`;
@@ -84,10 +83,9 @@ export function differingFields(a: unknown, b: unknown, path = ''): readonly str
 }
 
 /**
- * Whether the object, as it is now, was there when its kind was listed: its
- * version is no newer than the list's. Unlike the dates below this needs no
- * clock, so they are not asked where this is known.
- * @returns undefined when versions do not tell
+ * Whether the object already existed in its current form when its kind was listed, that is, whether its resource
+ * version is no newer than the list's. This needs no clock, so it takes precedence over timestamps.
+ * @returns undefined if the versions are inconclusive
  */
 function wasListed(
   { resourceVersions }: PointManifest,
@@ -103,7 +101,7 @@ function wasListed(
   return order === undefined ? undefined : order <= 0;
 }
 
-/** Whether neither creation nor any change, but of status, falls after the moment (or in doubt: near it). */
+/** Whether the object's creation and all its non-status writes precede `moment` by more than the clock tolerance. */
 function isOlder(object: KubeObject, moment: Instant): boolean {
   const writes = arrayAt(object, 'metadata', 'managedFields')
     .filter((entry) => textAt(entry, 'subresource') !== 'status')

@@ -20,16 +20,16 @@ const ours = (object: KubeObject, label = scenarioLabel(shop)): KubeObject => ({
   metadata: { ...object.metadata, labels: { [SCENARIO_LABEL]: label } },
 });
 
-test('what is not there is created', () => {
+test('a missing object is created', () => {
   expect(decide(make('ConfigMap', 'web'), undefined, shop)).toEqual({ kind: 'create' });
 });
 
-test('what we put there is updated', () => {
+test('an object that Antipode owns is updated', () => {
   const existing = ours(make('ConfigMap', 'web'));
   expect(decide(make('ConfigMap', 'web'), existing, shop)).toEqual({ kind: 'update', existing });
 });
 
-test('what somebody else, or another scenario, put there is foreign, also when it is equal', () => {
+test('an object of another owner or scenario is foreign, even if it is identical', () => {
   const captured = make('ConfigMap', 'web', { data: { a: '1' } });
   expect(decide(captured, captured, shop)).toEqual({ kind: 'foreign', whose: { kind: 'user' } });
   expect(decide(captured, ours(captured, 'dr.other'), shop)).toEqual({
@@ -38,20 +38,20 @@ test('what somebody else, or another scenario, put there is foreign, also when i
   });
 });
 
-test('what is being deleted is waited for, whoever put it there', () => {
+test('a terminating object is waited for, whoever owns it', () => {
   const going = { deletionTimestamp: '2026-01-01T00:00:00Z' };
   expect(decide(make('Secret', 'a'), make('Secret', 'a', {}, going), shop).kind).toBe('being-deleted');
   const namespace = clusterWide(make('Namespace', 'shop', {}, going));
   expect(decide(namespace, ours(namespace), shop).kind).toBe('being-deleted');
 });
 
-test('an existing namespace of somebody else is used as it is', () => {
+test('an existing namespace of another owner is used unchanged', () => {
   const captured = clusterWide(make('Namespace', 'shop', {}, { labels: { team: 'shop' } }));
   const existing = clusterWide(make('Namespace', 'shop', {}, { labels: { quota: 'small' } }));
   expect(decide(captured, existing, shop)).toEqual({ kind: 'accept', existing });
 });
 
-test('a quota that was prepared is used as it is, and a policy when it is equal', () => {
+test('an existing quota is used unchanged, and so is an identical NetworkPolicy', () => {
   const quota = (cpu: string) => make('ResourceQuota', 'small', { spec: { hard: { cpu } } });
   const policy = (app: string) => ({
     ...make('NetworkPolicy', 'web', { spec: { podSelector: { app } } }),
@@ -65,7 +65,7 @@ test('a quota that was prepared is used as it is, and a policy when it is equal'
   expect(decide(policy('web'), policy('all'), shop).kind).toBe('foreign');
 });
 
-test('what every cluster makes by itself is never foreign', () => {
+test('objects that every cluster creates automatically are never foreign', () => {
   const account = make('ServiceAccount', 'default', { imagePullSecrets: [{ name: 'registry' }] });
   expect(decide(account, make('ServiceAccount', 'default'), shop).kind).toBe('complement');
   expect(
@@ -78,7 +78,7 @@ test('what every cluster makes by itself is never foreign', () => {
 });
 
 /** Written by these managers, and owned. */
-const madeBy = (managers: readonly string[], kind = 'Secret', rest: object = {}): KubeObject =>
+const managedBy = (managers: readonly string[], kind = 'Secret', rest: object = {}): KubeObject =>
   make(kind, 'web', rest, { managedFields: managers.map((manager) => ({ manager, operation: 'Update' })) });
 const database: KubeObject = {
   apiVersion: 'tools.example/v1',
@@ -86,7 +86,7 @@ const database: KubeObject = {
   metadata: { name: 'guests', namespace: 'shop' },
 };
 const bundle: KubeObject = { apiVersion: 'trust.example/v1', kind: 'Bundle', metadata: { name: 'ca' } };
-const mesh = madeBy(['mesh'], 'ConfigMap');
+const mesh = managedBy(['mesh'], 'ConfigMap');
 
 interface Row {
   readonly existing: KubeObject;
@@ -94,54 +94,54 @@ interface Row {
   readonly decided: Decision['kind'];
 }
 
-describe('an object of somebody else in a namespace', () => {
+describe('a namespaced object that Antipode does not own', () => {
   test.each<[string, Row]>([
     [
-      'is accepted when a controller made it out of what was restored',
-      { existing: madeBy(['database-operator']), known: { owners: [ours(database)] }, decided: 'accept' },
+      'is accepted when a controller created it from a restored object',
+      { existing: managedBy(['database-operator']), known: { owners: [ours(database)] }, decided: 'accept' },
     ],
     [
-      'is accepted when what was restored is further up the line',
-      { existing: madeBy(['issuer']), known: { owners: [database, ours(database)] }, decided: 'accept' },
+      'is accepted when a restored object is further up its owner chain',
+      { existing: managedBy(['issuer']), known: { owners: [database, ours(database)] }, decided: 'accept' },
     ],
     [
-      'is foreign when it belongs to a resource that was not restored, of whatever name',
-      { existing: madeBy(['database-operator']), known: { owners: [database] }, decided: 'foreign' },
+      'is foreign when its owner was not restored, whatever its name',
+      { existing: managedBy(['database-operator']), known: { owners: [database] }, decided: 'foreign' },
     ],
     [
-      'is accepted without an owner when it names what was restored, and the same controller made both',
+      'is accepted without an owner when it names a restored object and the same controller created both copies',
       {
-        existing: madeBy(['issuer']),
+        existing: managedBy(['issuer']),
         known: { named: [ours(database)], makers: ['issuer'] },
         decided: 'accept',
       },
     ],
     [
-      'is accepted by what it names alone when the point does not tell makers',
-      { existing: madeBy(['issuer']), known: { named: [ours(database)] }, decided: 'accept' },
+      'is accepted by the named object alone when the point records no field managers',
+      { existing: managedBy(['issuer']), known: { named: [ours(database)] }, decided: 'accept' },
     ],
     [
-      'is foreign when it names what was restored, and a user made it',
-      { existing: madeBy(['kubectl-create']), known: { named: [ours(database)] }, decided: 'foreign' },
+      'is foreign when it names a restored object but a user created it',
+      { existing: managedBy(['kubectl-create']), known: { named: [ours(database)] }, decided: 'foreign' },
     ],
     [
-      "is foreign when it names what was restored, and the one of the source was a user's",
+      'is foreign when it names a restored object but a user created the source copy',
       {
-        existing: madeBy(['issuer']),
+        existing: managedBy(['issuer']),
         known: { named: [ours(database)], makers: ['helm'] },
         decided: 'foreign',
       },
     ],
     [
-      'is accepted when its maker made one of that name elsewhere too',
+      'is accepted when its controller created the same name in other namespaces',
       { existing: mesh, known: { namesakes: [mesh], makers: ['mesh'] }, decided: 'accept' },
     ],
     [
-      'is accepted also when that is by something that all the cluster shares',
+      'is also accepted when it has a cluster-scoped owner',
       { existing: mesh, known: { owners: [bundle], namesakes: [mesh] }, decided: 'accept' },
     ],
     [
-      'is accepted when it is an account that says nothing, and others have one too',
+      'is accepted when it is a bare ServiceAccount that other namespaces also have',
       {
         existing: make('ServiceAccount', 'web'),
         known: { namesakes: [make('ServiceAccount', 'web')] },
@@ -149,7 +149,7 @@ describe('an object of somebody else in a namespace', () => {
       },
     ],
     [
-      "is foreign when it is such an account, and the one of the source was a user's",
+      'is foreign when it is a bare ServiceAccount but a user created the source copy',
       {
         existing: make('ServiceAccount', 'web'),
         known: { namesakes: [make('ServiceAccount', 'web')], makers: ['helm'] },
@@ -157,51 +157,51 @@ describe('an object of somebody else in a namespace', () => {
       },
     ],
     [
-      'is foreign when others have one of that name by another maker',
-      { existing: mesh, known: { namesakes: [madeBy(['other'], 'ConfigMap')] }, decided: 'foreign' },
+      'is foreign when another controller created the same name in other namespaces',
+      { existing: mesh, known: { namesakes: [managedBy(['other'], 'ConfigMap')] }, decided: 'foreign' },
     ],
     [
-      'is foreign when a user made it and those elsewhere',
+      'is foreign when a user created it and the copies in other namespaces',
       {
-        existing: madeBy(['argocd-controller'], 'ConfigMap'),
-        known: { namesakes: [madeBy(['argocd-controller'], 'ConfigMap')] },
+        existing: managedBy(['argocd-controller'], 'ConfigMap'),
+        known: { namesakes: [managedBy(['argocd-controller'], 'ConfigMap')] },
         decided: 'foreign',
       },
     ],
     [
-      'is foreign when a controller has merely written into what a user made, there and elsewhere',
+      'is foreign when a controller only modified user-created objects, here and in other namespaces',
       {
-        existing: madeBy(['helm', 'mesh'], 'ConfigMap'),
-        known: { namesakes: [madeBy(['helm', 'mesh'], 'ConfigMap')] },
+        existing: managedBy(['helm', 'mesh'], 'ConfigMap'),
+        known: { namesakes: [managedBy(['helm', 'mesh'], 'ConfigMap')] },
         decided: 'foreign',
       },
     ],
     [
-      'is foreign when it is a claim, though one controller makes those of all',
+      'is foreign when it is a PVC, even though one controller creates all of them',
       {
-        existing: madeBy(['kube-controller-manager'], 'PersistentVolumeClaim'),
-        known: { namesakes: [madeBy(['kube-controller-manager'], 'PersistentVolumeClaim')] },
+        existing: managedBy(['kube-controller-manager'], 'PersistentVolumeClaim'),
+        known: { namesakes: [managedBy(['kube-controller-manager'], 'PersistentVolumeClaim')] },
         decided: 'foreign',
       },
     ],
     [
-      'is accepted in a namespace that only waits for the application, when its maker made the one of the source too',
+      'is accepted in an unused namespace when its controller also created the source copy',
       { existing: mesh, known: { isPrepared: true, makers: ['mesh'] }, decided: 'accept' },
     ],
     [
-      'is foreign in such a namespace when it is not known who made the one of the source',
+      'is foreign in an unused namespace when the creator of the source copy is unknown',
       { existing: mesh, known: { isPrepared: true }, decided: 'foreign' },
     ],
     [
-      'is foreign in such a namespace when a user made it',
+      'is foreign in an unused namespace when a user created it',
       {
-        existing: madeBy(['kubectl-create'], 'ConfigMap'),
+        existing: managedBy(['kubectl-create'], 'ConfigMap'),
         known: { isPrepared: true, makers: ['kubectl-create'] },
         decided: 'foreign',
       },
     ],
     [
-      'is foreign when it belongs to a resource there, though its maker made one of that name elsewhere',
+      'is foreign when it belongs to a resource in the target, even if its controller created the same name elsewhere',
       { existing: mesh, known: { named: [database], namesakes: [mesh] }, decided: 'foreign' },
     ],
   ])('%s', (_, { existing, known, decided }) => {
@@ -210,33 +210,33 @@ describe('an object of somebody else in a namespace', () => {
     ).toBe(decided);
   });
 
-  test('says that a password was made anew, and nothing of a certificate or of equal data', () => {
-    const there = (type: string) => madeBy(['operator'], 'Secret', { type, data: { key: 'bmV3' } });
+  test('gets a note for a regenerated password, but not for a certificate or identical data', () => {
+    const there = (type: string) => managedBy(['operator'], 'Secret', { type, data: { key: 'bmV3' } });
     const known = { owners: [ours(database)] };
     const noteOf = (type: string, key: string) => {
       const decided = decide(make('Secret', 'web', { type, data: { key } }), there(type), shop, known);
       return decided.kind === 'accept' ? decided.note : decided.kind;
     };
-    expect(noteOf('Opaque', 'b2xk')).toContain('data of the source may need');
+    expect(noteOf('Opaque', 'b2xk')).toContain('restored data may still need');
     expect(noteOf('Opaque', 'bmV3')).toBeUndefined();
     expect(noteOf('kubernetes.io/tls', 'b2xk')).toBeUndefined();
   });
 
-  test('is told with its maker', () => {
+  test('is reported with its owner', () => {
     const whose = (existing: KubeObject, known: Known = {}) => {
       const decided = decide(existing, existing, shop, known);
       return decided.kind === 'foreign' ? decided.whose : undefined;
     };
-    expect(whose(madeBy(['helm']))).toEqual({ kind: 'user' });
-    expect(whose(madeBy(['operator']))).toEqual({ kind: 'controller', name: 'operator' });
-    expect(whose(madeBy(['operator']), { owners: [database] })).toEqual({
+    expect(whose(managedBy(['helm']))).toEqual({ kind: 'user' });
+    expect(whose(managedBy(['operator']))).toEqual({ kind: 'controller', name: 'operator' });
+    expect(whose(managedBy(['operator']), { owners: [database] })).toEqual({
       kind: 'controller',
       name: 'Database guests',
     });
   });
 });
 
-test('a written object says whose it is and which point it came from, and who owns it there', () => {
+test('a written object records its scenario, its recovery point and its owners in the target', () => {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'root', uid: 'source-uid', controller: true };
   const lost = { apiVersion: 'v1', kind: 'ConfigMap', name: 'gone', uid: 'other-uid' };
   const captured = make(
@@ -272,7 +272,7 @@ test('no uid of the source is ever written', () => {
   expect(JSON.stringify(object)).not.toContain('uid');
 });
 
-test('the label of a scenario is valid, and another one for another scenario, however long the names', () => {
+test('scenario labels are valid and distinct, however long the names', () => {
   const long = { namespace: 'n'.repeat(63), name: 's'.repeat(253) };
   const label = scenarioLabel(long);
   expect(label.length).toBeLessThanOrEqual(63);

@@ -1,8 +1,7 @@
 /**
- * This file decides what to do about an object that is to be applied, given what the target
- * has under its name. It is pure, and the only place that decides whose an object is. The name
- * alone says nothing: a staging application may have the same ones. It is who makes an object
- * that tells, and what it belongs to.
+ * Decides what to do with an object to be restored, given the target's object of the same name. This is the only
+ * place that decides who owns an object. The name alone proves nothing, since a staging application may use the same
+ * names, so the decision rests on the object's field managers and owners. Pure.
  */
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
@@ -16,139 +15,126 @@ import { differenceOf, isOfPlace, type Needs, useShared } from './shared.ts';
 
 export type Decision =
   | { readonly kind: 'create' }
-  /** The object is ours from before: our fields are applied, by force, those of others are left. */
+  /** Antipode already owns the object. Its fields are force-applied, and other managers' fields are kept. */
   | { readonly kind: 'update'; readonly existing: KubeObject }
-  /**
-   * The object is not ours and good as it is: it is used without being written to. `note` says
-   * what may matter of how it differs.
-   */
+  /** Antipode does not own the object but can use it unchanged. `note` reports differences that may matter. */
   | { readonly kind: 'accept'; readonly existing: KubeObject; readonly note?: string }
-  /** The cluster itself made the object: what the source's had is added, never taken over by force. */
+  /** The cluster created the object. The source's fields are added, but never by force. */
   | { readonly kind: 'complement'; readonly existing: KubeObject }
-  /**
-   * The object is somebody else's. `why` says in what it does not do the job; without it, it
-   * is simply theirs.
-   */
+  /** The object belongs to someone else. For a shared object, `why` explains what makes it unusable. */
   | { readonly kind: 'foreign'; readonly whose: Whose; readonly why?: Why }
   | { readonly kind: 'being-deleted'; readonly existing: KubeObject };
 
-/** Remedies depend on who makes what is not ours: what a controller makes it would make again. */
+/** The remedy depends on the owner: a controller would recreate an object that is deleted. */
 export type Whose =
   | { readonly kind: 'scenario'; readonly name: string }
   | { readonly kind: 'controller'; readonly name: string }
   | { readonly kind: 'user' };
 
-/** This is known beyond the two objects themselves. Default: nothing is. */
+/** Optional context beyond the two objects themselves. */
 export interface Known {
-  /** These field managers wrote the captured object, by its point; undefined when the point does not say. */
+  /** The captured object's field managers; undefined if the point does not record them. */
   readonly makers?: readonly string[] | undefined;
-  /**
-   * The existing object in the target belongs to these, by its owner references, and to what
-   * they belong to.
-   */
+  /** The owner chain of the existing object. */
   readonly owners?: readonly KubeObject[];
-  /**
-   * The labels and annotations of the existing object in the target name these custom
-   * resources, as those of the captured one do. Their owners are here too.
-   */
+  /** Custom resources that both objects name in a label or annotation, and the owners of those resources. */
   readonly named?: readonly KubeObject[];
-  /** The target has these objects of its kind and name in other namespaces. */
+  /** Objects of the same kind and name in the target's other namespaces. */
   readonly namesakes?: readonly KubeObject[];
-  /** Nobody else's application is in its namespace in the target, which only waits for this one. */
+  /** Whether no other application runs in the target namespace, so it was prepared for this one. */
   readonly isPrepared?: boolean;
-  /** The point asks this of an object that all the cluster shares. */
+  /** What the point requires of a shared, cluster-scoped object. */
   readonly needs?: Needs;
 }
 
 /**
- * @param captured as in the point
- * @param existing what the target has, undefined when nothing
+ * @param captured the object in the point
+ * @param existing the object in the target, if any
  */
 export function decide(
   captured: KubeObject,
   existing: KubeObject | undefined,
   scenario: ScenarioIdentity,
-  known: Known = {},
+  context: Known = {},
 ): Decision {
   if (existing === undefined) return { kind: 'create' };
   if (existing.metadata.deletionTimestamp !== undefined) return { kind: 'being-deleted', existing };
   if (isOurs(existing, scenario)) return { kind: 'update', existing };
-  // A namespace is a place, not a thing: one that an administrator has made for the recovery, with
-  // quotas and policies of its own, is used and stays theirs. What clashes inside is found object by
-  // object, and what its labels and annotations turn on is seen to in restore/place.ts.
+  // An administrator may have prepared the namespace with its own quotas and policies, so it is used but not taken
+  // over. Conflicts inside it are detected per object. Its labels and annotations are handled in
+  // restore/existing-namespace.ts.
   if (kindOf(captured) === 'Namespace') return { kind: 'accept', existing };
-  // The account was captured only because it says more than the one that is made by itself: pull secrets, a
-  // cloud identity.
-  if (isDefaultAccount(captured)) return { kind: 'complement', existing };
-  if (isClusterMade(captured)) return { kind: 'accept', existing };
-  if (captured.metadata.namespace === undefined) return decideShared(captured, existing, known);
-  const made = MADE_FOR_US.find(({ when }) => when(existing, scenario, known));
-  if (made !== undefined) return accepted(existing, made.note?.(captured, existing));
-  if (isOfPlace(captured)) return decideShared(captured, existing, known);
-  return { kind: 'foreign', whose: whoseOf(existing, known) };
+  // A default ServiceAccount is captured only if it has extra fields, such as pull secrets or a cloud identity.
+  if (isDefaultServiceAccount(captured)) return { kind: 'complement', existing };
+  if (isClusterCreated(captured)) return { kind: 'accept', existing };
+  if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
+  const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context));
+  if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
+  if (isOfPlace(captured)) return decideShared(captured, existing, context);
+  return { kind: 'foreign', whose: foreignOwnerOf(existing, context) };
 }
 
 const accepted = (existing: KubeObject, note: string | undefined): Decision =>
   note === undefined ? { kind: 'accept', existing } : { kind: 'accept', existing, note };
 
-interface Made {
-  readonly when: (existing: KubeObject, scenario: ScenarioIdentity, known: Known) => boolean;
+interface AcceptRule {
+  readonly when: (existing: KubeObject, scenario: ScenarioIdentity, context: Known) => boolean;
   readonly note?: (captured: KubeObject, existing: KubeObject) => string | undefined;
 }
 
-/**
- * An object that exists in a namespace and is not ours is accepted for these reasons, and left
- * to its maker.
- */
-const MADE_FOR_US: readonly Made[] = [
+/** The cases in which a namespaced object that Antipode does not own is accepted and left to its controller. */
+const ACCEPT_RULES: readonly AcceptRule[] = [
   {
-    // A controller made it out of an object that we restored: the Certificate of an Ingress, the StatefulSet of a Database.
+    // A controller created it from a restored object: an Ingress's Certificate, or a Database's StatefulSet.
     when: (_, scenario, { owners = [] }) => owners.some((owner) => isOurs(owner, scenario)),
-    note: heldThere,
+    note: regeneratedSecretNote,
   },
   {
-    // The same without an owner reference: the Secret of a Certificate names it in an annotation.
+    // The same case without an owner reference: a Certificate's Secret names the Certificate in an annotation.
     when: (existing, scenario, { owners = [], named = [], makers }) =>
-      owners.length === 0 && isOfSameMaker(existing, makers) && named.some((one) => isOurs(one, scenario)),
-    note: heldThere,
+      owners.length === 0 &&
+      hasSameController(existing, makers) &&
+      named.some((candidate) => isOurs(candidate, scenario)),
+    note: regeneratedSecretNote,
   },
   {
-    // A platform puts it into every namespace: accounts, pull secrets, the certificate of a mesh.
+    // A platform controller creates it in every namespace: ServiceAccounts, pull secrets, a mesh's CA certificate.
     when: (existing, _, { owners = [], named = [], namesakes = [], makers }) =>
-      isOfPlatform(existing) &&
+      isPlatformKind(existing) &&
       named.length === 0 &&
       owners.every(({ metadata }) => metadata.namespace === undefined) &&
-      isOfSameMaker(existing, makers) &&
-      namesakes.some((other) => isOfSameMaker(other, controllersOf(existing))),
+      hasSameController(existing, makers) &&
+      namesakes.some((other) => hasSameController(other, controllersOf(existing))),
   },
   {
-    // A platform puts it into this namespace alone, by the name of its team, and did so in the source.
+    // A platform controller creates it in this namespace only, for example per team, and did so in the source too.
     when: (existing, _, { owners = [], named = [], makers, isPrepared = false }) =>
       isPrepared &&
-      isOfPlatform(existing) &&
+      isPlatformKind(existing) &&
       named.length === 0 &&
       owners.length === 0 &&
       makers !== undefined &&
-      isOfSameMaker(existing, makers),
+      hasSameController(existing, makers),
     note: differenceOf,
   },
 ];
 
 /**
- * Tells whether a controller made it that also made the other.
- * @param makers of the other; undefined when not known
+ * Whether the existing object was created by a controller that also wrote the other object.
+ * @param makers the other object's field managers, if known
  */
-function isOfSameMaker(existing: KubeObject, makers: readonly string[] | undefined): boolean {
+function hasSameController(existing: KubeObject, makers: readonly string[] | undefined): boolean {
   const controllers = controllersOf(existing);
-  return makers === undefined ? controllers.length > 0 : controllers.some((one) => makers.includes(one));
+  return makers === undefined
+    ? controllers.length > 0
+    : controllers.some((candidate) => makers.includes(candidate));
 }
 
 /**
- * One application has objects of these kinds of its own, and no platform puts them anywhere: a
- * controller that makes the claims of every StatefulSet, or the databases of all who ask,
- * makes many of one name too.
+ * Kinds that always belong to an application, never to the platform. They need listing because a controller that
+ * creates the PVCs of every StatefulSet, or a database for every tenant, also creates many objects with one name.
  */
-const OF_ONE_APPLICATION: ReadonlySet<string> = new Set([
+const APPLICATION_KINDS: ReadonlySet<string> = new Set([
   ...WORKLOAD_KINDS,
   'Endpoints',
   'EndpointSlice.discovery.k8s.io',
@@ -157,17 +143,17 @@ const OF_ONE_APPLICATION: ReadonlySet<string> = new Set([
   'Service',
 ]);
 
-const isOfPlatform = (object: KubeObject): boolean =>
-  !OF_ONE_APPLICATION.has(kindOf(object)) && !isCustom(groupOf(object.apiVersion));
+const isPlatformKind = (object: KubeObject): boolean =>
+  !APPLICATION_KINDS.has(kindOf(object)) && !isCustom(groupOf(object.apiVersion));
 
-function decideShared(captured: KubeObject, existing: KubeObject, known: Known): Decision {
-  const use = useShared(captured, existing, known.needs);
+function decideShared(captured: KubeObject, existing: KubeObject, context: Known): Decision {
+  const use = useShared(captured, existing, context.needs);
   return use.kind === 'fits'
     ? accepted(existing, use.note)
-    : { kind: 'foreign', whose: whoseOf(existing, known), why: use.why };
+    : { kind: 'foreign', whose: foreignOwnerOf(existing, context), why: use.why };
 }
 
-function whoseOf(existing: KubeObject, { owners = [] }: Known): Whose {
+function foreignOwnerOf(existing: KubeObject, { owners = [] }: Known): Whose {
   const scenario = existing.metadata.labels?.[SCENARIO_LABEL];
   if (scenario !== undefined) return { kind: 'scenario', name: scenario };
   const [owner] = owners;
@@ -176,22 +162,22 @@ function whoseOf(existing: KubeObject, { owners = [] }: Known): Whose {
   return controller ? { kind: 'controller', name: controller } : { kind: 'user' };
 }
 
-/** Certificates are made anew in each region, and one is as good as the other. */
-const RENEWED = 'kubernetes.io/tls';
+/** TLS certificates are reissued in each region and are interchangeable. */
+const TLS_SECRET_TYPE = 'kubernetes.io/tls';
 
-/** Data of the source was made with what the Secret held there: a password, a key. */
-function heldThere(captured: KubeObject, existing: KubeObject): string | undefined {
-  if (captured.kind !== 'Secret' || captured['type'] === RENEWED) return undefined;
+/** Warns if a regenerated Secret differs, because restored data may depend on the original password or key. */
+function regeneratedSecretNote(captured: KubeObject, existing: KubeObject): string | undefined {
+  if (captured.kind !== 'Secret' || captured['type'] === TLS_SECRET_TYPE) return undefined;
   if (canonicalJson(captured['data']) === canonicalJson(existing['data'])) return undefined;
-  return 'its controller had made it anew before it could be restored, and it holds something else than in the source: data of the source may need what it held there';
+  return 'its controller regenerated it before it could be restored, and its content differs from the source: restored data may still need the original values';
 }
 
-function isDefaultAccount({ apiVersion, kind, metadata }: KubeObject): boolean {
+function isDefaultServiceAccount({ apiVersion, kind, metadata }: KubeObject): boolean {
   return kind === 'ServiceAccount' && groupOf(apiVersion) === '' && metadata.name === 'default';
 }
 
-/** Tells whether every cluster, or every namespace of it, has this object without anyone's doing. */
-function isClusterMade(object: KubeObject): boolean {
+/** Whether Kubernetes creates this object automatically in every cluster or namespace. */
+function isClusterCreated(object: KubeObject): boolean {
   const { name, namespace, labels } = object.metadata;
   switch (kindOf(object)) {
     case 'ConfigMap':

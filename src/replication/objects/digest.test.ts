@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { canonicalJson, objectDigest, sha256 } from './digest.ts';
 
-test('canonical JSON says the same as JSON', () => {
+test('canonical JSON is equivalent to JSON', () => {
   fc.assert(
     fc.property(fc.jsonValue({ maxDepth: 4 }), (value) => {
       expect(JSON.parse(canonicalJson(value))).toEqual(JSON.parse(JSON.stringify(value)));
@@ -25,12 +25,12 @@ test('canonical JSON is the same whatever order the fields came in, and sorted b
   );
 });
 
-test('fields that are undefined are left out, and a key __proto__ is a key', () => {
+test('undefined fields are omitted, and __proto__ is an ordinary key', () => {
   expect(canonicalJson({ b: undefined, a: [undefined], c: null })).toBe('{"a":[null],"c":null}');
   expect(canonicalJson(JSON.parse('{"__proto__":{"x":1}}'))).toBe('{"__proto__":{"x":1}}');
 });
 
-test('an object has the same digest whenever it is asked for, and another one after a change', () => {
+test('the digest of an object is stable, and changes when the object changes', () => {
   const object = { apiVersion: 'v1', kind: 'ConfigMap', metadata: { name: 'a' }, data: { a: '1' } };
   const digest = objectDigest(object);
   expect(digest).toBe(objectDigest(object));

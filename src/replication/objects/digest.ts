@@ -1,4 +1,4 @@
-/** Digests: of an object in its normal form, so that equal objects have equal digests, and of bytes. */
+/** Computes digests of bytes and of normalised objects, so that equivalent objects have equal digests. */
 import { createHash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -6,10 +6,8 @@ import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts
 import { normalize } from './normalize.ts';
 
 /**
- * JSON with the keys of every object sorted by code unit; the order of arrays
- * is kept, it means something. `value` is what JSON can hold: fields that are
- * undefined are left out. Written by hand: JSON.stringify sorts only by way of
- * copies, and this is done for every object of every point.
+ * Serialises a JSON value with object keys sorted by code unit. Array order is significant and is preserved; undefined
+ * fields are omitted. JSON.stringify could sort only by copying, which is too slow for every object of every point.
  */
 export function canonicalJson(value: unknown): string {
   if (Array.isArray(value)) return `[${value.map(canonicalJson).join(',')}]`;
@@ -28,20 +26,20 @@ export function sha256(data: string | Uint8Array): string {
   return createHash('sha256').update(data).digest('hex');
 }
 
-/** Of objects that are still in memory somewhere: most are captured again and again without having changed. */
-const known: Readonly<Record<PointFormat, WeakMap<KubeObject, string>>> = {
+/** Caches the digests of objects still in memory, because most objects are captured many times without changing. */
+const digestCache: Readonly<Record<PointFormat, WeakMap<KubeObject, string>>> = {
   1: new WeakMap(),
   [POINT_FORMAT]: new WeakMap(),
 };
 
 /**
  * sha256 hex of the canonical JSON of the normal form: PointObject.digest.
- * @param format of the point that it is held against
+ * @param format the format of the point that the digest is compared with
  */
 export function objectDigest(object: KubeObject, format: PointFormat = POINT_FORMAT): string {
-  const before = known[format].get(object);
-  if (before !== undefined) return before;
+  const cached = digestCache[format].get(object);
+  if (cached !== undefined) return cached;
   const digest = sha256(canonicalJson(normalize(object, format)));
-  known[format].set(object, digest);
+  digestCache[format].set(object, digest);
   return digest;
 }

@@ -1,15 +1,14 @@
-/** Small immutable edits of objects whose shape is not known: none of them changes its argument. */
+/** Immutable edits of untyped objects. */
 import { type Fields, isFields } from '../../api/fields.ts';
 
-/** Without the named fields. */
+/** Returns a copy without the named fields. */
 export function omit(fields: Fields, names: readonly string[]): Fields {
   return Object.fromEntries(Object.entries(fields).filter(([name]) => !names.includes(name)));
 }
 
 /**
- * With the value at `path` replaced by `change(value)`, or taken out when that
- * is undefined. Nothing happens when there is no value. In an array the path has
- * an index, or `*` for every element.
+ * Replaces the value at `path` with `change(value)`, or removes it if that is undefined. Does nothing if there is no
+ * such value. Within an array, a path segment is an index, or `*` for every element.
  */
 export function edit(fields: Fields, path: readonly string[], change: (value: unknown) => unknown): Fields {
   const [head, ...rest] = path;
@@ -29,15 +28,12 @@ function editValue(value: unknown, path: readonly string[], change: (value: unkn
   return value.map((element, index) => (isMeant(index) ? editValue(element, rest, change) : element));
 }
 
-/** Without the value at `path`. */
+/** Removes the value at `path`. */
 export function drop(fields: Fields, path: readonly string[]): Fields {
   return edit(fields, path, () => undefined);
 }
 
-/**
- * Without the keys named in `dropped`; one that ends in `/` stands for every
- * key below it. Undefined when nothing is left.
- */
+/** Removes the keys in `dropped`; an entry ending in `/` is a prefix. Returns undefined if no key remains. */
 export function withoutKeys(
   map: Readonly<Record<string, string>> | undefined,
   dropped: readonly string[],
@@ -49,7 +45,7 @@ export function withoutKeys(
   return kept.length === 0 ? undefined : Object.fromEntries(kept);
 }
 
-/** For `change`: an array without some elements, undefined when none is left. */
+/** Builds a `change` function that filters an array, and removes the array if it becomes empty. */
 export function filtered(keep: (element: unknown) => boolean): (value: unknown) => unknown {
   return (value) => {
     if (!Array.isArray(value)) return value;

@@ -17,7 +17,7 @@ test.each([
   expect(combine(item(a), item(b))).toEqual(expected === undefined ? {} : item(expected));
 });
 
-test('an empty set has nothing, not even itself', () => {
+test('an empty set contains no path, not even its root', () => {
   expect(joined({}, item(value))).toEqual(item(value));
   expect(shared({}, item(value))).toEqual({});
   expect(without(item(value), {})).toEqual(item(value));

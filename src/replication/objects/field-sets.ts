@@ -1,7 +1,6 @@
 /**
- * Sets of fields as Kubernetes notes them in `managedFields` (FieldsV1): a tree of
- * steps, `f:` into a field, `k:` or `v:` into an item of a list. A node stands for its
- * own path when it is empty or has a `.`, and for what is below it in any case.
+ * Set operations on the field sets in `managedFields` (FieldsV1). A set is a tree: `f:` steps into a field, and `k:`
+ * or `v:` into a list item. A node includes its own path if it is empty or has a `.` key, and always its children.
  */
 import { type Fields, fieldsAt } from '../../api/fields.ts';
 
@@ -15,7 +14,7 @@ export const isEmpty = (set: Fields): boolean => Object.keys(set).length === 0;
 
 type Choice = (inA: boolean, inB: boolean) => boolean;
 
-/** The root stands for no path, so an empty one is nothing and not itself. */
+/** The root has no path of its own, so an empty root is the empty set. */
 function combined(a: Fields, b: Fields, choose: Choice): Fields {
   return Object.fromEntries(below(a, b, choose));
 }

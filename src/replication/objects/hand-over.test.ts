@@ -25,16 +25,22 @@ const spec = (...names: readonly string[]) => ({
 });
 const marks = { 'f:metadata': { 'f:labels': { 'f:antipode.dev/scenario': {} } } };
 
-/** Created by us, whole; its controller has written its status. */
+/** Created entirely by Antipode. Its controller has written its status. */
 const status = entry('kube-controller-manager', 'Update', { 'f:status': {} }, 'status');
 const created = entry('antipode', 'Update', { ...marks, ...spec('replicas', 'paused', 'template') });
 const ours = entry('antipode', 'Apply', marks);
 const scaled = entry('kube-controller-manager', 'Update', spec('replicas'), 'scale');
 
-describe('fields of a restored object are handed over', () => {
+describe('fields of a restored object are transferred', () => {
   test.each([
-    ['to who applied them, whatever is a default is free', entry('kubectl', 'Apply', spec('template'))],
-    ['to who wrote them', entry('kubectl-client-side-apply', 'Update', spec('template', 'paused'))],
+    [
+      'to the manager that applied them, leaving defaults unowned',
+      entry('kubectl', 'Apply', spec('template')),
+    ],
+    [
+      'to the manager that updated them',
+      entry('kubectl-client-side-apply', 'Update', spec('template', 'paused')),
+    ],
   ])('%s', (_, user) => {
     const captured = slim(web(status, user));
     expect(handedOver(web(status, created), captured)).toEqual([status, user, ours]);
@@ -45,7 +51,7 @@ describe('fields of a restored object are handed over', () => {
     expect(handedOver(web(created), slim(web(user, scaled)))).toEqual([user, scaled, ours]);
   });
 
-  test('but for those that somebody has written since', () => {
+  test('except for those that another manager has written since', () => {
     const user = entry('kubectl', 'Apply', spec('template', 'replicas'));
     const left = entry('antipode', 'Update', { ...marks, ...spec('paused', 'template') });
     expect(handedOver(web(scaled, left), slim(web(user)))).toEqual([
@@ -55,25 +61,25 @@ describe('fields of a restored object are handed over', () => {
     ]);
   });
 
-  test('to nobody, when the point does not know whose they were', () => {
+  test('to no manager when the point does not record one', () => {
     expect(handedOver(web(created), web())).toEqual([ours]);
   });
 
-  test('once, and never what is not ours', () => {
+  test('only once, and only if Antipode owns them', () => {
     const user = entry('kubectl', 'Apply', spec('template'));
     expect(handedOver(web(user, ours), slim(web(user)))).toBeUndefined();
     expect(handedOver(web(user), slim(web(user)))).toBeUndefined();
   });
 });
 
-describe('before an object is written differently', () => {
-  test('what we created becomes ours by apply', () => {
+describe('before an object is updated', () => {
+  test('Antipode converts its create entry to an apply entry', () => {
     const applied = { ...created, operation: 'Apply' };
     expect(takenBack(web(status, created))).toEqual([status, applied]);
     expect(takenBack(web(status, applied))).toBeUndefined();
   });
 
-  test('a field that its owner in the source has no longer is ours again, so that it goes', () => {
+  test('Antipode reclaims a field that the source no longer has, so that the apply removes it', () => {
     const before = entry('kubectl', 'Apply', spec('template', 'paused'));
     const now = entry('kubectl', 'Apply', spec('template'));
     expect(takenBack(web(before, ours), slim(web(now)))).toEqual([
@@ -82,7 +88,7 @@ describe('before an object is written differently', () => {
     ]);
   });
 
-  test('what controllers of the cluster note on it stays theirs', () => {
+  test('fields written by controllers in the cluster stay with them', () => {
     const note = (name: string) =>
       entry('kube-controller-manager', 'Update', {
         'f:metadata': { 'f:annotations': { [`f:deployment.kubernetes.io/${name}`]: {} } },

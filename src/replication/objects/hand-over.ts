@@ -1,8 +1,7 @@
 /**
- * This file decides to whom the fields of a restored object belong. Kubernetes gives them to
- * who has written them, which is Antipode: the next release would conflict with it, or leave
- * behind what it no longer has. So they go to those who had them in the source. Ours are then
- * only the marks by which the object is known. It is pure.
+ * Computes the `managedFields` of a restored object. Kubernetes assigns all fields to the writer, Antipode, so the
+ * next deployment would hit conflicts or fail to remove fields. The fields are therefore transferred to their managers
+ * in the source, and Antipode keeps only its own labels and annotations. Pure.
  */
 import { type Fields, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -12,35 +11,36 @@ import { isUser } from './makers.ts';
 import { type WholeEntry, wholeEntries } from './managers.ts';
 
 /**
- * Fields that somebody has changed since stay with who did; those that nobody had in the source, such as defaults, are free.
- * @param captured as in the point
- * @returns the managedFields to be written; undefined when nothing of the object is ours but marks
+ * Fields changed since the restore stay with their current manager. Fields that had no manager in the source, such as
+ * defaults, become unowned.
+ * @param captured the object in the point
+ * @returns the managedFields to write; undefined if Antipode owns only its own labels and annotations
  */
 export function handedOver(live: KubeObject, captured: KubeObject): readonly Fields[] | undefined {
   const entries = wholeEntries(live);
   const [first, ...more] = entries.filter(isOurs);
   if (first === undefined) return undefined;
   const owned = union([first, ...more]);
-  const marks = marksIn(owned);
-  const free = without(owned, marks);
-  if (isEmpty(free)) return undefined;
-  const given = wholeEntries(captured)
+  const marks = antipodeMetadataIn(owned);
+  const transferable = without(owned, marks);
+  if (isEmpty(transferable)) return undefined;
+  const transferred = wholeEntries(captured)
     .filter(({ manager }) => manager !== FIELD_MANAGER)
-    .map((entry) => ({ ...entry, fieldsV1: stillFree(entry, first, free) }));
+    .map((entry) => ({ ...entry, fieldsV1: transferableFields(entry, first, transferable) }));
   const ours = { ...first, operation: 'Apply', fieldsV1: marks };
   const others = entries.filter((entry) => !isOurs(entry));
-  return merged([...others, ...given, ours]).filter(({ fieldsV1 }) => !isEmpty(fieldsV1));
+  return merged([...others, ...transferred, ours]).filter(({ fieldsV1 }) => !isEmpty(fieldsV1));
 }
 
-/** Another version of an API may call the same field by another path. */
-const stillFree = (entry: WholeEntry, { apiVersion }: WholeEntry, free: Fields): Fields =>
-  entry['apiVersion'] === apiVersion ? shared(entry.fieldsV1, free) : entry.fieldsV1;
+/** Field paths can differ between API versions, so entries for another version are kept whole. */
+const transferableFields = (entry: WholeEntry, { apiVersion }: WholeEntry, transferable: Fields): Fields =>
+  entry['apiVersion'] === apiVersion ? shared(entry.fieldsV1, transferable) : entry.fieldsV1;
 
 /**
- * Lists all that we have written as that of an apply, and what we gave away and is not
- * desired any more as ours again: an apply removes what its manager had and it lacks.
- * @param desired as in the point that it is to be written from; default: nothing was given away
- * @returns undefined when it is so already, or we have written nothing
+ * Converts Antipode's entries to a single Apply entry, and reclaims transferred fields that are no longer desired.
+ * An apply removes only those omitted fields that its own manager owned.
+ * @param desired the object in the point to be written; if absent, no fields are reclaimed
+ * @returns undefined if nothing needs to change, or Antipode has never written the object
  */
 export function takenBack(live: KubeObject, desired?: KubeObject): readonly Fields[] | undefined {
   const entries = wholeEntries(live);
@@ -63,7 +63,7 @@ export function takenBack(live: KubeObject, desired?: KubeObject): readonly Fiel
   );
 }
 
-/** Returns the fields of users by entry: nobody asks for what controllers note on their objects. */
+/** Returns the user-managed fields by entry. Fields that controllers write are not part of the desired state. */
 const userFields = (desired: KubeObject): ReadonlyMap<string, Fields> =>
   new Map(
     wholeEntries(desired)
@@ -77,7 +77,7 @@ const isOurs = ({ manager, subresource }: WholeEntry): boolean =>
 const union = (entries: readonly WholeEntry[]): Fields =>
   entries.reduce<Fields>((all, { fieldsV1 }) => joined(all, fieldsV1), {});
 
-/** Kubernetes tells entries apart by these. */
+/** Kubernetes identifies an entry by these four values. */
 const idOf = ({ manager, operation, apiVersion, subresource }: WholeEntry): string =>
   JSON.stringify([manager, operation, apiVersion, subresource]);
 
@@ -91,8 +91,8 @@ function merged(entries: readonly WholeEntry[]): readonly WholeEntry[] {
   return [...byId.values()];
 }
 
-/** Returns the labels and annotations of our own. */
-function marksIn(owned: Fields): Fields {
+/** Returns the field set of Antipode's own labels and annotations. */
+function antipodeMetadataIn(owned: Fields): Fields {
   const maps = ['f:labels', 'f:annotations'].flatMap((map) => {
     const keys = Object.keys(fieldsAt(owned, 'f:metadata', map) ?? {});
     const marks = keys.filter((key) => key.startsWith('f:antipode.dev/'));

@@ -34,4 +34,4 @@ test.each([
   'helmsman',
   'openshift-controller-manager',
   'lensflare',
-])('%s is a maker', (manager) => expect(isUser(manager)).toBe(false));
+])('%s is a controller', (manager) => expect(isUser(manager)).toBe(false));

@@ -1,8 +1,7 @@
 /**
- * Who has made an object, as far as Kubernetes knows it: whoever wrote its
- * fields, but for the status. People and the tools by which they bring their
- * manifests are users and no makers: two of them may mean different things by one
- * name, while a controller makes the same things out of the same specs.
+ * Determines who created an object from its field managers, ignoring status. People and their deployment tools are
+ * users, as opposed to controllers: two users may give one name to different things, whereas a controller always
+ * derives the same objects from the same specs.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -10,7 +9,7 @@ import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import { normalize } from './normalize.ts';
 
-/** Names of field managers, sorted, each once. */
+/** Returns the distinct field manager names, sorted. */
 export function makersOf(object: KubeObject): readonly string[] {
   const names = arrayAt(object, 'metadata', 'managedFields')
     .filter((entry) => textAt(entry, 'subresource') !== 'status')
@@ -19,12 +18,11 @@ export function makersOf(object: KubeObject): readonly string[] {
 }
 
 /**
- * Beginnings of the names under which users write: command lines, deployment
- * tools, consoles, and the libraries of scripts. Whoever gives no name is
- * called by its user agent up to the first slash.
+ * Prefixes of the field manager names that users write under: CLIs, deployment tools, consoles and client libraries.
+ * A client that sets no name gets its user agent up to the first slash.
  */
-const USERS: readonly string[] = [
-  // Command lines.
+const USER_MANAGER_PREFIXES: readonly string[] = [
+  // CLIs.
   'kubectl',
   'oc',
   'k9s',
@@ -43,7 +41,7 @@ const USERS: readonly string[] = [
   'timoni',
   'velero',
   FIELD_MANAGER,
-  // What brings manifests from a repository or a program.
+  // GitOps, CI and infrastructure-as-code tools.
   'argocd',
   'argo-cd',
   'flux',
@@ -88,25 +86,25 @@ const USERS: readonly string[] = [
   'unknown',
 ];
 
-/** A name itself, or the beginning of one that goes on with something other than a letter: `kubectl-create`, `Helm`, `argocd-controller`. */
-const USER = new RegExp(`^(${USERS.join('|')})([^a-z]|$)`, 'i');
+/** Matches a prefix that is not followed by a letter: `kubectl-create`, `Helm`, `argocd-controller`. */
+const USER_MANAGER = new RegExp(`^(${USER_MANAGER_PREFIXES.join('|')})([^a-z]|$)`, 'i');
 
-export const isUser = (manager: string): boolean => USER.test(manager);
+export const isUser = (manager: string): boolean => USER_MANAGER.test(manager);
 
-/** Stands for whoever made an object that says nothing but its name: Kubernetes notes nobody for it. */
-const NAMELESS = '';
+/** Represents the creator of an object that has only a name, for which Kubernetes records no manager. */
+const UNKNOWN_MANAGER = '';
 
 /**
- * The controllers that made an object. None where a user was among those who wrote it: most controllers
- * also write something into objects that others have made.
+ * Returns the controllers that created an object. The result is empty if any manager is a user, because most
+ * controllers also write to objects that others created.
  */
 export function controllersOf(object: KubeObject): readonly string[] {
   const managers = makersOf(object);
-  if (managers.length === 0) return isBare(object) ? [NAMELESS] : [];
+  if (managers.length === 0) return isBare(object) ? [UNKNOWN_MANAGER] : [];
   return managers.some(isUser) ? [] : managers;
 }
 
-/** As the accounts are that platforms give to each namespace. */
+/** Whether the object has only a name, like the ServiceAccounts that platforms add to each namespace. */
 function isBare(object: KubeObject): boolean {
   const { metadata, ...body } = normalize(object);
   return (

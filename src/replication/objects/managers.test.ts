@@ -6,12 +6,12 @@ const fields = { manager: 'kubectl', operation: 'Apply', fieldsV1: { 'f:data': {
 const status = { manager: 'kubelet', operation: 'Update', subresource: 'status', fieldsV1: {} };
 const config = (metadata: object) => anObject('ConfigMap', 'shop/a', { metadata });
 
-test('an archive has who wrote which field, and nobody who wrote a status', () => {
+test('an archive keeps managed fields, except for status entries', () => {
   const object = config({ managedFields: [fields, status] });
   expect(withWholeManagers(slim(object))).toEqual(config({ managedFields: [fields] }));
 });
 
-test('of what a controller makes anew it has nothing of the kind', () => {
+test('an archive keeps no managed fields for controller-owned objects', () => {
   const ownerReferences = [{ apiVersion: 'v1', kind: 'Widget', name: 'w', uid: '1', controller: true }];
   const kept = slim(config({ managedFields: [fields], ownerReferences }));
   expect(kept.metadata['managedFields']).toEqual([{ manager: 'kubectl' }]);

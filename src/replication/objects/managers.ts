@@ -1,19 +1,19 @@
 /**
- * What is kept of `managedFields`, by which Kubernetes knows who has written which
- * field: so that after a recovery the next release finds its fields as its own. They
- * are half of a typical object, so the fields of an entry are kept as text, and only
- * where somebody releases the object: what a controller owns is written by it anew.
+ * Compacts `managedFields`, which is preserved so that the next deployment after a recovery still owns its fields.
+ * It makes up half of a typical object, so each field set is held in memory as a string. Field sets are dropped for
+ * controller-owned objects, which their controller writes again.
  */
 import { arrayAt, type Fields, isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 
-/** The object as it is kept in memory. */
+/** Returns the compact in-memory form of an object. */
 export function slim(object: KubeObject): KubeObject {
   if (!('managedFields' in object.metadata)) return object;
-  const isMade = object.metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
+  const hasController =
+    object.metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
   const managedFields = entriesOf(object)
     .filter((entry) => entry['subresource'] !== 'status')
-    .map((entry) => (isMade ? nameOnly(entry) : packed(entry)));
+    .map((entry) => (hasController ? nameOnly(entry) : packed(entry)));
   return { ...object, metadata: { ...object.metadata, managedFields } };
 }
 
@@ -26,7 +26,7 @@ function packed(entry: Fields): Fields {
   return isFields(fieldsV1) ? { ...entry, fieldsV1: JSON.stringify(fieldsV1) } : entry;
 }
 
-/** The object as an archive has it: with whole entries alone, as another cluster takes them. */
+/** Returns the archived form of an object, with only the complete entries that another cluster would accept. */
 export function withWholeManagers(object: KubeObject): KubeObject {
   if (!('managedFields' in object.metadata)) return object;
   const managedFields = wholeEntries(object);
@@ -34,14 +34,14 @@ export function withWholeManagers(object: KubeObject): KubeObject {
   return { ...object, metadata: managedFields.length === 0 ? metadata : { ...metadata, managedFields } };
 }
 
-/** An entry that says which fields are whose. */
+/** A `managedFields` entry that includes its field set. */
 export interface WholeEntry extends Fields {
   readonly manager: string;
   readonly operation: string;
   readonly fieldsV1: Fields;
 }
 
-/** Of an object that was kept, or as a cluster gives it. */
+/** Accepts both the compact form and an object as the API server returns it. */
 export function wholeEntries(object: KubeObject): readonly WholeEntry[] {
   return entriesOf(object).flatMap((entry) => {
     const { fieldsV1: kept } = entry;

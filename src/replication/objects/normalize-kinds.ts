@@ -26,7 +26,7 @@ export function ruleFor(object: KubeObject): KindRule {
   return { ...EMPTY_RULE, ...RULES[id] };
 }
 
-/** The API server adds these to a Job's template (in some versions also to the Job) and builds the selector from them. */
+/** The API server adds these to a Job's template (in some versions also the Job) and builds the selector from them. */
 const JOB_LABELS: readonly string[] = [
   'controller-uid',
   'job-name',

@@ -74,7 +74,7 @@ test('nothing that a server sets in metadata, and no status, survives on any kin
   );
 });
 
-test('the input is left as it was', () => {
+test('the input is not mutated', () => {
   fc.assert(
     fc.property(anyObject, (input) => {
       const before = JSON.stringify(input);
@@ -142,7 +142,7 @@ test('a Service keeps its ports and loses addresses and families of the source',
   });
 });
 
-test('a Service that is made one for the inside of a cluster has no node ports', () => {
+test('a Service changed to a cluster-internal type has no node ports', () => {
   const spec = { type: 'ClusterIP', ports: [{ port: 80, nodePort: 30080 }] };
   expect(normalize(object('v1', 'Service', { spec }))['spec']).toEqual({ ...spec, ports: [{ port: 80 }] });
 });
@@ -160,7 +160,7 @@ test('the request for two address families is kept, the families are not', () =>
   });
 });
 
-test('a claim forgets the volume it is bound to and all traces of binding', () => {
+test('a PVC loses its volume name and all binding metadata', () => {
   const claim = object(
     'v1',
     'PersistentVolumeClaim',
@@ -189,7 +189,7 @@ test.each([
   [{ matchLabels: { 'velero.io/dynamic-pv-restore': 'x' } }, undefined],
   [{ matchLabels: { 'velero.io/dynamic-pv-restore': 'x', disk: 'fast' } }, { matchLabels: { disk: 'fast' } }],
   [{ matchLabels: {} }, { matchLabels: {} }],
-])('a claim no longer asks for the volume that a data mover made for it once: %o', (selector, expected) => {
+])('a PVC no longer selects the volume that a data mover once created for it: %o', (selector, expected) => {
   const spec = { accessModes: ['ReadWriteOnce'], selector };
   const normal = normalize(object('v1', 'PersistentVolumeClaim', { spec }));
 
@@ -217,7 +217,7 @@ const jobSpec = (manualSelector?: boolean) => ({
   },
 });
 
-test('a Job loses the selector and labels that its controller made', () => {
+test('a Job loses its generated selector and labels', () => {
   expect(normalize(object('batch/v1', 'Job', { spec: jobSpec() }))['spec']).toEqual({
     template: { metadata: { labels: { app: 'migrate' } }, spec: { restartPolicy: 'Never' } },
   });
@@ -311,7 +311,7 @@ test('a token Secret is the same whenever its token was last used', () => {
   expect(seen).toBe(labelled({ app: 'web' }));
 });
 
-test('a Namespace loses what its cluster gave it', () => {
+test('a Namespace loses the fields that its cluster added', () => {
   const result = normalize({
     ...object('v1', 'Namespace', { spec: { finalizers: ['kubernetes'] } }),
     metadata: { name: 'shop', labels: { 'kubernetes.io/metadata.name': 'shop', team: 'shop' } },
@@ -320,7 +320,7 @@ test('a Namespace loses what its cluster gave it', () => {
   expect(result['spec']).toEqual({});
 });
 
-test("annotations that count revisions or are Antipode's own are left out, and the last file that was applied is kept", () => {
+test('revision and Antipode annotations are removed, and last-applied-configuration is kept', () => {
   const lastApplied = { 'kubectl.kubernetes.io/last-applied-configuration': '{"data":{"n":"1"}}' };
   const result = normalize(
     object(
@@ -348,7 +348,7 @@ test('owner references keep the name of the owner and no uid that a server would
   expect(result.metadata.ownerReferences).toEqual([{ ...owner, uid: '' }]);
 });
 
-test('finalizers of Kubernetes itself go, those of applications stay', () => {
+test('built-in finalizers are removed and application finalizers are kept', () => {
   const finalizers = [
     'kubernetes.io/pvc-protection',
     'service.kubernetes.io/load-balancer-cleanup',

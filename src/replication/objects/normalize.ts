@@ -1,8 +1,7 @@
 /**
- * The form of an object that does not depend on the cluster it was read from:
- * what a user or a tool asked for, without what a server or a controller of
- * that cluster filled in. Digests are taken of it and replay starts from it, so
- * whatever this leaves in is compared, and written into the other region.
+ * Converts an object to its cluster-independent normal form: what a user or tool specified, without the fields that
+ * the API server or controllers filled in. Digests and restores both start from this form, so every remaining field
+ * is compared and written to the other region.
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import {
@@ -17,8 +16,8 @@ import { omit, withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
 
 /**
- * By it the next `kubectl apply` knows which fields its file no longer has: without
- * it they would stay for good. Points of format 1 were digested without.
+ * The next `kubectl apply` needs this annotation to remove fields that were deleted from its file, so it is preserved.
+ * Format 1 digests exclude it.
  */
 const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 
@@ -37,8 +36,8 @@ const STATE_ANNOTATIONS: readonly string[] = [
   OPENED_ANNOTATION,
   DATA_ANNOTATION,
   NOT_MOVED_ANNOTATION,
-  // What Velero notes on a claim whose snapshot it took. Its settings, such as
-  // `backup.velero.io/backup-volumes`, are a user's and stay.
+  // Velero adds these to a PVC when it takes a snapshot. Settings such as `backup.velero.io/backup-volumes` come from
+  // the user and are kept.
   'velero.io/volume-snapshot-name',
   'velero.io/data-upload-name',
   'velero.io/csi-volumesnapshot-handle',
@@ -48,7 +47,7 @@ const STATE_ANNOTATIONS: readonly string[] = [
   'restore.velero.io/must-include-additional-items',
 ];
 
-/** From an earlier recovery, ours or Velero's; a replay writes its own. */
+/** Labels from an earlier recovery by Antipode or Velero. A restore writes its own. */
 const STATE_LABELS: readonly string[] = [
   SCENARIO_LABEL,
   'velero.io/backup-name',
@@ -56,14 +55,14 @@ const STATE_LABELS: readonly string[] = [
   'velero.io/volume-snapshot-name',
 ];
 
-/** Finalizers that parts of Kubernetes itself put on and take off; in another cluster its own parts do. */
+/** Finalizers that Kubernetes manages itself. The target cluster adds its own. */
 const BUILT_IN_FINALIZERS = /^(foregroundDeletion|orphan|kubernetes|([a-z0-9-]+\.)*kubernetes\.io\/.*)$/;
 
 /**
- * @param format of the point whose digests it is to be held against; what is written goes by the newest
+ * @param format the format of the point whose digests it is compared with; writes always use the newest
  * @returns a new object; `object` is unchanged. `normalize(normalize(x))` equals `normalize(x)`.
- * Owner references keep their owner's name but have an empty uid, which every
- * server refuses: one that was not rebuilt by mistake cannot point at anything.
+ * Owner references keep the owner's name but get an empty uid. Every server rejects that, so a reference that was
+ * accidentally not rebuilt cannot point at the wrong object.
  */
 export function normalize(object: KubeObject, format: PointFormat = POINT_FORMAT): KubeObject {
   const rule = ruleFor(object);
@@ -91,7 +90,7 @@ function withoutUid(owner: OwnerReference): OwnerReference {
 
 type Defined<T> = { [K in keyof T]?: Exclude<T[K], undefined> };
 
-/** Without the fields that are undefined. */
+/** Removes undefined fields. */
 function defined<T extends object>(fields: T): Defined<T>;
 function defined(fields: object): object {
   return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));

@@ -8,7 +8,7 @@ import { waitsFor } from './object-order.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
-/** Waits of these objects, in this order, as one unit. */
+/** Returns the prerequisites of these objects, restored in this order as one unit. */
 function waits(...objects: readonly KubeObject[]): Readonly<Record<string, readonly string[]>> {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   const point: OpenPoint = {
@@ -29,7 +29,7 @@ const owned = (name: string, owner: string) =>
   });
 
 describe('among the objects of a restore', () => {
-  test('what only says something waits for nothing but its namespace', () => {
+  test('a passive object waits only for its namespace', () => {
     const found = waits(anObject('Namespace', 'shop'), configMap('a'), configMap('b'));
     expect(found).toEqual({
       'Namespace/shop': [],
@@ -38,13 +38,13 @@ describe('among the objects of a restore', () => {
     });
   });
 
-  test('a workload waits for all that stands before it in its unit', () => {
+  test('a workload waits for all earlier objects in its unit', () => {
     const found = waits(configMap('a'), configMap('b'), anObject('Deployment', 'shop/web'), configMap('c'));
     expect(found['Deployment.apps/shop/web']).toEqual(['ConfigMap/shop/a', 'ConfigMap/shop/b']);
     expect(found['ConfigMap/shop/c']).toEqual([]);
   });
 
-  test('a workload does not wait for what stands before it in another unit', () => {
+  test('a workload does not wait for earlier objects in another unit', () => {
     const objects = [configMap('a'), anObject('Deployment', 'shop/web')];
     const byKey = new Map(objects.map((object) => [objectKey(object), object]));
     const point = {
@@ -75,7 +75,7 @@ describe('among the objects of a restore', () => {
     expect(waits(role, binding)[`RoleBinding.${RBAC}/shop/reader`]).toEqual([`Role.${RBAC}/shop/reader`]);
   });
 
-  test('a token Secret waits for its account, and no other Secret does', () => {
+  test('a token Secret waits for its ServiceAccount, and no other Secret does', () => {
     const annotations = { 'kubernetes.io/service-account.name': 'robot' };
     const token = anObject('Secret', 'shop/robot-token', {
       type: 'kubernetes.io/service-account-token',
@@ -90,7 +90,7 @@ describe('among the objects of a restore', () => {
     expect(found['Secret/shop/other']).toEqual([]);
   });
 
-  test('a custom resource waits for its definition', () => {
+  test('a custom resource waits for its CRD', () => {
     const definition = anObject('CustomResourceDefinition', 'widgets.example.com', {
       spec: { group: 'example.com', names: { kind: 'Widget' } },
     });
@@ -100,7 +100,7 @@ describe('among the objects of a restore', () => {
     ]);
   });
 
-  test('nothing waits for what comes after it, so nothing waits in a cycle', () => {
+  test('no object waits for a later one, so there are no cycles', () => {
     const names = ['a', 'b', 'c', 'd'];
     const entry = fc.tuple(fc.constantFrom(...names), fc.constantFrom(...names), fc.boolean());
     fc.assert(

@@ -1,7 +1,6 @@
 /**
- * Which objects of one restore have to wait for which, where the API itself
- * would mind: everything else may be written at the same time. Readiness is not
- * waited for here; that is a matter between units.
+ * Computes the write-order constraints that the Kubernetes API imposes within one restore. All other objects can be
+ * written concurrently. Readiness is not awaited here; that happens between units.
  */
 import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../api/object.ts';
@@ -11,9 +10,8 @@ import type { OpenPoint } from '../engine.ts';
 import { definitionsIn } from './definitions.ts';
 
 /**
- * Kinds that only say something: nothing in the cluster acts at their creation
- * in a way that depends on what else is there yet. All others, also every
- * custom kind, come after what stands before them in their unit.
+ * Passive kinds, whose creation triggers nothing that depends on other objects. All other kinds, including every
+ * custom kind, are active and wait for the objects that precede them in their unit.
  */
 const PASSIVE: ReadonlySet<string> = new Set([
   'ConfigMap',
@@ -41,40 +39,39 @@ const PASSIVE: ReadonlySet<string> = new Set([
 ]);
 
 /**
- * @param keys in the order of the point: what is waited for stands earlier
- * @param unitOf the unit of a key
- * @returns by key, the keys among `keys` that must be written before it; only earlier ones, so that
- *   nothing waits in a cycle
+ * @param keys in the point's restore order, with prerequisites first
+ * @param unitOf returns the unit of a key
+ * @returns for each key, the keys that must be written first. These are always earlier keys, so there are no cycles.
  */
 export function waitsFor(
   keys: readonly string[],
   point: OpenPoint,
   unitOf: (key: string) => string | undefined,
 ): ReadonlyMap<string, readonly string[]> {
-  const definitions = definitionsIn(keys, point);
-  /** Of each unit, what an active object has to wait for now: the last active one and what came after it. */
-  const standing = new Map<string, string[]>();
+  const crds = definitionsIn(keys, point);
+  /** Per unit, what the next active object must wait for: the last active object and everything after it. */
+  const pendingByUnit = new Map<string, string[]>();
   const earlier = new Set<string>();
   const waits = new Map<string, readonly string[]>();
   for (const key of keys) {
     const object = point.object(key);
     const unit = unitOf(key) ?? key;
-    const before = standing.get(unit) ?? [];
+    const before = pendingByUnit.get(unit) ?? [];
     const isActive = object !== undefined && !PASSIVE.has(kindOf(object));
-    const named = object === undefined ? [] : namedBy(object, definitions);
+    const named = object === undefined ? [] : prerequisitesOf(object, crds);
     const wanted = isActive ? [...named, ...before] : named;
     waits.set(
       key,
       [...new Set(wanted)].filter((other) => earlier.has(other)),
     );
-    standing.set(unit, isActive ? [key] : [...before, key]);
+    pendingByUnit.set(unit, isActive ? [key] : [...before, key]);
     earlier.add(key);
   }
   return waits;
 }
 
-/** What the API server, the garbage collector or the token controller wants to be there first. */
-function namedBy(object: KubeObject, definitions: ReadonlyMap<string, string>): readonly string[] {
+/** Returns the objects that the API server, garbage collector or token controller requires to exist first. */
+function prerequisitesOf(object: KubeObject, crds: ReadonlyMap<string, string>): readonly string[] {
   const { namespace, ownerReferences = [] } = object.metadata;
   const inNamespace = namespace === undefined ? {} : { namespace };
   const keys: string[] = ownerReferences.flatMap(({ apiVersion, kind, name }) => {
@@ -85,8 +82,8 @@ function namedBy(object: KubeObject, definitions: ReadonlyMap<string, string>): 
   const account = accountOfToken(object);
   if (account !== undefined)
     keys.push(refKey({ group: '', kind: 'ServiceAccount', name: account, ...inNamespace }));
-  const definition = definitions.get(kindOf(object));
-  if (definition !== undefined) keys.push(definition);
+  const crd = crds.get(kindOf(object));
+  if (crd !== undefined) keys.push(crd);
   const role = textAt(object, 'roleRef', 'name');
   const roleKind = textAt(object, 'roleRef', 'kind');
   if (role === undefined || roleKind === undefined) return keys;

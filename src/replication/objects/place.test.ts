@@ -5,7 +5,7 @@ import { placeDifference } from './place.ts';
 const namespace = (labels: object, annotations: object = {}) =>
   anObject('Namespace', 'shop', { metadata: { labels: { ...labels }, annotations: { ...annotations } } });
 
-test('labels and annotations that are missing are told with their values, and those that differ by name', () => {
+test('missing labels and annotations are returned with their values, and differing ones by key', () => {
   const source = namespace(
     { 'mesh.example/inject': 'enabled', team: 'shop', 'pod-security.kubernetes.io/enforce': 'baseline' },
     { 'linkerd.io/inject': 'enabled' },
@@ -21,7 +21,7 @@ test('labels and annotations that are missing are told with their values, and th
   });
 });
 
-test('what tells a tool of the other cluster that the namespace is its own never counts', () => {
+test('cluster-specific tracking keys are ignored', () => {
   const marks = { 'argocd.argoproj.io/instance': 'shop', 'field.cattle.io/projectId': 'p-1' };
   const source = namespace(marks, { 'openshift.io/sa.scc.uid-range': '1000/10' });
 

@@ -1,27 +1,25 @@
 /**
- * What the labels and annotations of a namespace turn on: sidecars, Pod
- * Security, node selectors. Says how those of a namespace that exists already
- * differ from the source's. Pure.
+ * Compares an existing namespace's labels and annotations with the source's. They matter because they control sidecar
+ * injection, Pod Security and node selectors. Pure.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { withoutKeys } from './editing.ts';
 import { normalize } from './normalize.ts';
 
-type Texts = Readonly<Record<string, string>>;
+type StringMap = Readonly<Record<string, string>>;
 
 export interface PlaceDifference {
-  /** That the source's has and this one has not, with their values. */
-  readonly lacking: { readonly labels: Texts; readonly annotations: Texts };
-  /** Names of those that have another value here. */
+  /** Entries of the source namespace that the existing one lacks. */
+  readonly lacking: { readonly labels: StringMap; readonly annotations: StringMap };
+  /** Keys that have a different value in the existing namespace. */
   readonly differing: readonly string[];
 }
 
 /**
- * By these a tool or a platform knows which namespaces it looks after and what
- * it has given them, in its own cluster: another one would take the namespace for
- * its own, and remove it with what it does not find in its repository.
+ * Keys that tools and platforms use to track their namespaces in one cluster. If they were copied, the same tool in
+ * the target could adopt the namespace and prune it because it is not in its repository.
  */
-const OF_ONE_CLUSTER: readonly string[] = [
+const CLUSTER_SPECIFIC_KEYS: readonly string[] = [
   'app.kubernetes.io/instance',
   'app.kubernetes.io/managed-by',
   'argocd.argoproj.io/',
@@ -52,12 +50,12 @@ export function placeDifference(captured: KubeObject, existing: KubeObject): Pla
   };
 }
 
-function compared(wanted: Texts | undefined, there: Texts = {}) {
-  const entries = Object.entries(withoutKeys(wanted, OF_ONE_CLUSTER) ?? {});
+function compared(wanted: StringMap | undefined, existing: StringMap = {}) {
+  const entries = Object.entries(withoutKeys(wanted, CLUSTER_SPECIFIC_KEYS) ?? {});
   return {
-    lacking: Object.fromEntries(entries.filter(([name]) => there[name] === undefined)),
+    lacking: Object.fromEntries(entries.filter(([name]) => existing[name] === undefined)),
     differing: entries.flatMap(([name, value]) =>
-      there[name] === undefined || there[name] === value ? [] : [name],
+      existing[name] === undefined || existing[name] === value ? [] : [name],
     ),
   };
 }

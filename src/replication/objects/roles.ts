@@ -1,28 +1,27 @@
 /**
- * Whether a role, or the binding of one, grants at least what another does: by
- * the rules of the API server, with its wildcards. Pure. See
- * k8s.io/component-helpers/auth/rbac/validation, Covers.
+ * Checks whether a role or role binding grants at least as much as another, following the API server's wildcard rules.
+ * See `Covers` in k8s.io/component-helpers/auth/rbac/validation. Pure.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { canonicalJson } from './digest.ts';
 
-/** One verb on one thing: the smallest that a rule grants. */
+/** The smallest permission that a rule grants: one verb on one resource or path. */
 interface Grant {
   readonly verb: string;
-  /** Group and resource with its subresource, or neither for a path. */
+  /** The group and the resource with its subresource. Both are absent for a non-resource path. */
   readonly group?: string;
   readonly resource?: string;
-  /** Of the one object it is for. Default: all. */
+  /** Restricts the grant to one object. */
   readonly name?: string;
   readonly path?: string;
 }
 
-/** @returns the first that is missing of what `captured` grants, for people; undefined when nothing is */
+/** @returns a description of the first permission that `existing` lacks; undefined if it lacks none */
 export function grantsAsMuch(captured: KubeObject, existing: KubeObject): string | undefined {
-  // Both gather their rules from the roles that their own cluster has.
-  const [here, there] = [captured, existing].map((role) => at(role, 'aggregationRule'));
-  if (here !== undefined && canonicalJson(here) === canonicalJson(there)) return undefined;
+  // Both are aggregated roles, which collect their rules from their own cluster.
+  const [inSource, inTarget] = [captured, existing].map((role) => at(role, 'aggregationRule'));
+  if (inSource !== undefined && canonicalJson(inSource) === canonicalJson(inTarget)) return undefined;
   const rules = arrayAt(existing, 'rules');
   const missing = arrayAt(captured, 'rules')
     .flatMap(grantsOf)
@@ -33,7 +32,7 @@ export function grantsAsMuch(captured: KubeObject, existing: KubeObject): string
 function grantsOf(rule: unknown): readonly Grant[] {
   const verbs = texts(rule, 'verbs');
   const names = texts(rule, 'resourceNames');
-  const things: readonly Omit<Grant, 'verb'>[] = [
+  const targets: readonly Omit<Grant, 'verb'>[] = [
     ...texts(rule, 'nonResourceURLs').map((path) => ({ path })),
     ...texts(rule, 'apiGroups').flatMap((group) =>
       texts(rule, 'resources').flatMap((resource) =>
@@ -41,19 +40,19 @@ function grantsOf(rule: unknown): readonly Grant[] {
       ),
     ),
   ];
-  return verbs.flatMap((verb) => things.map((thing) => ({ verb, ...thing })));
+  return verbs.flatMap((verb) => targets.map((target) => ({ verb, ...target })));
 }
 
 function allows(rule: unknown, { verb, group, resource, name, path }: Grant): boolean {
-  if (!hasOrAll(texts(rule, 'verbs'), verb)) return false;
+  if (!includesOrWildcard(texts(rule, 'verbs'), verb)) return false;
   if (path !== undefined) return texts(rule, 'nonResourceURLs').some((url) => coversPath(url, path));
   if (group === undefined || resource === undefined) return false;
   const names = texts(rule, 'resourceNames');
   const subresource = resource.includes('/') ? `*${resource.slice(resource.indexOf('/'))}` : resource;
   const resources = texts(rule, 'resources');
   return (
-    hasOrAll(texts(rule, 'apiGroups'), group) &&
-    (hasOrAll(resources, resource) || resources.includes(subresource)) &&
+    includesOrWildcard(texts(rule, 'apiGroups'), group) &&
+    (includesOrWildcard(resources, resource) || resources.includes(subresource)) &&
     (names.length === 0 || (name !== undefined && names.includes(name)))
   );
 }
@@ -61,10 +60,11 @@ function allows(rule: unknown, { verb, group, resource, name, path }: Grant): bo
 const coversPath = (url: string, path: string): boolean =>
   url === path || (url.endsWith('*') && path.startsWith(url.slice(0, -1)));
 
-const hasOrAll = (list: readonly string[], one: string): boolean => list.includes(one) || list.includes('*');
+const includesOrWildcard = (list: readonly string[], item: string): boolean =>
+  list.includes(item) || list.includes('*');
 
 const texts = (rule: unknown, field: string): readonly string[] =>
-  arrayAt(rule, field).filter((one) => typeof one === 'string');
+  arrayAt(rule, field).filter((item) => typeof item === 'string');
 
 function describe({ verb, group, resource, name, path }: Grant): string {
   if (path !== undefined) return `${verb} ${path}`;
@@ -72,18 +72,18 @@ function describe({ verb, group, resource, name, path }: Grant): string {
   return name === undefined ? `${verb} ${kind}` : `${verb} ${kind} ${name}`;
 }
 
-/** @returns what `existing` lacks to bind the same role to all whom `captured` binds it to, for people */
+/** @returns why `existing` does not bind the same role to all of `captured`'s subjects; undefined if it does */
 export function bindsAsMuch(captured: KubeObject, existing: KubeObject): string | undefined {
-  const [here, there] = [captured, existing].map((one) => textAt(one, 'roleRef', 'name'));
-  if (here !== there) return `binds ${there} and not ${here}`;
+  const [inSource, inTarget] = [captured, existing].map((item) => textAt(item, 'roleRef', 'name'));
+  if (inSource !== inTarget) return `binds ${inTarget} instead of ${inSource}`;
   const bound = new Set(arrayAt(existing, 'subjects').map(subject));
   const missing = arrayAt(captured, 'subjects')
     .map(subject)
-    .find((one) => !bound.has(one));
+    .find((item) => !bound.has(item));
   return missing && `does not bind its role to ${missing}`;
 }
 
-function subject(one: unknown): string {
-  const [kind, namespace, name] = ['kind', 'namespace', 'name'].map((field) => textAt(one, field));
+function subject(item: unknown): string {
+  const [kind, namespace, name] = ['kind', 'namespace', 'name'].map((field) => textAt(item, field));
   return namespace === undefined ? `${kind} ${name}` : `${kind} ${namespace}/${name}`;
 }

@@ -40,14 +40,14 @@ interface Row {
   readonly note?: string;
 }
 
-describe('what the cluster shares is used as it is', () => {
+describe('an existing shared object is used unchanged', () => {
   test.each<[string, Row]>([
     [
-      'a definition of a later release, which still serves the version',
+      'a CRD from a later release that still serves the version',
       { source: definition([v1]), there: definition([v1, v2]), needs: asV1, note: 'spec.versions' },
     ],
     [
-      'a definition that no longer serves a version, which differs from the next by its name alone',
+      'a CRD that no longer serves the version but needs no conversion',
       {
         source: definition([v1]),
         there: definition([{ ...v1, served: false }, v2]),
@@ -56,7 +56,7 @@ describe('what the cluster shares is used as it is', () => {
       },
     ],
     [
-      'a definition that differs in labels alone',
+      'a CRD that differs only in labels',
       { source: definition([v1]), there: { ...definition([v1]), metadata: { name: 'x' } }, needs: asV1 },
     ],
     [
@@ -64,7 +64,7 @@ describe('what the cluster shares is used as it is', () => {
       { source: storage('disks.example'), there: storage('disks.example', 'north'), note: 'parameters.pool' },
     ],
     [
-      'a storage class of another driver, where no data needs the one of the source',
+      'a storage class with another driver, if no data needs the source driver',
       { source: storage('disks.example'), there: storage('other.example'), note: 'provisioner' },
     ],
     ['a role that grants more', { source: role(rule(['get'])), there: role(rule(['get', 'list'])) }],
@@ -79,7 +79,7 @@ describe('what the cluster shares is used as it is', () => {
     ['a binding with more subjects', { source: binding('a'), there: binding('a', 'b') }],
     ['a webhook with another caBundle', { source: webhook(['a'], 'x'), there: webhook(['a'], 'y') }],
     [
-      'an issuer of the whole cluster that is set up otherwise',
+      'a ClusterIssuer with different settings',
       {
         source: custom('ClusterIssuer', { acme: 'west' }),
         there: custom('ClusterIssuer', { acme: 'north' }),
@@ -94,14 +94,14 @@ describe('what the cluster shares is used as it is', () => {
   });
 });
 
-describe('what does not do the job is told with its reason and what to do', () => {
+describe('an unusable shared object is reported with a cause and a remedy', () => {
   test.each<[string, Row & { readonly cause: string }]>([
     [
-      'a definition that does not know the version',
+      'a CRD that lacks the version',
       { source: definition([v1]), there: definition([v2]), needs: asV1, cause: 'kitchen.example/v1' },
     ],
     [
-      'a definition that does not serve the version, and converts',
+      'a CRD that does not serve the version and uses a conversion webhook',
       {
         source: definition([v1]),
         there: definition([{ ...v1, served: false }, v2], { conversion: { strategy: 'Webhook' } }),
@@ -110,7 +110,7 @@ describe('what does not do the job is told with its reason and what to do', () =
       },
     ],
     [
-      'a definition of another kind',
+      'a CRD for another kind',
       {
         source: definition([v1]),
         there: definition([v1], { names: { kind: 'Prescription' } }),
@@ -123,19 +123,19 @@ describe('what does not do the job is told with its reason and what to do', () =
         source: storage('disks.example'),
         there: storage('other.example'),
         needs: { drivers: new Map([['PersistentVolumeClaim/shop/data', 'disks.example']]) },
-        cause: 'the data of PersistentVolumeClaim/shop/data is a snapshot of disks.example',
+        cause: 'the data of PersistentVolumeClaim/shop/data is a snapshot of the driver disks.example',
       },
     ],
     [
       'a role that grants less',
-      { source: role(rule(['get', 'list'])), there: role(rule(['get'])), cause: 'not list pods' },
+      { source: role(rule(['get', 'list'])), there: role(rule(['get'])), cause: 'grants: list pods' },
     ],
     [
-      'a role for one object alone',
+      'a role restricted to one object',
       {
         source: role(rule(['get'])),
         there: role({ ...rule(['get']), resourceNames: ['a'] }),
-        cause: 'not get pods',
+        cause: 'grants: get pods',
       },
     ],
     [
@@ -152,7 +152,7 @@ describe('what does not do the job is told with its reason and what to do', () =
       { source: webhook(['a'], 'x'), there: webhook(['b'], 'x'), cause: 'webhook a' },
     ],
     [
-      'a resource of the whole cluster that belongs to one user',
+      'a cluster-scoped resource that is not shared',
       { source: custom('Tenant', { a: 1 }), there: custom('Tenant', { a: 2 }), cause: 'spec.a' },
     ],
   ])('%s', (_, { source, there, needs, cause }) => {

@@ -1,9 +1,7 @@
 /**
- * This file decides about objects that all of a cluster shares, or all of a namespace:
- * definitions, classes, roles, webhooks, issuers, quotas. The recovery region has its own, of
- * another release or with other parameters, and everybody there relies on them; so they are
- * used as they are wherever they do the job. What the job is, is said here kind by kind. All
- * of it is pure.
+ * Decides whether an existing shared object can be used: CRDs, classes, roles, webhooks, issuers and quotas. The
+ * recovery region often has its own, from another release or with other parameters, and other applications rely on
+ * them. They are therefore used unchanged whenever they pass the check for their kind. Pure.
  */
 import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
@@ -15,30 +13,30 @@ import { drop, omit } from './editing.ts';
 import { normalize } from './normalize.ts';
 import { bindsAsMuch, grantsAsMuch } from './roles.ts';
 
-/** The rest of a point asks this of it. */
+/** What the rest of a point requires of a shared object. */
 export interface Needs {
-  /** The point has objects in these apiVersions, when it is a definition of their kind. */
+  /** For a CRD: the apiVersions of the point's objects of its kind. */
   readonly versions?: readonly string[];
-  /** The claims of a storage class are filled from snapshots of these drivers, by claim. */
+  /** For a StorageClass: the CSI driver of each PVC's snapshot, by PVC key. */
   readonly drivers?: ReadonlyMap<string, string>;
 }
 
 export type Use =
-  /** `note` says how it differs, where that may matter. */
+  /** `note` reports differences that may matter. */
   | { readonly kind: 'fits'; readonly note?: string | undefined }
-  /** It does not do the job. */
+  /** The existing object cannot be used. */
   | { readonly kind: 'unfit'; readonly why: Why };
 
 type FitCheck = (captured: KubeObject, existing: KubeObject, needs: Needs) => Why | undefined;
 
 const always: FitCheck = () => undefined;
 
-/** Of these kinds the object that is there is used, unless the function says why not. */
-const SHARED: Readonly<Record<string, FitCheck>> = {
+/** For these kinds the existing object is used unless the check returns a reason. */
+const CHECKS: Readonly<Record<string, FitCheck>> = {
   LimitRange: always,
   ResourceQuota: always,
-  'CustomResourceDefinition.apiextensions.k8s.io': definition,
-  'StorageClass.storage.k8s.io': storageClass,
+  'CustomResourceDefinition.apiextensions.k8s.io': checkCrd,
+  'StorageClass.storage.k8s.io': checkStorageClass,
   'VolumeSnapshotClass.snapshot.storage.k8s.io': always,
   'VolumeGroupSnapshotClass.groupsnapshot.storage.k8s.io': always,
   'VolumeAttributesClass.storage.k8s.io': always,
@@ -51,134 +49,140 @@ const SHARED: Readonly<Record<string, FitCheck>> = {
   'APIService.apiregistration.k8s.io': always,
   'FlowSchema.flowcontrol.apiserver.k8s.io': always,
   'PriorityLevelConfiguration.flowcontrol.apiserver.k8s.io': always,
-  'ClusterRole.rbac.authorization.k8s.io': role,
-  'ClusterRoleBinding.rbac.authorization.k8s.io': binding,
-  'MutatingWebhookConfiguration.admissionregistration.k8s.io': webhooks,
-  'ValidatingWebhookConfiguration.admissionregistration.k8s.io': webhooks,
+  'ClusterRole.rbac.authorization.k8s.io': checkRole,
+  'ClusterRoleBinding.rbac.authorization.k8s.io': checkBinding,
+  'MutatingWebhookConfiguration.admissionregistration.k8s.io': checkWebhooks,
+  'ValidatingWebhookConfiguration.admissionregistration.k8s.io': checkWebhooks,
 };
 
-/** Administrators decide these for a namespace, as they do its labels: all who are in it share them. */
-const OF_PLACES: ReadonlySet<string> = new Set([
+/** Namespace-wide policies, which administrators set and all workloads in the namespace share. */
+const NAMESPACE_POLICY_KINDS: ReadonlySet<string> = new Set([
   'LimitRange',
   'NetworkPolicy.networking.k8s.io',
   'ResourceQuota',
 ]);
 
-export const isOfPlace = (object: KubeObject): boolean => OF_PLACES.has(kindOf(object));
+export const isOfPlace = (object: KubeObject): boolean => NAMESPACE_POLICY_KINDS.has(kindOf(object));
 
-/** By convention a custom kind of this name is the one of a namespaced kind that all namespaces share: ClusterIssuer, ClusterSecretStore. */
-const isForAll = (object: KubeObject): boolean =>
+/** Matches custom kinds that are shared by naming convention, such as ClusterIssuer and ClusterSecretStore. */
+const isSharedByConvention = (object: KubeObject): boolean =>
   isCustom(groupOf(object.apiVersion)) && /^Cluster[A-Z]|Class$/.test(object.kind);
 
-/** @param captured of a kind without namespaces, or a rule of its namespace; as `existing` is */
+/** @param captured a cluster-scoped object or a namespace-wide policy, of the same kind as `existing` */
 export function useShared(captured: KubeObject, existing: KubeObject, needs: Needs = {}): Use {
   const differs = differingText(captured, existing);
   if (differs === undefined) return { kind: 'fits' };
-  const check = SHARED[kindOf(captured)] ?? (isForAll(captured) ? always : undefined);
-  if (check === undefined) return { kind: 'unfit', why: { cause: `differs in ${differs}`, remedy: EXCLUDE } };
+  const check = CHECKS[kindOf(captured)] ?? (isSharedByConvention(captured) ? always : undefined);
+  if (check === undefined)
+    return { kind: 'unfit', why: { cause: `differs in ${differs}`, remedy: EXCLUDE_REMEDY } };
   const why = check(captured, existing, needs);
   if (why !== undefined) return { kind: 'unfit', why };
-  return { kind: 'fits', note: MORE_IS_FINE.has(kindOf(captured)) ? undefined : usedAsItIs(differs) };
+  return {
+    kind: 'fits',
+    note: SUPERSET_KINDS.has(kindOf(captured)) ? undefined : usedUnchangedNote(differs),
+  };
 }
 
-/** Returns what a report says of an object that is used as it is; undefined when it is the same. */
+/** Returns the report note for an object that is used unchanged; undefined if it matches the captured one. */
 export function differenceOf(captured: KubeObject, existing: KubeObject): string | undefined {
   const differs = differingText(captured, existing);
-  return differs === undefined ? undefined : usedAsItIs(differs);
+  return differs === undefined ? undefined : usedUnchangedNote(differs);
 }
 
-const usedAsItIs = (differs: string): string => `is used as it is there; it differs in ${differs}`;
+const usedUnchangedNote = (differs: string): string =>
+  `already exists and is used unchanged; it differs in ${differs}`;
 
 function differingText(captured: KubeObject, existing: KubeObject): string | undefined {
-  const fields = differingFields(essence(captured), essence(existing));
-  return fields.length === 0 ? undefined : firstFew(fields, FIELDS_NAMED);
+  const fields = differingFields(comparableContent(captured), comparableContent(existing));
+  return fields.length === 0 ? undefined : firstFew(fields, MAX_LISTED_FIELDS);
 }
 
-const FIELDS_NAMED = 5;
+const MAX_LISTED_FIELDS = 5;
 
-/** Where one that is not fit differs, it grants less; one that is fit grants the same or more. */
-const MORE_IS_FINE: ReadonlySet<string> = new Set([
+/** For these kinds, an object that passes its check grants the same or more, so differences need no note. */
+const SUPERSET_KINDS: ReadonlySet<string> = new Set([
   'ClusterRole.rbac.authorization.k8s.io',
   'ClusterRoleBinding.rbac.authorization.k8s.io',
 ]);
 
-const EXCLUDE = 'leave it out with resources.exclude, and the one that is there is used';
+const EXCLUDE_REMEDY = 'exclude it with resources.exclude to use the existing object';
 
-/**
- * Returns what an object says, without its name, the labels of its release, and certificates
- * that each region has of its own.
- */
-function essence(object: KubeObject): object {
+/** Returns the comparable content of an object, without its metadata and region-specific CA bundles. */
+function comparableContent(object: KubeObject): object {
   const plain = omit(normalize(object), ['apiVersion', 'kind', 'metadata']);
-  return OWN_CERTIFICATES.reduce(drop, plain);
+  return CA_BUNDLE_PATHS.reduce(drop, plain);
 }
 
-const OWN_CERTIFICATES: readonly (readonly string[])[] = [
+const CA_BUNDLE_PATHS: readonly (readonly string[])[] = [
   ['webhooks', '*', 'clientConfig', 'caBundle'],
   ['spec', 'caBundle'],
   ['spec', 'conversion', 'webhook', 'clientConfig', 'caBundle'],
 ];
 
-function definition(captured: KubeObject, existing: KubeObject, { versions = [] }: Needs): Why | undefined {
+function checkCrd(captured: KubeObject, existing: KubeObject, { versions = [] }: Needs): Why | undefined {
   const other = [['names', 'kind'], ['scope']].find(
     (path) => textAt(captured, 'spec', ...path) !== textAt(existing, 'spec', ...path),
   );
   if (other !== undefined)
     return {
-      cause: `defines something else under the same name: spec.${other.join('.')} is ${textAt(existing, 'spec', ...other)} there`,
-      remedy: EXCLUDE,
+      cause: `defines a different resource under the same name: its spec.${other.join('.')} is ${textAt(existing, 'spec', ...other)}`,
+      remedy: EXCLUDE_REMEDY,
     };
   const group = textAt(existing, 'spec', 'group') ?? '';
   const unserved = versions.filter((version) => !serves(existing, version.slice(group.length + 1)));
   if (unserved.length === 0) return undefined;
   return {
-    cause: `does not serve ${unserved.join(' and ')}, as which its objects were captured`,
+    cause: `does not serve ${unserved.join(' and ')}, which the captured objects use`,
     remedy:
-      'bring the operator there to a release that serves it; what is there of this kind stays, as the definition does',
+      'upgrade the operator in that cluster to a release that serves this version; the CRD and its existing objects are kept',
   };
 }
 
-/** Versions that differ in nothing but their name stand in for each other: see restore/served-type.ts. */
+/** Without a conversion webhook, versions are interchangeable. See restore/served-type.ts. */
 function serves(existing: KubeObject, version: string): boolean {
-  const known = arrayAt(existing, 'spec', 'versions').find((one) => textAt(one, 'name') === version);
+  const known = arrayAt(existing, 'spec', 'versions').find((entry) => textAt(entry, 'name') === version);
   const isRenamed = (textAt(existing, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';
   return known !== undefined && (at(known, 'served') === true || isRenamed);
 }
 
-function storageClass(_: KubeObject, existing: KubeObject, { drivers = new Map() }: Needs): Why | undefined {
+function checkStorageClass(
+  _: KubeObject,
+  existing: KubeObject,
+  { drivers = new Map() }: Needs,
+): Why | undefined {
   const provisioner = textAt(existing, 'provisioner');
   const [unfit] = [...drivers].filter(([, driver]) => driver !== provisioner);
   if (unfit === undefined) return undefined;
   const [claim, driver] = unfit;
   return {
-    cause: `makes volumes by ${provisioner} there, and the data of ${claim} is a snapshot of ${driver}`,
-    remedy: `name a class of ${driver} that is there with storageClasses in spec.replication.transforms`,
+    cause: `uses the provisioner ${provisioner}, but the data of ${claim} is a snapshot of the driver ${driver}`,
+    remedy: `map it to an existing ${driver} class with storageClasses in spec.replication.transforms`,
   };
 }
 
-function role(captured: KubeObject, existing: KubeObject): Why | undefined {
+function checkRole(captured: KubeObject, existing: KubeObject): Why | undefined {
   const missing = grantsAsMuch(captured, existing);
   return missing === undefined
     ? undefined
     : {
-        cause: `grants less than that of the source: not ${missing}`,
-        remedy: `add that to the role there, or ${EXCLUDE}`,
+        cause: `lacks a permission that the source role grants: ${missing}`,
+        remedy: `add the permission to the existing role, or ${EXCLUDE_REMEDY}`,
       };
 }
 
-function binding(captured: KubeObject, existing: KubeObject): Why | undefined {
+function checkBinding(captured: KubeObject, existing: KubeObject): Why | undefined {
   const missing = bindsAsMuch(captured, existing);
   return missing === undefined
     ? undefined
-    : { cause: missing, remedy: `add it to the binding there, or ${EXCLUDE}` };
+    : { cause: missing, remedy: `update the existing binding, or ${EXCLUDE_REMEDY}` };
 }
 
-function webhooks(captured: KubeObject, existing: KubeObject): Why | undefined {
-  const there = new Set(arrayAt(existing, 'webhooks').map((one) => textAt(one, 'name')));
+function checkWebhooks(captured: KubeObject, existing: KubeObject): Why | undefined {
+  const existingNames = new Set(arrayAt(existing, 'webhooks').map((entry) => textAt(entry, 'name')));
   const missing = arrayAt(captured, 'webhooks')
-    .map((one) => textAt(one, 'name'))
-    .find((name) => !there.has(name));
+    .map((entry) => textAt(entry, 'name'))
+    .find((name) => !existingNames.has(name));
   return missing === undefined
     ? undefined
-    : { cause: `has no webhook ${missing}`, remedy: `add that there, or ${EXCLUDE}` };
+    : { cause: `has no webhook ${missing}`, remedy: `add the webhook to it, or ${EXCLUDE_REMEDY}` };
 }

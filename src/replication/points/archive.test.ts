@@ -35,7 +35,7 @@ async function entries(
   return found;
 }
 
-test('what was archived is read back unchanged, whatever its text', async () => {
+test('archived objects are read back unchanged, whatever text they contain', async () => {
   const name = fc.stringMatching(/^[a-z0-9]([-a-z0-9.]{0,200}[a-z0-9])?$/);
   const objects = fc.uniqueArray(fc.record({ name, data: fc.dictionary(fc.string(), fc.string()) }), {
     selector: (entry) => entry.name,
@@ -77,7 +77,7 @@ test('2,000 objects are archived and read back', async () => {
   expect((await readArchive(await writeArchive(input))).size).toBe(2000);
 });
 
-test('bytes that are no archive, or a cut-off one, are reported as damage', async () => {
+test('an invalid or truncated archive is reported as damaged', async () => {
   const whole = await writeArchive([secret('db', { password: 'hunter2' })]);
   await expect(readArchive(Buffer.from('not gzip'))).rejects.toThrow(PointDamagedError);
   await expect(readArchive(whole.slice(0, whole.length - 20))).rejects.toThrow(PointDamagedError);

@@ -1,6 +1,6 @@
 /**
- * The tar.gz of a point, as Velero writes and reads it. The same objects give
- * the same bytes: entries are sorted, times are fixed.
+ * Writes and reads a recovery point's tar.gz in Velero's format. The output is reproducible, because entries are
+ * sorted and timestamps are fixed.
  */
 import { Readable, Transform } from 'node:stream';
 import { buffer, text } from 'node:stream/consumers';
@@ -14,7 +14,7 @@ import { PointDamagedError } from '../engine.ts';
 import { slim, withWholeManagers } from '../objects/managers.ts';
 import { archivePaths, isMainPath, VELERO_FORMAT_VERSION } from './layout.ts';
 
-/** An object with what is needed to name it in the archive. */
+/** An object with the type information that determines its path in the archive. */
 export interface ArchivedObject {
   readonly object: KubeObject;
   readonly type: { readonly resource: string; readonly version: string };
@@ -24,17 +24,17 @@ export interface ArchivedObject {
 const MODE = 0o755;
 const TIME = new Date(0);
 
-/** Objects are turned into text one at a time, so only the compressed whole is ever in memory. */
+/** Serialises one object at a time, so only the compressed archive is ever held in memory in full. */
 export async function writeArchive(objects: readonly ArchivedObject[]): Promise<Uint8Array> {
   const tar = pack();
   const gzip = createGzip({ chunkSize: BLOCK });
-  // Read to its end, not to that of the pipeline: that is reached before zlib has given out the last bytes.
+  // Read the gzip stream to its end. The pipeline finishes before zlib has emitted the last bytes.
   const whole = buffer(gzip);
   await Promise.all([whole, addEntries(tar, objects), pipeline(tar, inBlocks(), gzip)]);
   return whole;
 }
 
-/** Bytes given to zlib at once: each hand-over costs more than compressing the three small pieces of an entry. */
+/** The chunk size for zlib. Each call costs more than compressing the three small pieces of a tar entry. */
 const BLOCK = 256 * 1024;
 
 function inBlocks(): Transform {
@@ -73,8 +73,8 @@ async function addEntries(tar: ReturnType<typeof pack>, objects: readonly Archiv
 }
 
 /**
- * The objects of an archive, by refKey.
- * @throws PointDamagedError when it is no such archive
+ * Returns the objects in an archive, by refKey.
+ * @throws PointDamagedError if the archive is invalid
  */
 export async function readArchive(archive: Uint8Array): Promise<ReadonlyMap<string, KubeObject>> {
   const objects = new Map<string, KubeObject>();
@@ -83,8 +83,8 @@ export async function readArchive(archive: Uint8Array): Promise<ReadonlyMap<stri
 }
 
 /**
- * Shows the objects of an archive one after the other, so that one at a time is in memory.
- * @throws PointDamagedError when it is no such archive; what `visit` throws
+ * Visits the objects in an archive sequentially, holding only one in memory at a time.
+ * @throws PointDamagedError if the archive is invalid, and whatever `visit` throws
  */
 export async function eachObject(archive: Uint8Array, visit: (object: KubeObject) => unknown): Promise<void> {
   const tar = extract();
@@ -111,10 +111,10 @@ function parseObject(path: string, json: string): KubeObject {
   try {
     value = JSON.parse(json);
   } catch {
-    // The parser's message quotes the text, which may be a Secret's.
+    // Omit the parser's message: it quotes the input, which may be a Secret.
     throw new PointDamagedError(`${path} in the archive is not JSON`);
   }
-  if (!isKubeObject(value)) throw new PointDamagedError(`${path} in the archive is no Kubernetes object`);
+  if (!isKubeObject(value)) throw new PointDamagedError(`${path} in the archive is not a Kubernetes object`);
   return slim(value);
 }
 

@@ -14,13 +14,13 @@ const pointOf = (more: object) => ({
   object: (wanted: string) => (wanted === key ? web : undefined),
 });
 
-it('a workload is started by the template that ran, and not paused', () => {
+it('a workload uses the template that was running, and is not paused', () => {
   const point = asItRan(pointOf({ ran: { template: RAN, note: '' } }));
 
   expect(point.object(key)).toEqual({ ...web, spec: { replicas: 2, template: RAN } });
 });
 
-it('a point that tells of none is the same', () => {
+it('a point without running templates is returned unchanged', () => {
   const point = pointOf({});
 
   expect(asItRan(point)).toBe(point);

@@ -1,7 +1,6 @@
 /**
- * A recovery point whose workloads start what ran in the source: an OpenPoint like
- * any other, with their Pod templates put in where a copy would start others, or,
- * being paused, none. The stored point is not touched.
+ * A view of a recovery point in which workloads use the Pod template that was actually running in the source. It
+ * applies where the captured spec would start a different template or, if paused, none. The stored point is unchanged.
  */
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';

@@ -1,7 +1,7 @@
 /**
- * Whose a point in a store is. Several operators may share a bucket, each with
- * a scenario of the same name: a claim says, before anything of a point is
- * written, who writes it, and only who wrote a point may remove it.
+ * Tracks who owns each recovery point in a store. Several operators may share a bucket and use the same scenario name.
+ * An ownership marker (stored under `claims/`) is written before any other file of a point, and only the owner may
+ * remove the point.
  */
 import { z } from 'zod';
 import { fromRfc3339, type Instant } from '../../domain/time.ts';
@@ -9,7 +9,7 @@ import { type Store, StoreError } from '../../store/store.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { claimKey, manifestKey } from './layout.ts';
 
-/** Who writes to a store. */
+/** Identifies a writer to a store. */
 export interface Owner extends ScenarioIdentity {
   /** Uid of the objective cluster; undefined when it is not known. */
   readonly objective?: string | undefined;
@@ -21,12 +21,11 @@ const record = z.object({
 });
 type OwnedRecord = z.infer<typeof record>;
 
-const claim = record.extend({ startedAt: z.string() });
+const marker = record.extend({ startedAt: z.string() });
 
 /**
- * Whether a claim or manifest is this owner's: of the same scenario, also when
- * that was deleted and made again, in the same objective cluster. What a
- * scenario of the same name in another cluster wrote is somebody else's.
+ * Whether a marker or manifest belongs to this owner: the same scenario, even if it was deleted and recreated, in the
+ * same objective cluster. A scenario of the same name in another cluster is a different owner.
  */
 export function isOwn({ scenario, objective }: OwnedRecord, owner: Owner): boolean {
   if (scenario.namespace !== owner.namespace || scenario.name !== owner.name) return false;
@@ -41,9 +40,9 @@ export function claimBody(startedAt: string, { namespace, name, uid, objective }
 }
 
 /**
- * Takes a name for a point that is about to be written. Of several writers one
- * gets it, on a server without conditional writes the last.
- * @throws StoreError when another one has it; then nothing of that name may be touched
+ * Reserves the name of a point that is about to be written. Exactly one concurrent writer wins; on a server without
+ * conditional writes it is the last one.
+ * @throws StoreError if another writer owns the name, in which case no file with that name may be modified
  */
 export async function claimName(
   store: Store,
@@ -55,7 +54,7 @@ export async function claimName(
   if (!created) await confirmClaim(store, name, body, signal);
 }
 
-/** @throws StoreError when the claim is not, or no longer, this one */
+/** @throws StoreError if the stored marker is missing or differs from `body` */
 export async function confirmClaim(
   store: Store,
   name: string,
@@ -66,20 +65,17 @@ export async function confirmClaim(
   if (found !== undefined && Buffer.compare(found, body) === 0) return;
   throw new StoreError(
     'StoreBusy',
-    `another operator writes a recovery point ${name} to ${store.location}: give each its own spec.replication.store.s3.prefix; the next capture uses another name`,
+    `another operator is writing the recovery point ${name} to ${store.location}: give each operator its own spec.replication.store.s3.prefix; the next capture will use a different name`,
   );
 }
 
-/**
- * When the capture that a claim speaks of began; undefined when the claim is
- * not this owner's or cannot be read.
- */
+/** Returns the capture's start time from a marker; undefined if the marker is unreadable or has another owner. */
 export function claimedAt(body: Uint8Array, owner: Owner): Instant | undefined {
-  const parsed = claim.safeParse(parseJson(body));
+  const parsed = marker.safeParse(parseJson(body));
   return parsed.success && isOwn(parsed.data, owner) ? fromRfc3339(parsed.data.startedAt) : undefined;
 }
 
-/** Whether a point, or what a killed capture has left of one, may be removed by this owner. @throws StoreError */
+/** Whether this owner may remove a point or the leftovers of an interrupted capture. @throws StoreError */
 export async function mayRemove(
   store: Store,
   name: string,
@@ -87,11 +83,11 @@ export async function mayRemove(
   signal: AbortSignal,
 ): Promise<boolean> {
   const body = (await store.get(manifestKey(name), signal)) ?? (await store.get(claimKey(name), signal));
-  const made = body === undefined ? undefined : record.safeParse(parseJson(body)).data;
-  return body === undefined || (made !== undefined && isOwn(made, owner));
+  const ownership = body === undefined ? undefined : record.safeParse(parseJson(body)).data;
+  return body === undefined || (ownership !== undefined && isOwn(ownership, owner));
 }
 
-/** @returns undefined when it is no JSON: whoever asks says what it was of. */
+/** @returns undefined for invalid JSON; the caller reports the error with its own context */
 export function parseJson(body: Uint8Array): unknown {
   try {
     const value: unknown = JSON.parse(Buffer.from(body).toString('utf8'));

@@ -32,7 +32,7 @@ const drill = drillPoint(
   transforms.parse([{ name: 'there', namespaces: [{ from: 'data', to: 'data-dr' }] }]),
 );
 
-test('a drill restores into namespaces of its own, and nothing that the whole cluster shares', () => {
+test('a DR test restores into its own namespaces and omits cluster-scoped objects', () => {
   expect(drill.manifest.objects.map(({ key }) => key)).toEqual([
     'Service/drill-x1-data/db',
     'ConfigMap/drill-x1-shop/settings',
@@ -46,7 +46,7 @@ test('a drill restores into namespaces of its own, and nothing that the whole cl
   ]);
 });
 
-test('its objects find each other, by the names of the source and of the recovery region', () => {
+test('addresses are redirected to the test namespaces, from both source and recovery region names', () => {
   expect(drill.object('ConfigMap/drill-x1-shop/settings')?.['data']).toEqual({ db: 'db.drill-x1-data.svc' });
   expect(JSON.stringify(drill.object('Deployment.apps/drill-x1-shop/web'))).toContain(
     'db.drill-x1-data:5432',
@@ -54,7 +54,7 @@ test('its objects find each other, by the names of the source and of the recover
   expect(drill.object('Service/drill-x1-data/db')).toMatchObject({ spec: { type: 'ClusterIP' } });
 });
 
-test('a claim whose storage both regions reach gets an empty volume of its own', () => {
+test('a PVC on storage shared by both regions gets an empty volume', () => {
   const claim = anObject('PersistentVolumeClaim', 'shop/files');
   const key = objectKey(claim);
   const volume = { name: 'pv-1', spec: { nfs: { server: 'files', path: '/' } } };

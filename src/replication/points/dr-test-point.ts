@@ -1,7 +1,6 @@
 /**
- * A recovery point as a drill restores it, beside whatever is at work: in namespaces of
- * its own, each object without a way out (domain/drill/isolated.ts), and nothing that the
- * whole cluster shares. What the drill does without is named with the reason.
+ * A view of a recovery point for a DR test, which runs alongside production. Objects move to test namespaces and are
+ * isolated (domain/dr-test/isolated.ts), and cluster-scoped objects are omitted. Every omission has a recorded reason.
  */
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
@@ -20,9 +19,9 @@ import { compiledTransforms, type TransformedPoint, transformedPoint } from './t
 import { chosenPoint, wantedPoint } from './wanted-point.ts';
 
 export interface DrillPoint extends TransformedPoint {
-  /** By key in the source, why the drill does without it. */
+  /** Why each omitted object is not part of the DR test, by its key in the source. */
   readonly without: ReadonlyMap<string, string>;
-  /** Names of the drill's namespaces, with the labels that they need. */
+  /** The labels that each test namespace needs, by namespace name. */
   readonly places: ReadonlyMap<string, Readonly<Record<string, string>>>;
 }
 
@@ -30,20 +29,20 @@ export const isDrillPoint = (point: TransformedPoint): point is DrillPoint => 'p
 
 export type DrillOptions = Pick<Drill, 'id' | 'namespaces' | 'customResources'>;
 
-/** Names of the namespaces that have objects in a point, as in the source. */
+/** Returns the source names of the namespaces that have objects in a point. */
 export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
   [...new Set(objects.flatMap(({ key }) => parseRefKey(key)?.namespace ?? []))].toSorted();
 
 /**
- * @param transforms the user's own, which hold but for where namespaces go
+ * @param transforms the user's transforms, which all apply except for namespace mappings
  * @throws InvalidTransformsError
  */
 export function drillPoint(
   point: OpenPoint,
-  drill: DrillOptions,
+  drTest: DrillOptions,
   transforms: readonly TransformSpec[],
 ): DrillPoint {
-  const allowed = new Set(drill.customResources);
+  const allowed = new Set(drTest.customResources);
   const without = leftOutOf(point, allowed);
   const removed = new Set(without.keys());
   const reduced: OpenPoint = {
@@ -51,28 +50,28 @@ export function drillPoint(
     manifest: withoutShared(reduceManifest(point.manifest, removed, 'NotInDrill')),
     object: (key) => (removed.has(key) ? undefined : point.object(key)),
   };
-  const moved = transformedPoint(reduced, drillTransforms(drill, transforms));
+  const moved = transformedPoint(reduced, drillTransforms(drTest, transforms));
   const namesOf = namesIn(transforms);
-  const readdress = readdressing(servicesIn(point, namesOf), addressesIn(drill, namesOf));
+  const readdress = readdressing(servicesIn(point, namesOf), addressesIn(drTest, namesOf));
   const objects = new Map<string, KubeObject | undefined>();
   const object = (key: string): KubeObject | undefined => {
     if (objects.has(key)) return objects.get(key);
     const found = moved.object(key);
     const result = found && isolated(found, allowed);
-    const made = result?.kind === 'isolated' ? readdress(result.object) : undefined;
-    objects.set(key, made);
-    return made;
+    const readdressed = result?.kind === 'isolated' ? readdress(result.object) : undefined;
+    objects.set(key, readdressed);
+    return readdressed;
   };
   const digestOf = (key: string): string | undefined => {
     const found = object(key);
     return found && objectDigest(found);
   };
   const labels = ([from, to]: readonly [string, string]) => [to, admissionLabels(from, point)] as const;
-  const places = new Map([...namespacesOf(drill)].map(labels));
+  const places = new Map([...namespacesOf(drTest)].map(labels));
   return { ...moved, captured: point.manifest, object, objectDigest: digestOf, without, places };
 }
 
-/** What Pods are let in. By its other labels a namespace may be let into those that are at work. */
+/** Copies only the Pod Security labels. Other labels could give the test namespace access to production ones. */
 function admissionLabels(namespace: string, point: OpenPoint): Readonly<Record<string, string>> {
   const { labels = {} } = point.object(`Namespace/${namespace}`)?.metadata ?? {};
   return Object.fromEntries(
@@ -80,32 +79,32 @@ function admissionLabels(namespace: string, point: OpenPoint): Readonly<Record<s
   );
 }
 
-/** As an execution restores it: a test in a drill, all others as the transforms say. @throws InvalidTransformsError */
+/** Returns the point to restore: isolated for a DR test, otherwise just transformed. @throws InvalidTransformsError */
 export const pointToRestore = (
   point: OpenPoint,
   leavingOut: LeavingOut,
   transforms: readonly TransformSpec[],
-  drill: DrillOptions | undefined,
+  drTest: DrillOptions | undefined,
 ): TransformedPoint =>
-  drill === undefined
+  drTest === undefined
     ? wantedPoint(point, leavingOut, transforms)
-    : drillPoint(chosenPoint(point, leavingOut, transforms), drill, transforms);
+    : drillPoint(chosenPoint(point, leavingOut, transforms), drTest, transforms);
 
-const SHARED =
-  'the whole cluster shares it: a test uses what the recovery region has of it, and never makes it';
+const CLUSTER_SCOPED_REASON =
+  "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";
 
 function leftOutOf(point: OpenPoint, allowed: ReadonlySet<string>): ReadonlyMap<string, string> {
   return new Map(
     point.manifest.objects.flatMap(({ key }) => {
       const object = point.object(key);
-      if (parseRefKey(key)?.namespace === undefined) return [[key, SHARED] as const];
+      if (parseRefKey(key)?.namespace === undefined) return [[key, CLUSTER_SCOPED_REASON] as const];
       const result: Isolated | undefined = object && isolated(object, allowed);
       return result?.kind === 'left-out' ? [[key, result.reason] as const] : [];
     }),
   );
 }
 
-/** What a claim had on storage that both regions reach is at work: the drill gets an empty volume of its own. */
+/** Volumes on storage shared by both regions are in production use, so the DR test gets empty volumes instead. */
 function withoutShared(manifest: PointManifest): PointManifest {
   const { volumes } = manifest;
   if (volumes === undefined) return manifest;
@@ -116,24 +115,24 @@ function withoutShared(manifest: PointManifest): PointManifest {
   return { ...manifest, volumes: volumes.map(own) };
 }
 
-/** How objects differ in the drill. */
+/** Returns the user's transforms with their namespace mappings replaced by those of the DR test. */
 export function drillTransforms(
-  drill: Pick<Drill, 'id' | 'namespaces'>,
+  drTest: Pick<Drill, 'id' | 'namespaces'>,
   transforms: readonly TransformSpec[],
 ): readonly TransformSpec[] {
   const others = transforms.map((transform): TransformSpec => {
     const { namespaces: _renamed, ...rest } = transform;
     return rest;
   });
-  const pairs = [...namespacesOf(drill)].map(([from, to]) => ({ from, to }));
+  const pairs = [...namespacesOf(drTest)].map(([from, to]) => ({ from, to }));
   return pairs.length === 0 ? others : [...others, { name: 'antipode-drill', namespaces: pairs }];
 }
 
 type NamesOf = (namespace: string) => readonly string[];
 
 /**
- * Of a namespace, its names in the source and in the recovery region: a patch may have given a text
- * the latter, and both lead into the drill. @throws InvalidTransformsError
+ * Returns a namespace's names in both the source and the recovery region. A patch may have written the latter into a
+ * value, and both must be redirected to the test namespace. @throws InvalidTransformsError
  */
 function namesIn(transforms: readonly TransformSpec[]): NamesOf {
   const { to } = compiledTransforms(transforms).namespaces;
@@ -141,21 +140,21 @@ function namesIn(transforms: readonly TransformSpec[]): NamesOf {
 }
 
 const addressesIn = (
-  drill: Pick<Drill, 'id' | 'namespaces'>,
+  drTest: Pick<Drill, 'id' | 'namespaces'>,
   namesOf: NamesOf,
 ): ReadonlyMap<string, string> =>
   new Map(
-    // A name of the source goes before the same name of another in the recovery region.
-    [...namespacesOf(drill)]
-      .flatMap(([name, to]) => namesOf(name).map((one) => ({ one, name, to })))
+    // A source name takes precedence over another namespace that has the same name in the recovery region.
+    [...namespacesOf(drTest)]
+      .flatMap(([name, to]) => namesOf(name).map((alias) => ({ one: alias, name, to })))
       .toSorted((a, b) => Number(a.one === a.name) - Number(b.one === b.name))
-      .map(({ one, to }) => [one, to]),
+      .map(({ one: alias, to }) => [alias, to]),
   );
 
 const servicesIn = ({ manifest }: OpenPoint, namesOf: NamesOf) =>
   manifest.objects.flatMap(({ key }) => {
     const { group, kind, namespace, name } = parseRefKey(key) ?? {};
     return group === '' && kind === 'Service' && namespace !== undefined && name !== undefined
-      ? namesOf(namespace).map((one) => ({ namespace: one, name }))
+      ? namesOf(namespace).map((alias) => ({ namespace: alias, name }))
       : [];
   });

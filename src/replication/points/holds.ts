@@ -1,7 +1,6 @@
 /**
- * Points that are kept beyond all retention. Each has a file with the reason in
- * the store, so that whoever prunes knows of it: another operator, a later one,
- * or this one after its objective cluster was lost.
+ * Holds, which exempt recovery points from retention. Each hold is a file in the store that contains the reason, so
+ * every operator that prunes the store sees it, even after the objective cluster has been lost.
  */
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
@@ -11,7 +10,7 @@ import { parseJson } from './claims.ts';
 import { HOLDS, holdKey, nameOfKey, nameStem } from './layout.ts';
 import { type Known, type Survey, survey } from './survey.ts';
 
-/** @param reason undefined: it is not held any more. @throws StoreError */
+/** @param reason undefined releases the hold. @throws StoreError */
 export async function holdPoint(
   store: Store,
   name: string,
@@ -22,15 +21,15 @@ export async function holdPoint(
   else await store.put(holdKey(name), Buffer.from(`${JSON.stringify({ reason })}\n`), signal);
 }
 
-/** As {@link survey}, each point with why it is held. @throws StoreError */
+/** Lists the points like {@link survey}, and adds their hold reasons. @throws StoreError */
 export async function surveyWithHolds(
   store: Store,
   scenario: ScenarioIdentity,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
 ): Promise<Survey> {
-  const found = await survey(store, scenario, known, log, signal);
+  const found = await survey(store, scenario, cache, log, signal);
   return { ...found, points: await withHolds(found.points, store, scenario, signal) };
 }
 
@@ -46,13 +45,13 @@ async function withHolds(
     points.map(async (point) => {
       if (!names.has(point.name)) return point;
       const body = await store.get(holdKey(point.name), signal);
-      // Released meanwhile.
+      // The hold may have been released since it was listed.
       return body === undefined ? point : { ...point, held: reasonOf(body) };
     }),
   );
 }
 
-/** A file that cannot be read holds its point all the same. */
+/** An unreadable hold file still holds its point. */
 function reasonOf(body: Uint8Array): string {
   const record = parseJson(body);
   const reason = typeof record === 'object' && record !== null && 'reason' in record ? record.reason : '';

@@ -1,4 +1,4 @@
-/** A recovery point of the recovery region as it is to be at home: without what transforms did, with what people did since. */
+/** A view of a recovery point for failback: the failover's transforms are undone and later changes are kept. */
 import { fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
@@ -10,13 +10,13 @@ import { type TransformedPoint, transformedPoint, withoutFailures } from './tran
 
 export interface HomePoint {
   readonly point: TransformedPoint;
-  /** What both a transform and people have changed, a sentence for each object. */
+  /** One sentence for each object in which a transform and a later change affected the same field. */
   readonly conflicts: readonly string[];
 }
 
 /**
- * @param away transformed by `back` already
- * @param departed the point by which it left home, and that was transformed by `there`
+ * @param away a point of the recovery region, already transformed by `back`
+ * @param departed the point that was restored, transformed by `there`, when the application left the primary region
  * @throws InvalidTransformsError
  */
 export function homePoint(
@@ -35,7 +35,7 @@ export function homePoint(
     merged.set(key, { apiVersion: now.apiVersion, kind: now.kind, ...fields, metadata });
     if (paths.length > 0)
       conflicts.push(
-        `${key}: ${firstFew(paths, 5)} is as it was at home; a transform had set it, and it was changed since`,
+        `${key}: ${firstFew(paths, 5)} reverts to its value in the primary region; a transform set it, and it was changed afterwards`,
       );
   }
   const object = (key: string) => merged.get(key) ?? away.object(key);

@@ -1,7 +1,6 @@
 /**
- * Where everything of a recovery point is. `velero/` is a whole Velero prefix
- * (layout 1.1.0, as Velero 1.18 writes it) that a stock Velero can be pointed
- * at, and must hold nothing else; what is Antipode's own is beside it.
+ * The store layout of recovery points. `velero/` is a complete Velero prefix (layout 1.1.0, as written by Velero 1.18)
+ * that a stock Velero can read, and it must contain nothing else. Antipode's own files are under `antipode/`.
  */
 import type { ObjectRef } from '../../api/object.ts';
 import { beginningOf, bounded } from '../../api/ownership.ts';
@@ -10,27 +9,27 @@ import type { ScenarioIdentity } from '../scenario.ts';
 export const VELERO_FORMAT_VERSION = '1.1.0';
 
 export const MANIFESTS = 'antipode/points/';
-/** A claim is written before anything of a point and removed after everything of it: what is claimed can be cleaned. */
+/** Ownership markers. A marker is written first and removed last, so a point's leftovers can always be found. */
 export const CLAIMS = 'antipode/claims/';
-/** Why a point is kept beyond all retention. */
+/** Holds, each with the reason why a point is exempt from retention. */
 export const HOLDS = 'antipode/holds/';
 
 /** Signed reports of executions. Nothing ever removes them. */
 const REPORTS = 'antipode/reports/';
 
-/** Of an object that is written and removed again, to know that points can be. */
+/** The key of a temporary file that tests whether the store is writable. */
 export const trialKey = (scenario: ScenarioIdentity): string =>
-  `antipode/trials/${bounded(textOf(scenario), NAME_LIMIT)}-trial`;
+  `antipode/trials/${bounded(textOf(scenario), MAX_NAME_LENGTH)}-trial`;
 export const manifestKey = (name: string): string => `${MANIFESTS}${name}.json`;
 export const claimKey = (name: string): string => `${CLAIMS}${name}.json`;
 export const holdKey = (name: string): string => `${HOLDS}${name}.json`;
-/** Without its ending: the report of an execution, which has a name that others of its scenario may have had. */
+/** The key of an execution's report, without the extension. It includes the uid because names can be reused. */
 export function reportKey(
   scenario: Pick<ScenarioIdentity, 'namespace' | 'name'>,
   execution: { readonly name: string; readonly uid: string },
 ): string {
-  const folder = bounded(`${scenario.namespace}.${scenario.name}`, NAME_LIMIT);
-  return `${REPORTS}${folder}/${bounded(execution.name, NAME_LIMIT)}-${execution.uid.slice(0, 8)}`;
+  const folder = bounded(`${scenario.namespace}.${scenario.name}`, MAX_NAME_LENGTH);
+  return `${REPORTS}${folder}/${bounded(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
 }
 export const BACKUPS = 'velero/backups/';
 export const backupFolder = (name: string): string => `${BACKUPS}${name}/`;
@@ -38,51 +37,51 @@ export const archiveKey = (name: string): string => `${backupFolder(name)}${name
 export const backupKey = (name: string): string => `${backupFolder(name)}velero-backup.json`;
 export const extraKey = (name: string, file: string): string => `${backupFolder(name)}${name}-${file}`;
 
-/** Point name of a key in the folder of a backup. */
+/** Returns the point name from a key inside a backup folder. */
 export function nameOfFile(key: string): string {
   return key.slice(BACKUPS.length, key.indexOf('/', BACKUPS.length));
 }
 
-/** Point name of a manifest or claim key. */
+/** Returns the point name from the key of a manifest, ownership marker or hold. */
 export function nameOfKey(key: string): string {
   return key.slice(key.lastIndexOf('/') + 1, -'.json'.length);
 }
 
 /**
- * Longest name of a point: with a counter it must stay below 253 (an object's name),
- * and with the longest suffix of Velero's files below 255 bytes (a file's name).
+ * The maximum length of a point name. With a counter it must stay below 253 characters (an object name), and with
+ * Velero's longest file suffix below 255 bytes (a file name).
  */
-const NAME_LIMIT = 195;
-/** The time in a name, with the hyphen before it. */
+const MAX_NAME_LENGTH = 195;
+/** The length of the timestamp in a name, including the leading hyphen. */
 const STAMP_LENGTH = 15;
-/** Longest beginning that is in every name of a point whole, whatever limit its engine has. */
-const COMMON_STEM = 45;
+/** The longest prefix that no engine's name limit truncates. */
+const MAX_STEM_LENGTH = 45;
 
 /**
- * The name of a point when nobody has it: scenario and second.
- * @param limit of its engine, for the longest name
+ * Returns the preferred name of a point: the scenario and the capture time in seconds.
+ * @param limit the engine's maximum name length
  */
-export function pointName(scenario: ScenarioIdentity, capturedAt: string, limit = NAME_LIMIT): string {
+export function pointName(scenario: ScenarioIdentity, capturedAt: string, limit = MAX_NAME_LENGTH): string {
   return `${bounded(textOf(scenario), limit - STAMP_LENGTH)}-${stamp(capturedAt)}`;
 }
 
 /**
- * What the names of all points of a scenario begin with; those of `a-b`/`c` and `a`/`b-c` may, and those
- * of scenarios with long names that begin alike.
+ * Returns the prefix shared by all of a scenario's point names. It is not unique: `a-b`/`c` and `a`/`b-c` share one,
+ * as do long scenario names that start alike.
  */
 export function nameStem(scenario: ScenarioIdentity): string {
   const text = textOf(scenario);
-  return text.length <= COMMON_STEM ? `${text}-` : beginningOf(text, COMMON_STEM);
+  return text.length <= MAX_STEM_LENGTH ? `${text}-` : beginningOf(text, MAX_STEM_LENGTH);
 }
 
 const textOf = ({ namespace, name }: ScenarioIdentity): string => `${namespace}-${name}`;
 
-/** `20261123130559` of an RFC 3339 time, in UTC. */
+/** Formats an RFC 3339 time in UTC as `20261123130559`. */
 export function stamp(rfc3339: string): string {
   return rfc3339.replaceAll(/\D/g, '').slice(0, 14);
 }
 
-/** Where Velero's archive has an object; `resource` is its plural name. */
+/** Returns an object's paths in a Velero archive. `resource` is the plural resource name. */
 export function archivePaths(
   ref: ObjectRef,
   type: { readonly resource: string; readonly version: string },
@@ -95,7 +94,7 @@ export function archivePaths(
   };
 }
 
-/** Whether a path in the archive is an object's main one, not its duplicate nor metadata. */
+/** Whether an archive path is an object's main copy, rather than its preferred-version duplicate or metadata. */
 export function isMainPath(path: string): boolean {
   return /^resources\/[^/]+\/(cluster|namespaces\/[^/]+)\/[^/]+\.json$/.test(path);
 }

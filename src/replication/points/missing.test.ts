@@ -27,7 +27,7 @@ beforeEach(async () => {
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-/** @param data whether that of a claim is in it */
+/** @param data whether the point contains PVC data */
 async function pointOf(data: 'with data' | 'objects only', scenario = shop): Promise<ListedPoint> {
   await clock.advance(minutes(120));
   const at = toRfc3339(clock.now());
@@ -42,7 +42,7 @@ async function lose(which: (key: string) => boolean): Promise<void> {
   for (const key of await store.list('', signal)) if (which(key)) await store.remove(key, signal);
 }
 
-/** By an operator that remembers nothing; three hours later. */
+/** Prunes three hours later, as a freshly started operator. */
 async function prune(listed: readonly ListedPoint[], keep = 5) {
   await clock.advance(minutes(180));
   const request: PruneRequest = {
@@ -57,7 +57,7 @@ async function prune(listed: readonly ListedPoint[], keep = 5) {
 const has = async (key: string): Promise<boolean> => (await store.get(key, signal)) !== undefined;
 
 describe('a store that was emptied', () => {
-  test('has lost the points with data that are listed, which is told with the store and the remedy', async () => {
+  test('reports listed points with data as missing, with the store and the remedy', async () => {
     const lost = [await pointOf('with data'), await pointOf('with data')];
     await lose(() => true);
     const after = await pointOf('with data');
@@ -71,21 +71,21 @@ describe('a store that was emptied', () => {
     expect(missing?.message).toContain('antipode.dev/points-gone');
   });
 
-  test('has lost a point that an earlier version listed, which did not tell whether it has data', async () => {
+  test('reports a point listed by an earlier version that did not record whether it has data', async () => {
     const { name } = await pointOf('objects only');
     await lose(() => true);
 
     expect((await prune([{ name }])).missing?.points).toEqual([name]);
   });
 
-  test('leaves nothing to be kept of points of objects only', async () => {
+  test('does not report points without volume data', async () => {
     const lost = await pointOf('objects only');
     await lose(() => true);
 
     expect((await prune([lost])).missing).toBeUndefined();
   });
 
-  test('offers the points again when they are back', async () => {
+  test('lists the points again when they return', async () => {
     const point = await pointOf('with data');
 
     const { kept, missing } = await prune([point]);
@@ -95,8 +95,8 @@ describe('a store that was emptied', () => {
   });
 });
 
-describe('a manifest that is gone', () => {
-  test('may come back to the files of a listed point, so they stay, however old', async () => {
+describe('a missing manifest', () => {
+  test('keeps the files of a listed point however old they are, because the manifest may return', async () => {
     const lost = await pointOf('objects only');
     await lose((key) => key === manifestKey(lost.name));
 
@@ -107,7 +107,7 @@ describe('a manifest that is gone', () => {
     expect(await has(claimKey(lost.name))).toBe(true);
   });
 
-  test('leaves files that are removed when the point is not listed any more', async () => {
+  test('lets the files be removed once the point is no longer listed', async () => {
     const lost = await pointOf('objects only');
     await lose((key) => key === manifestKey(lost.name));
 
@@ -117,8 +117,8 @@ describe('a manifest that is gone', () => {
   });
 });
 
-describe('an archive that is gone', () => {
-  test('leaves the manifest of a listed point with data in place, as it stands for the snapshots', async () => {
+describe('a missing archive', () => {
+  test('keeps the manifest of a listed point with data, because it references the snapshots', async () => {
     const lost = await pointOf('with data');
     await lose((key) => key.startsWith('velero/'));
 
@@ -129,7 +129,7 @@ describe('an archive that is gone', () => {
     expect(await has(manifestKey(lost.name))).toBe(true);
   });
 
-  test('takes the manifest along when the point is not listed any more, or has no data', async () => {
+  test('removes the manifest too if the point is no longer listed or has no data', async () => {
     const given = await pointOf('with data');
     const bare = await pointOf('objects only');
     await lose((key) => key.startsWith('velero/'));
@@ -141,17 +141,17 @@ describe('an archive that is gone', () => {
   });
 });
 
-test('what retention removes is never told as missing', async () => {
+test('points removed by retention are never reported as missing', async () => {
   const [old, newest] = [await pointOf('with data'), await pointOf('with data')];
 
-  // From the view of a status that is one capture behind.
+  // The status is one capture behind.
   const { removed, missing } = await prune([old, newest], 1);
 
   expect(removed).toEqual([old.name]);
   expect(missing).toBeUndefined();
 });
 
-test('a point of another operator is offered as foreign', async () => {
+test('a point of another operator is listed as foreign', async () => {
   const theirs = await pointOf('with data', { ...shop, uid: 'uid-of-another' });
   const ours = await pointOf('with data');
 

@@ -1,10 +1,8 @@
 /**
- * Which points that are on offer the store has lost. Prunes take a point from
- * the offer before they remove it, so what is listed and not there was removed
- * by nobody here: the directory is not mounted, or its files were deleted, by
- * mistake or not. What is left of such a point elsewhere, the snapshots above
- * all, cannot be made again, so it stays until the files are back or a person
- * says that they never will be.
+ * Detects listed recovery points that are missing from the store. A prune unlists a point before removing it, so a
+ * listed point that is missing was not removed by this operator: the directory is not mounted, or the files were
+ * deleted. The point's remains, above all its snapshots, cannot be recreated, so they are kept until the files return
+ * or an administrator confirms the loss.
  */
 import { POINTS_GONE_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
@@ -14,8 +12,8 @@ import type { ScenarioIdentity } from '../scenario.ts';
 import { CLAIMS, nameOfKey, nameStem } from './layout.ts';
 import type { Survey } from './survey.ts';
 
-/** Names told in the message; status has them all. */
-const NAMED = 5;
+/** Limits the names in the message. The status lists all of them. */
+const MAX_LISTED_POINTS = 5;
 
 /** @throws StoreError */
 export async function missingPoints(
@@ -25,22 +23,22 @@ export async function missingPoints(
   store: Store,
   signal: AbortSignal,
 ): Promise<Missing | undefined> {
-  const whole = new Set(points.map(({ name }) => name));
-  const lost = listed.filter(({ name }) => !whole.has(name));
+  const intact = new Set(points.map(({ name }) => name));
+  const lost = listed.filter(({ name }) => !intact.has(name));
   if (lost.length === 0) return undefined;
   const withoutArchive = new Map(damaged.map((point) => [point.name, point]));
-  const claims = await store.list(`${CLAIMS}${nameStem(scenario)}`, signal);
-  const claimed = new Set(claims.map(nameOfKey));
+  const markers = await store.list(`${CLAIMS}${nameStem(scenario)}`, signal);
+  const withMarker = new Set(markers.map(nameOfKey));
   const names = lost
     .filter(({ name, claimsWithData }) => {
       const manifest = withoutArchive.get(name);
       if ((manifest ?? { claimsWithData }).claimsWithData !== 0) return true;
-      // Of objects only: nothing is left but perhaps its files, which the manifest may come back to.
-      return manifest === undefined && claimed.has(name);
+      // Without volume data, only the point's files can remain. Keep them in case the manifest returns.
+      return manifest === undefined && withMarker.has(name);
     })
     .map(({ name }) => name);
   return names.length === 0 ? undefined : { points: names, message: describe(names, store) };
 }
 
 const describe = (names: readonly string[], { location }: Store): string =>
-  `recovery points ${firstFew(names, NAMED)} are not whole in ${location} any more, and nothing here has removed them: what is left of them, such as snapshots of volumes, is kept; put back what the store has lost, or, if they are gone for good, name them in the annotation ${POINTS_GONE_ANNOTATION} of the DRScenario`;
+  `recovery points ${firstFew(names, MAX_LISTED_POINTS)} are missing or incomplete in ${location}, and Antipode did not remove them. Their remaining data, such as volume snapshots, is kept. Restore the lost files or, if they are permanently lost, list the points in the DRScenario annotation ${POINTS_GONE_ANNOTATION}`;

@@ -1,4 +1,4 @@
-/** Points of a store: opening with every digest checked, and collecting what was never published. */
+/** Opens recovery points with every digest checked, and removes points that were never published. */
 import type { KubeObject } from '../../api/object.ts';
 import { type PointManifest, pointManifest } from '../../domain/protection/point.ts';
 import { elapsed, type Instant, type Millis, minutes } from '../../domain/time.ts';
@@ -14,27 +14,27 @@ import { erasePoint, pointDigest } from './publish.ts';
 import { storeProblem } from './store-problem.ts';
 import { type Known, survey } from './survey.ts';
 
-/** An unpublished point younger than this may still be on its way: much longer than any capture takes. */
+/** An unpublished point younger than this may still be in progress. It far exceeds the duration of any capture. */
 export const HALF_WRITTEN_AGE: Millis = minutes(60);
 
 /**
- * The newest point of a scenario with everything its manifest says; undefined when there is none.
- * @param known see {@link survey}
+ * Returns the scenario's newest point with its full manifest, or undefined if there is none.
+ * @param cache see {@link survey}
  * @throws StoreError
  */
 export async function newestPoint(
   store: Store,
   scenario: ScenarioIdentity,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
 ): Promise<PublishedPoint | undefined> {
-  const { points } = await survey(store, scenario, known, log, signal);
+  const { points } = await survey(store, scenario, cache, log, signal);
   const [newest] = points;
   return newest && publishedPoint(store, newest.name, signal);
 }
 
-/** A point as its manifest tells of it; undefined when that is not there, or cannot be read. @throws StoreError */
+/** Reads a point's manifest; undefined if it is missing or invalid. @throws StoreError */
 export async function publishedPoint(
   store: Store,
   name: string,
@@ -50,8 +50,8 @@ function parseManifest(body: Uint8Array): PointManifest | undefined {
 }
 
 /**
- * Reads a point whole and proves that it is what was captured.
- * @param expectedDigest as published, when known
+ * Reads a whole point and verifies it against its digests.
+ * @param expectedDigest the published manifest digest, if known
  * @throws PointDamagedError, StoreError
  */
 export async function openPoint(
@@ -65,13 +65,13 @@ export async function openPoint(
   if (manifest === undefined || manifest.name !== name)
     throw damaged(store, name, 'its manifest cannot be read');
   const objects = await readArchive(await archiveOf(store, manifest, signal));
-  const problem = differenceInside(manifest, objects);
+  const problem = findArchiveProblem(manifest, objects);
   if (problem !== undefined) throw damaged(store, name, problem);
   return { manifest, digest, object: (key) => objects.get(key) };
 }
 
 /**
- * The archive of a point of which the manifest is known, once both are seen to be what was published.
+ * Returns a point's archive after checking that both the manifest and the archive match their published digests.
  * @throws PointDamagedError, StoreError
  */
 export async function storedArchive(
@@ -90,10 +90,10 @@ async function storedManifest(
   signal: AbortSignal,
 ) {
   const body = await store.get(manifestKey(name), signal);
-  if (body === undefined) throw damaged(store, name, 'it is not there');
+  if (body === undefined) throw damaged(store, name, 'it does not exist');
   const digest = pointDigest(body);
   if (expectedDigest !== undefined && digest !== expectedDigest)
-    throw damaged(store, name, 'its manifest is not the one that was published');
+    throw damaged(store, name, 'its manifest differs from the published one');
   return { body, digest };
 }
 
@@ -103,22 +103,22 @@ async function archiveOf(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const archive = await store.get(archiveKey(name), signal);
-  if (archive === undefined) throw damaged(store, name, 'its archive is not there');
+  if (archive === undefined) throw damaged(store, name, 'its archive is missing');
   if (sha256(archive) !== expected) throw damaged(store, name, 'its archive does not match its digest');
   return archive;
 }
 
-/** @param what is wrong with the point */
+/** @param what describes the damage */
 export const damaged = (store: Store, name: string, what: string): PointDamagedError =>
   new PointDamagedError(`recovery point ${name} in ${store.location}: ${what}; use another point`);
 
-function differenceInside(
+function findArchiveProblem(
   manifest: PointManifest,
   objects: ReadonlyMap<string, KubeObject>,
 ): string | undefined {
   const expected = manifest.archive.objects ?? manifest.objects.length;
   if (objects.size !== expected)
-    return `its archive holds ${objects.size} objects, its manifest tells of ${expected}`;
+    return `its archive contains ${objects.size} objects, but its manifest lists ${expected}`;
   for (const { key, digest } of manifest.objects) {
     const object = objects.get(key);
     if (object === undefined) return `${key} is missing from its archive`;
@@ -128,17 +128,17 @@ function differenceInside(
 }
 
 export interface Collected {
-  /** Names. */
+  /** The names of the removed points. */
   readonly removed: readonly string[];
-  /** What the store said of those that it does not let go. */
+  /** The store's errors for points that could not be removed. */
   readonly problems: readonly string[];
 }
 
 /**
- * Removes what captures and prunes of this owner left behind when they were
- * killed. Only what has a claim and no manifest, and is old.
- * @param isNeeded of a name: it is being written by this process, or listed as a point, whose manifest may come back
- * @throws StoreError when the store cannot be looked through
+ * Removes the leftovers of this owner's interrupted captures and prunes: old points that have an ownership marker but
+ * no manifest.
+ * @param isNeeded whether this process is writing the point, or it is listed and its manifest may return
+ * @throws StoreError if the store cannot be listed
  */
 export async function collectHalfWritten(
   store: Store,
@@ -148,11 +148,11 @@ export async function collectHalfWritten(
   signal: AbortSignal,
 ): Promise<Collected> {
   const stem = nameStem(owner);
-  const claimed = (await store.list(`${CLAIMS}${stem}`, signal)).map(nameOfKey);
+  const withMarker = (await store.list(`${CLAIMS}${stem}`, signal)).map(nameOfKey);
   const published = new Set((await store.list(`${MANIFESTS}${stem}`, signal)).map(nameOfKey));
   const removed: string[] = [];
   const problems: string[] = [];
-  for (const name of claimed) {
+  for (const name of withMarker) {
     if (published.has(name) || isNeeded(name)) continue;
     const body = await store.get(claimKey(name), signal);
     const startedAt = body === undefined ? undefined : claimedAt(body, owner);

@@ -107,7 +107,7 @@ const namesFor = async (operator = here): Promise<readonly string[]> =>
   (await engineOf(operator).points(operator.scenario, signal)).map(({ name }) => name);
 
 describe('a prune', () => {
-  test('removes everything of the points that retention drops, and offers the others', async () => {
+  test('removes all files of the points that retention drops, and lists the others', async () => {
     const [first, second, third] = [await pointAt(0), await pointAt(1), await pointAt(2)];
     const { kept, removed } = await pruneAs(here, request(undefined, 2));
     expect(removed).toEqual([first]);
@@ -116,13 +116,13 @@ describe('a prune', () => {
     expect(await namesFor()).toEqual([third, second]);
   });
 
-  test('asks nobody when nothing is to go', async () => {
+  test('does not query point usage if there is nothing to remove', async () => {
     await pointAt(0);
     const asked: PruneRequest = { ...request(), use: () => Promise.reject(new Error('asked')) };
     expect((await pruneAs(here, asked)).removed).toEqual([]);
   });
 
-  test('takes a point from the offer first, and removes it only when the published status lists it no more', async () => {
+  test('unlists a point first, and removes it only once the published status omits it', async () => {
     const [old, newest] = [await pointAt(0), await pointAt(1)];
     const first = await pruneAs(
       here,
@@ -137,7 +137,7 @@ describe('a prune', () => {
     expect(second.removed).toEqual([old]);
   });
 
-  test('leaves a point alone that an execution took while the prune ran', async () => {
+  test('keeps a point that an execution chose while the prune was running', async () => {
     const [oldest, old, newest] = [await pointAt(0), await pointAt(1), await pointAt(2)];
     let looks = 0;
     const use = () => {
@@ -148,7 +148,7 @@ describe('a prune', () => {
     expect(await namesFor()).toEqual([newest, oldest]);
   });
 
-  test('stops when an execution has been created that has still to choose', async () => {
+  test('stops when a new execution has yet to choose its point', async () => {
     const names = [await pointAt(0), await pointAt(1), await pointAt(2)];
     let looks = 0;
     const use = () => {
@@ -164,7 +164,7 @@ describe('a prune', () => {
     expect(kept.map(({ name }) => name)).toEqual([names[2], names[0]]);
   });
 
-  test('keeps a point in use in the offer, however old', async () => {
+  test('keeps listing a point that is in use, however old', async () => {
     const [old, newest] = [await pointAt(0), await pointAt(1)];
     const { kept } = await pruneAs(
       here,
@@ -174,7 +174,7 @@ describe('a prune', () => {
   });
 });
 
-describe('a store that does not let go of one point', () => {
+describe('when the store refuses to delete one point, a prune', () => {
   const refusing = (stuck: string): Store => ({
     ...store,
     remove: (key, stop) =>
@@ -183,7 +183,7 @@ describe('a store that does not let go of one point', () => {
         : store.remove(key, stop),
   });
 
-  test('gives way for the others, and says why that one is still there', async () => {
+  test('removes the others and reports the error', async () => {
     const [first, second, third] = [await pointAt(0), await pointAt(1), await pointAt(2)];
     const { kept, removed, problems } = await engineOf(here, refusing(second)).prune(shop, request(), signal);
     expect(removed).toEqual([first]);
@@ -191,7 +191,7 @@ describe('a store that does not let go of one point', () => {
     expect(problems).toEqual([`recovery point ${second}: the object is locked`]);
   });
 
-  test('is pruned all the same when that one was never published', async () => {
+  test('also continues if that point was never published', async () => {
     await halfWritten('dr-shop-half', here);
     await halfWritten('dr-shop-other', here);
     const old = await pointAt(0);
@@ -205,7 +205,7 @@ describe('a store that does not let go of one point', () => {
 });
 
 describe('operators that share a bucket, each with a scenario of the same name', () => {
-  test('find the points of each other, and remove none of them', async () => {
+  test("see each other's points and never remove them", async () => {
     const theirs = [await pointAt(0, elsewhere), await pointAt(1, elsewhere)];
     const ours = [await pointAt(2), await pointAt(3)];
     const { kept, removed } = await pruneAs(here, request());
@@ -214,7 +214,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
     expect((await pruneAs(elsewhere, request())).removed).toEqual([theirs[0]]);
   });
 
-  test('never collect what the other has half written, however old', async () => {
+  test("never collect each other's incomplete points, however old", async () => {
     await pointAt(0, elsewhere);
     await halfWritten('dr-shop-theirs', elsewhere);
     await halfWritten('dr-shop-ours', here);
@@ -225,7 +225,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
     expect(await store.get(archiveKey('dr-shop-theirs'), signal)).toBeDefined();
   });
 
-  test('collect what a scenario of their own cluster left that was deleted and made again', async () => {
+  test('collect the leftovers of a recreated scenario in their own cluster', async () => {
     const former = { ...here, scenario: { ...shop, uid: 'former' } };
     const old = await pointAt(0, former);
     await halfWritten('dr-shop-former', former);
@@ -241,16 +241,16 @@ describe('operators that share a bucket, each with a scenario of the same name',
     expect(await freeName(store, pointName(shop, at), nobody, signal)).toMatch(/-3$/);
   });
 
-  test('do not disturb the one that has taken the name first', async () => {
+  test('do not disturb the operator that reserved the name first', async () => {
     const at = toRfc3339(instant(START));
     const name = await freeName(store, pointName(shop, at), nobody, signal);
     const won = await publishAs(name, at, here);
-    await expect(publishAs(name, at, elsewhere)).rejects.toThrow('another operator writes');
+    await expect(publishAs(name, at, elsewhere)).rejects.toThrow('another operator is writing');
     expect((await engineOf(here).open(name, signal)).digest).toBe(won.digest);
     expect(won.manifest.objective).toBe('cluster-1');
   });
 
-  test('find out before they publish when a server without conditional writes gave both the name', async () => {
+  test('detect before publishing that a server without conditional writes gave both the name', async () => {
     const at = toRfc3339(instant(START));
     const lax: Store = {
       ...store,
@@ -260,7 +260,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
       },
     };
     const name = await freeName(lax, pointName(shop, at), nobody, signal);
-    // The other takes the name when our archive is on its way.
+    // The other operator takes the name while our archive is uploading.
     const overtaken: Store = {
       ...lax,
       put: async (key, body, stop) => {
@@ -268,14 +268,14 @@ describe('operators that share a bucket, each with a scenario of the same name',
         await lax.put(key, body, stop);
       },
     };
-    await expect(publishAs(name, at, here, overtaken)).rejects.toThrow('another operator writes');
+    await expect(publishAs(name, at, here, overtaken)).rejects.toThrow('another operator is writing');
     expect(await namesFor(elsewhere)).toEqual([name]);
     expect(await engineOf(elsewhere).open(name, signal)).toMatchObject({
       manifest: { objective: 'cluster-2' },
     });
   });
 
-  test('remove nothing of a name of which they do not know whether they got it', async () => {
+  test('remove nothing under a name if it is unknown whether the reservation succeeded', async () => {
     const at = toRfc3339(instant(START));
     await publishAs('dr-shop-1', at, elsewhere);
     const unclear: Store = {
@@ -287,7 +287,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
     await engineOf(elsewhere).open('dr-shop-1', signal);
   });
 
-  test('know a claim as their own when the answer to it was lost', async () => {
+  test('recognise their own ownership marker when the response to its write was lost', async () => {
     const at = toRfc3339(instant(START));
     const forgetful: Store = {
       ...store,
@@ -301,16 +301,16 @@ describe('operators that share a bucket, each with a scenario of the same name',
   });
 });
 
-describe('beside a Velero on the same bucket', () => {
-  test('a point whose backup Velero deleted is not offered, said once, and cleared away', async () => {
+describe('with a Velero on the same bucket', () => {
+  test('a point whose backup Velero deleted is unlisted, logged once and cleaned up', async () => {
     const [lost, good] = [await pointAt(0), await pointAt(1)];
     for (const key of await store.list(`velero/backups/${lost}/`, signal)) await store.remove(key, signal);
     const engine = engineOf(here);
     expect((await engine.points(shop, signal)).map(({ name }) => name)).toEqual([good]);
     expect((await engine.points(shop, signal)).map(({ name }) => name)).toEqual([good]);
-    expect(warnings.filter((text) => text.includes('the archive of a recovery point is gone'))).toHaveLength(
-      1,
-    );
+    expect(
+      warnings.filter((text) => text.includes('the archive of a recovery point is missing')),
+    ).toHaveLength(1);
     const held = await engine.prune(
       shop,
       request(() => ({ inUse: new Map([[lost, 'DRExecution shop-1']]) })),
@@ -327,14 +327,14 @@ describe('beside a Velero on the same bucket', () => {
     expect(new Set(folders)).toEqual(new Set(['backups']));
   });
 
-  test('a backup of its own is never taken for ours, nor overwritten, nor removed', async () => {
+  test('a backup that Velero created is never adopted, overwritten or removed', async () => {
     const at = toRfc3339(instant(START));
     const name = await freeName(store, pointName(shop, at), nobody, signal);
     const theirs = Buffer.from(JSON.stringify({ kind: 'Backup', metadata: { name, labels: {} } }));
     await store.put(backupKey(name), theirs, signal);
     await store.put(archiveKey(name), theirs, signal);
     expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe(`${name}-2`);
-    // Even with a claim of ours on the name, from before it was theirs.
+    // This holds even if an older ownership marker of ours has the same name.
     await store.put(claimKey(name), claimOf(here), signal);
     wall.at = instant(START + 30 * DAY);
     await pruneAs(here, request());
@@ -343,7 +343,7 @@ describe('beside a Velero on the same bucket', () => {
   });
 });
 
-test('a manifest is read once, and again never while it is there', async () => {
+test('a manifest is read only once while it exists', async () => {
   await pointAt(0);
   await pointAt(1);
   const reads: string[] = [];
@@ -360,7 +360,7 @@ test('a manifest is read once, and again never while it is there', async () => {
   expect(reads).toHaveLength(2);
 });
 
-test('points that another objective cluster has made are listed as its own, and those of a scenario that was made anew are ours', async () => {
+test('points from another objective cluster are foreign, and those of a recreated scenario are ours', async () => {
   const ours = await pointAt(0, { ...here, scenario: { ...shop, uid: 'former' } });
   const theirs = await pointAt(1, elsewhere);
 

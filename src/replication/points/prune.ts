@@ -1,13 +1,11 @@
 /**
- * Removes the points that are not to be kept, for every engine: what goes is
- * decided by retention, and looked at once more before each removal.
+ * Prunes recovery points for every engine. Retention selects the points, and their use is checked again before each
+ * removal.
  *
- * An execution chooses from the points that the published status lists, and
- * names its point in its own spec or plan. So a point may go when, in this
- * order, the published status does not list it, and no execution names it nor
- * has still to choose: one that starts later cannot choose it any more. A point
- * that retention drops is therefore left out of the status first, and removed
- * by the next prune.
+ * An execution chooses from the points in the scenario's published status and records its choice in its own spec or
+ * plan. A point can therefore be removed once, in this order, the status no longer lists it and no execution names it
+ * or has yet to choose. A later execution cannot choose it any more. So a point that retention drops is first removed
+ * from the status, and the next prune deletes it.
  */
 import {
   describeDropped,
@@ -25,13 +23,13 @@ import type { Survey } from './survey.ts';
 export interface PruneDeps {
   readonly log: Log;
   readonly now: Instant;
-  /** Removes everything of one point. */
+  /** Removes all files of one point. */
   readonly remove: (name: string) => Promise<void>;
-  /** Of what is listed. */
+  /** The listed points that are missing from the store. */
   readonly missing: Missing | undefined;
 }
 
-/** @throws what `request.use` throws, and what `remove` throws but for StoreErrors */
+/** @throws whatever `request.use` throws, and any error from `remove` other than a StoreError */
 export async function pruneSurveyed(
   survey: Survey,
   owner: Owner,
@@ -39,17 +37,17 @@ export async function pruneSurveyed(
   deps: PruneDeps,
   signal: AbortSignal,
 ): Promise<Pruned> {
-  const going = await droppedOf(survey, owner, request, deps, signal);
-  const rest = await removeUnused(going, request, deps, signal);
-  const kept = marked(survey.points, owner).filter(({ name }) => !going.has(name));
+  const toRemove = await droppedOf(survey, owner, request, deps, signal);
+  const rest = await removeUnused(toRemove, request, deps, signal);
+  const kept = marked(survey.points, owner).filter(({ name }) => !toRemove.has(name));
   return { kept, ...rest, missing: deps.missing };
 }
 
-/** Says of each whether it is the owner's. */
+/** Flags the points that belong to another owner as foreign. */
 export const marked = (points: readonly PointSummary[], owner: Owner): readonly KeptPoint[] =>
   points.map((point) => (isOwn(point, owner) ? point : { ...point, foreign: true }));
 
-/** By name: why it goes. None while an execution may still choose any of them. */
+/** Returns the points to remove, with the reason. Empty while an execution has yet to choose its point. */
 async function droppedOf(
   { points, damaged }: Survey,
   owner: Owner,
@@ -60,32 +58,32 @@ async function droppedOf(
   const held = new Set(missing?.points);
   const lost = damaged.filter((point) => isOwn(point, owner) && !held.has(point.name));
   const own = points.filter((point) => isOwn(point, owner)).map((point) => candidate(point, request));
-  const nobody: ReadonlyMap<string, string> = new Map();
-  if (lost.length + retained(own, request.policy, nobody, now).dropped.length === 0) return new Map();
+  const noUsers: ReadonlyMap<string, string> = new Map();
+  if (lost.length + retained(own, request.policy, noUsers, now).dropped.length === 0) return new Map();
   const use = await request.use(signal);
   if (use.undecided !== undefined) return new Map();
-  const told = own.map((point) => ({ ...point, held: holdOf(point, use) }));
-  const { kept, dropped } = retained(told, request.policy, withProven(use.inUse, request), now);
+  const withHolds = own.map((point) => ({ ...point, held: holdOf(point, use) }));
+  const { kept, dropped } = retained(withHolds, request.policy, withJustVerified(use.inUse, request), now);
   log.debug(
     { kept: kept.map(({ name, because }) => [name, ...because.map(describeKept)]) },
     'points to keep',
   );
   return new Map([
     ...dropped.map(({ name, because }) => [name, describeDropped(because)] as const),
-    ...lost.map(({ name }) => [name, 'its archive is gone'] as const),
+    ...lost.map(({ name }) => [name, 'its archive is missing'] as const),
   ]);
 }
 
-/** @param going names, each with why */
+/** @param toRemove the reason for each removal, by point name */
 async function removeUnused(
-  going: ReadonlyMap<string, string>,
+  toRemove: ReadonlyMap<string, string>,
   request: PruneRequest,
   { log, remove }: Pick<PruneDeps, 'log' | 'remove'>,
   signal: AbortSignal,
 ): Promise<Required<Pick<Pruned, 'removed' | 'problems'>>> {
   const removed: string[] = [];
   const problems: string[] = [];
-  for (const [name, because] of going) {
+  for (const [name, because] of toRemove) {
     const use = await request.use(signal);
     if (use.undecided !== undefined) break;
     if (use.inUse.has(name) || use.offered.has(name) || use.holds?.get(name) !== undefined) continue;
@@ -100,17 +98,17 @@ async function removeUnused(
   return { removed, problems };
 }
 
-/** Whatever retention makes of it: without it the run that has made it would have been for nothing. */
-const withProven = (
+/** Protects the point that was just verified from retention. Otherwise its capture would have been wasted. */
+const withJustVerified = (
   inUse: ReadonlyMap<string, string>,
   { proven }: PruneRequest,
 ): ReadonlyMap<string, string> =>
-  proven === undefined ? inUse : new Map([[proven, 'the capture that has just proven it'], ...inUse]);
+  proven === undefined ? inUse : new Map([[proven, 'the capture that has just verified it'], ...inUse]);
 
 const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | undefined =>
   holds?.has(name) === true ? holds.get(name) : held;
 
-/** One whose time cannot be read is as old as can be. */
+/** A point with an invalid timestamp is treated as the oldest. */
 const candidate = (
   { name, sequence, capturedAt, lastWith, objects, claimsWithData, held }: PointSummary,
   { verified }: PruneRequest,

@@ -73,7 +73,7 @@ const listed = async (scenario = shop): Promise<readonly PointSummary[]> =>
   (await survey(store, scenario, nothingKnown(), silent, signal)).points;
 const names = async (): Promise<readonly string[]> => (await listed()).map(({ name }) => name);
 
-/** Fails at its n-th change; a dead one at every call after it too, as when the process is killed. */
+/** A store that fails on its n-th write. A dead one also fails every later call, as if the process were killed. */
 function failingAt(n: number, mode: 'once' | 'dead'): Store {
   let changes = 0;
   let failed = false;
@@ -157,7 +157,7 @@ test.each(Array.from({ length: WRITES }, (_, index) => index + 1))(
   },
 );
 
-test('one write more than those is never made', async () => {
+test('a capture makes no more writes than those', async () => {
   await publishIn(failingAt(WRITES + 1, 'dead'), 'dr-shop-1', 'eA==');
   expect(await names()).toEqual(['dr-shop-1']);
 });
@@ -190,12 +190,12 @@ test('points are listed newest first, those of other scenarios never', async () 
   ]);
 });
 
-test('a scenario that was created anew finds the points of its former self', async () => {
+test('a recreated scenario finds its earlier points', async () => {
   await publishIn(store, 'dr-shop-1', 'eA==');
   expect(await listed({ ...shop, uid: 'another' })).toHaveLength(1);
 });
 
-test('what this process is writing is not collected, however old its claim', async () => {
+test('a point that this process is writing is not collected, however old its ownership marker', async () => {
   await publishIn(failingAt(3, 'dead'), 'dr-shop-1', 'eA==').catch(() => undefined);
   const later = instant(START + 10 * HALF_WRITTEN_AGE);
   expect(await collectHalfWritten(store, shop, (name) => name === 'dr-shop-1', later, signal)).toEqual(
@@ -226,10 +226,10 @@ test.each([
 test('a point without its archive is damaged', async () => {
   await publishIn(store, 'dr-shop-1', 'eA==');
   await store.remove(archiveKey('dr-shop-1'), signal);
-  await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow('its archive is not there');
+  await expect(openPoint(store, 'dr-shop-1', signal)).rejects.toThrow('its archive is missing');
 });
 
-test('a name that is taken gets a counter, also when its point was never published', async () => {
+test('a name in use gets a counter, even if its point was never published', async () => {
   const at = '2026-11-23T13:05:59.123Z';
   expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe('dr-shop-20261123130559');
   await publishIn(store, 'dr-shop-20261123130559', 'eA==');
@@ -243,7 +243,7 @@ const longNamed = (end: string) => ({
   uid: 'u',
 });
 
-test('names of scenarios with the longest names stay valid and apart', async () => {
+test('point names for the longest scenario names stay valid and distinct', async () => {
   const [one, other] = await Promise.all(
     ['a', 'b'].map((end) =>
       freeName(store, pointName(longNamed(end), '2026-11-23T13:05:59Z'), nobody, signal),
@@ -255,7 +255,7 @@ test('names of scenarios with the longest names stay valid and apart', async () 
 });
 
 test.each([1, 44, 45, 46, 60, 179, 180, 181, 300])(
-  'the points of a scenario whose name has %i characters are found by the beginning of their names, with the limit of Velero too',
+  'the points of a scenario whose name has %i characters are found by prefix, also under the Velero name limit',
   (length) => {
     const scenario = { namespace: 'dr', name: `${'shop-'.repeat(60).slice(0, length - 1)}x`, uid: 'u' };
     const at = '2026-11-23T13:05:59Z';

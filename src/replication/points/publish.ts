@@ -1,8 +1,7 @@
 /**
- * Writes a point so that it appears whole or not at all. Order is everything:
- * claim, archive, Velero's extras, Velero's own record, and last the manifest.
- * Published means that the manifest is there; a crash before that leaves
- * something claimed, unlisted, for {@link collectHalfWritten} to remove.
+ * Publishes a recovery point atomically. The write order is essential: ownership marker, archive, Velero's extra
+ * files, Velero's Backup record, and finally the manifest. A point is published once its manifest exists. An earlier
+ * crash leaves an unlisted point with a marker, which {@link collectHalfWritten} removes.
  */
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { Log } from '../../kube/log.ts';
@@ -28,7 +27,7 @@ import {
 } from './layout.ts';
 import { backupResource, extraFiles, isOurBackup } from './velero-files.ts';
 
-/** A manifest but for what is known only once the archive is made. */
+/** A manifest without the fields that are known only after the archive is written. */
 export type Draft = Omit<PointManifest, 'archive'>;
 
 export interface Publication {
@@ -36,13 +35,13 @@ export interface Publication {
   readonly objects: readonly ArchivedObject[];
   /** The selected namespaces, for Velero's record. */
   readonly namespaces: readonly string[];
-  /** A good point whose archive may be the same to the byte: then it is copied in the store and not sent again. */
+  /** A verified point whose archive may be identical. If so, it is copied within the store instead of uploaded. */
   readonly like?: PointManifest | undefined;
 }
 
 /**
- * A name that neither a point nor a backup of somebody else has.
- * @param name gets a counter when it is taken
+ * Returns a name that no point or Velero backup uses.
+ * @param name the preferred name; a counter is appended if it is taken
  * @param busy names that this process is writing
  */
 export async function freeName(
@@ -51,18 +50,18 @@ export async function freeName(
   busy: ReadonlySet<string>,
   signal: AbortSignal,
 ): Promise<string> {
-  const [claims, manifests, files] = await Promise.all([
+  const [markers, manifests, files] = await Promise.all([
     store.list(`${CLAIMS}${name}`, signal),
     store.list(`${MANIFESTS}${name}`, signal),
     store.list(`${BACKUPS}${name}`, signal),
   ]);
-  const taken = new Set([...busy, ...[...claims, ...manifests].map(nameOfKey), ...files.map(nameOfFile)]);
+  const taken = new Set([...busy, ...[...markers, ...manifests].map(nameOfKey), ...files.map(nameOfFile)]);
   let candidate = name;
   for (let counter = 2; taken.has(candidate); counter += 1) candidate = `${name}-${counter}`;
   return candidate;
 }
 
-/** @throws StoreError; then what was written is removed again as far as the store lets us, and else collected later */
+/** @throws StoreError, after removing the partial point if possible; otherwise it is garbage-collected later */
 export async function publish(
   publication: Publication,
   store: Store,
@@ -70,13 +69,13 @@ export async function publish(
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
   const { name, capturedAt, scenario, objective } = publication.draft;
-  const claim = claimBody(capturedAt, { ...scenario, objective });
-  await claimName(store, name, claim, signal);
+  const marker = claimBody(capturedAt, { ...scenario, objective });
+  await claimName(store, name, marker, signal);
   try {
-    return await writeAll(publication, claim, store, signal);
+    return await writeAll(publication, marker, store, signal);
   } catch (error) {
     if (!signal.aborted)
-      await eraseClaimed(store, name, claim, signal).catch((problem: unknown) => {
+      await eraseIfOwned(store, name, marker, signal).catch((problem: unknown) => {
         log.warn(
           { point: name, problem: describeError(problem) },
           'an unpublished point could not be removed; it is not listed and will be collected later',
@@ -86,20 +85,20 @@ export async function publish(
   }
 }
 
-/** What is under a name that another operator has taken is not ours to remove. */
-async function eraseClaimed(
+/** Erases a point only if the marker is still ours, because another operator may have taken the name. */
+async function eraseIfOwned(
   store: Store,
   name: string,
-  claim: Uint8Array,
+  marker: Uint8Array,
   signal: AbortSignal,
 ): Promise<void> {
-  await confirmClaim(store, name, claim, signal);
+  await confirmClaim(store, name, marker, signal);
   await erasePoint(store, name, signal);
 }
 
 async function writeAll(
   { draft, objects, namespaces, like }: Publication,
-  claim: Uint8Array,
+  marker: Uint8Array,
   store: Store,
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
@@ -120,7 +119,7 @@ async function writeAll(
   await store.put(backupKey(name), json(backupResource(manifest, namespaces)), signal);
   const body = json(manifest);
   // On a server without conditional writes another operator may have taken the name after us.
-  await confirmClaim(store, name, claim, signal);
+  await confirmClaim(store, name, marker, signal);
   await store.put(manifestKey(name), body, signal);
   return { manifest, digest: pointDigest(body) };
 }
@@ -135,9 +134,8 @@ export function pointDigest(manifest: Uint8Array): string {
 }
 
 /**
- * Removes a point, published or not. Unpublishes first and drops the claim
- * last, so that whatever a crash leaves is neither listed nor forgotten. A
- * backup of the same name that somebody else made meanwhile stays.
+ * Removes a point, published or not. The manifest goes first and the ownership marker last, so that leftovers from a
+ * crash are unlisted but can still be found. A backup with the same name that Antipode did not create is kept.
  * @throws StoreError
  */
 export async function erasePoint(store: Store, name: string, signal: AbortSignal): Promise<void> {

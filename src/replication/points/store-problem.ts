@@ -1,7 +1,7 @@
-/** Keeps what the store refuses for one point from stopping what is to be done for the others. */
+/** Turns a store error for one recovery point into a message, so that work on the other points continues. */
 import { StoreError } from '../../store/store.ts';
 
-/** @returns what the store said; undefined when all went well. @throws whatever is no StoreError, or comes of `signal` */
+/** @returns the store's error message; undefined on success. @throws any other error, and any error after an abort */
 export async function storeProblem(
   name: string,
   work: () => Promise<void>,

@@ -1,8 +1,7 @@
 /**
- * This file finds which points of a scenario a store has, without keeping what is in them: a
- * manifest names every object, and there may be hundreds of manifests. Each is read once by a
- * process, for a published manifest never changes; whether its archive is still there is
- * looked at every time, since others may use the bucket too.
+ * Lists a scenario's recovery points in a store. Only summaries are cached, because a manifest lists every object and
+ * there can be hundreds of manifests. Published manifests never change, so each is read once per process. The
+ * existence of the archive is checked every time, because other tools may use the bucket.
  */
 import { pointManifest } from '../../domain/protection/point.ts';
 import { pointData } from '../../domain/protection/point-data.ts';
@@ -16,35 +15,34 @@ import { archiveKey, BACKUPS, MANIFESTS, manifestKey, nameOfKey, nameStem } from
 import { pointDigest } from './publish.ts';
 
 export interface Survey {
-  /** These are the whole points, newest first. */
+  /** The intact points, newest first. */
   readonly points: readonly PointSummary[];
-  /** These were published once, but their archive is gone. */
+  /** Published points whose archive is missing. */
   readonly damaged: readonly PointSummary[];
 }
 
-/** A process has read this of one store; the keys are those of the manifests. */
+/** What this process has read from one store, by manifest key. */
 export interface Known {
   readonly summaries: Map<string, PointSummary>;
-  /** These keys were complained about, so that it is said once. */
+  /** The keys for which a warning has been logged, so that each is logged once. */
   readonly told: Set<string>;
 }
 
 export const nothingKnown = (): Known => ({ summaries: new Map(), told: new Set() });
 
 /**
- * A scenario is known by namespace and name, not by uid: after the objective
- * cluster itself was lost, a scenario applied anew finds what was captured
- * before. A manifest that cannot be read is logged and left out.
+ * Scenarios are matched by namespace and name, not by uid, so that a scenario recreated after the loss of the
+ * objective cluster finds its earlier points. An unreadable manifest is logged and skipped.
  * @throws StoreError
  */
 export async function survey(
   store: Store,
   scenario: ScenarioIdentity,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
 ): Promise<Survey> {
-  const published = await publishedPoints(store, scenario, known, log, signal);
+  const published = await publishedPoints(store, scenario, cache, log, signal);
   const stem = nameStem(scenario);
   const files = new Set(published.length === 0 ? [] : await store.list(BACKUPS + stem, signal));
   const points: PointSummary[] = [];
@@ -55,51 +53,51 @@ export async function survey(
       continue;
     }
     damaged.push(summary);
-    complain(known, manifestKey(summary.name), () =>
+    warnOnce(cache, manifestKey(summary.name), () =>
       log.warn(
         { point: summary.name, store: store.location },
-        'the archive of a recovery point is gone: something else deletes what is in the store',
+        'the archive of a recovery point is missing: something else is deleting files from the store',
       ),
     );
   }
   return { points: newestFirst(points), damaged };
 }
 
-/** Returns the sequence of a point that is about to be published. @throws StoreError */
+/** Returns the sequence number for the next point. @throws StoreError */
 export const sequenceOfNext = async (
   store: Store,
   scenario: ScenarioIdentity,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
-): Promise<number> => nextSequence(await publishedPoints(store, scenario, known, log, signal));
+): Promise<number> => nextSequence(await publishedPoints(store, scenario, cache, log, signal));
 
 /** Returns the points that have a manifest, whether or not their archive is there. */
 async function publishedPoints(
   store: Store,
   scenario: ScenarioIdentity,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
 ): Promise<readonly PointSummary[]> {
   const prefix = `${MANIFESTS}${nameStem(scenario)}`;
   const keys = await store.list(prefix, signal);
-  forget(known, prefix, keys);
+  forget(cache, prefix, keys);
   const published: PointSummary[] = [];
   for (const key of keys) {
-    const summary = known.summaries.get(key) ?? (await read(store, key, known, log, signal));
-    if (summary !== undefined && isOf(summary, scenario)) published.push(summary);
+    const summary = cache.summaries.get(key) ?? (await read(store, key, cache, log, signal));
+    if (summary !== undefined && belongsTo(summary, scenario)) published.push(summary);
   }
   return published;
 }
 
-const isOf = ({ scenario: of }: PointSummary, { namespace, name }: ScenarioIdentity): boolean =>
+const belongsTo = ({ scenario: of }: PointSummary, { namespace, name }: ScenarioIdentity): boolean =>
   of.namespace === namespace && of.name === name;
 
 async function read(
   store: Store,
   key: string,
-  known: Known,
+  cache: Known,
   log: Log,
   signal: AbortSignal,
 ): Promise<PointSummary | undefined> {
@@ -108,8 +106,8 @@ async function read(
   if (body === undefined) return undefined;
   const manifest = pointManifest.safeParse(parseJson(body)).data;
   if (manifest === undefined || manifest.name !== nameOfKey(key)) {
-    complain(known, key, () =>
-      log.warn({ key, store: store.location }, 'the manifest of a point is damaged'),
+    warnOnce(cache, key, () =>
+      log.warn({ key, store: store.location }, 'the manifest of a recovery point is damaged'),
     );
     return undefined;
   }
@@ -127,19 +125,19 @@ async function read(
     ...(objective === undefined ? {} : { objective }),
     ...(lastWith === undefined ? {} : { lastWith }),
   };
-  known.summaries.set(key, summary);
+  cache.summaries.set(key, summary);
   return summary;
 }
 
-function complain({ told }: Known, key: string, say: () => void): void {
-  if (told.has(key)) return;
-  told.add(key);
-  say();
+function warnOnce({ told: warned }: Known, key: string, warn: () => void): void {
+  if (warned.has(key)) return;
+  warned.add(key);
+  warn();
 }
 
-/** Forgets manifests that are there no more. */
-function forget({ summaries, told }: Known, prefix: string, keys: readonly string[]): void {
+/** Evicts manifests that no longer exist. */
+function forget({ summaries, told: warned }: Known, prefix: string, keys: readonly string[]): void {
   const present = new Set(keys);
-  for (const cache of [summaries, told])
+  for (const cache of [summaries, warned])
     for (const key of cache.keys()) if (key.startsWith(prefix) && !present.has(key)) cache.delete(key);
 }

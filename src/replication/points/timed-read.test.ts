@@ -7,12 +7,12 @@ import { instant, tick } from '../../domain/time.ts';
 import { MANIFESTS } from './layout.ts';
 import { openTimed } from './timed-read.ts';
 
-test('of a point that is opened it is known how fast its archive came, and from where', async () => {
+test('an opened point reports the source, size and duration of its archive download', async () => {
   const folder = join(RELEASED, '6e551e5/store');
   const [file = ''] = await readdir(join(folder, MANIFESTS));
   const store = directoryStore(folder);
   let elapsed = 0;
-  // A second passes with every look at the clock: one before the archive, one after it.
+  // Each clock read advances one second: one before the download and one after it.
   const clock = { now: () => instant(0), tick: () => tick((elapsed += 1000)) };
   const point = await openTimed(store, file.replace(/\.json$/, ''), clock, new AbortController().signal);
 

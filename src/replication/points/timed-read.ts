@@ -1,11 +1,11 @@
-/** Opens a point and tells how fast its archive came, which is nearly all that is read of one. */
+/** Opens a recovery point and measures the download of its archive, which is nearly all of its size. */
 import { between, type Clock } from '../../domain/time.ts';
 import type { Store } from '../../store/store.ts';
 import type { ArchiveRead, OpenPoint } from '../engine.ts';
 import { archiveKey } from './layout.ts';
 import { openPoint } from './points.ts';
 
-/** Unpacking and checking are not counted: they say nothing of the way. @throws PointDamagedError, StoreError */
+/** Times only the download, not unpacking or checking. @throws PointDamagedError, StoreError */
 export async function openTimed(
   store: Store,
   name: string,

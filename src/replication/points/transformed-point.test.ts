@@ -60,7 +60,7 @@ describe('a transformed point', () => {
     expect(same.object('Deployment.apps/shop/web')).toBe(web);
   });
 
-  it('speaks of objects, units and edges as they are in the recovery region, with the digests of the source', () => {
+  it('uses recovery region keys for objects, units and edges, and keeps the source digests', () => {
     const moved = transformedPoint(
       point,
       transforms(
@@ -97,7 +97,7 @@ describe('a transformed point', () => {
     expect(moved.objectDigest('Deployment.apps/dr/none')).toBeUndefined();
   });
 
-  it('has no object that a transform fails, and says why for its unit', () => {
+  it('omits an object whose transform fails, and reports the failure for its unit', () => {
     const patch = [{ op: 'remove', path: '/spec/none' }];
     const failed = transformedPoint(point, transforms({ match: "object.kind == 'Deployment'", patch }));
     expect(failed.object('Deployment.apps/shop/web')).toBeUndefined();
@@ -109,7 +109,7 @@ describe('a transformed point', () => {
     expect(withoutFailures(failed).manifest.units.flatMap(({ objects }) => objects)).toHaveLength(2);
   });
 
-  it('has a rest of a unit only where no workload is left without what fails', () => {
+  it('restores the rest of a unit only if no workload would start without the failed object', () => {
     const [first, second] = [anObject('Secret', 'shop/a'), anObject('Secret', 'shop/b')];
     const patch = [{ op: 'remove', path: '/data/none' }];
     const restWith = (other: KubeObject) => {
@@ -126,7 +126,7 @@ describe('a transformed point', () => {
     expect(restWith(web)).toBeUndefined();
   });
 
-  it('fails a patch of what is never written into the recovery cluster', () => {
+  it('fails a patch of a field that is never restored', () => {
     const service = anObject('Service', 'shop/web', { spec: { ports: [{ port: 80 }] } });
     const failureOf = (path: string, value: string) =>
       transformedPoint(
@@ -134,14 +134,16 @@ describe('a transformed point', () => {
         transforms({ match: 'true', patch: [{ op: 'add', path, value }] }),
       ).failures.get('Service/shop/web');
     expect(failureOf('/spec/loadBalancerIP', '"192.0.2.1"')).toContain(
-      'spec.loadBalancerIP is left to the recovery cluster and never written there',
+      'spec.loadBalancerIP is set by the recovery cluster and is never restored',
     );
-    expect(failureOf('/spec/ports/0/nodePort', '30000')).toContain('spec.ports[0].nodePort is left');
+    expect(failureOf('/spec/ports/0/nodePort', '30000')).toContain(
+      'spec.ports[0].nodePort is set by the recovery cluster',
+    );
     expect(failureOf('/spec/ports/-', '{"port": 81}')).toBeUndefined();
     expect(failureOf('/metadata/annotations', '{"a": "b"}')).toBeUndefined();
   });
 
-  it('has what a patch gives a Secret as a text in its data, where a live one has it', () => {
+  it('moves text that a patch adds to a Secret into its data, as in a live Secret', () => {
     const value = '{"user": "shop"}';
     const secret = transformedPoint(
       pointOf([anObject('Secret', 'shop/db')]),
@@ -153,7 +155,7 @@ describe('a transformed point', () => {
     );
   });
 
-  it('refuses transforms that cannot be read', () => {
+  it('rejects invalid transforms', () => {
     const wrong = transforms({ match: 'object.', images: [{ from: 'a', to: 'b' }] });
     expect(() => transformedPoint(point, wrong)).toThrow(InvalidTransformsError);
   });

@@ -1,11 +1,12 @@
 /**
- * This file shows a recovery point as it is to be in the recovery region. The result is an
- * OpenPoint like any other, so that restore, rehearsal and comparison need not know of
- * transforms. The stored point is not touched; its digests prove the copy before this.
+ * A view of a recovery point with the scenario's transforms applied. The result is an ordinary OpenPoint, so restores,
+ * dry runs and comparisons need not know about transforms. The stored point is unchanged, and its digests are verified
+ * before any transform runs.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { isPassive } from '../../domain/graph/loose.ts';
+import { valueAt } from '../../domain/json-pointer.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import {
   type CompiledTransforms,
@@ -13,7 +14,6 @@ import {
   describeTransformProblem,
 } from '../../domain/transforms/compile.ts';
 import { renamedKey } from '../../domain/transforms/namespaces.ts';
-import { valueAt } from '../../domain/transforms/patch.ts';
 import { transformManifest } from '../../domain/transforms/transform-manifest.ts';
 import type { Transformed } from '../../domain/transforms/transform-object.ts';
 import { transformObjects } from '../../domain/transforms/transform-objects.ts';
@@ -21,14 +21,14 @@ import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
 
-/** A spec in force holds a transform that cannot be used, e.g. because it was accepted by an earlier version. */
+/** An accepted spec contains an invalid transform, for example because an earlier version accepted it. */
 export class InvalidTransformsError extends Error {
   override readonly name = 'InvalidTransformsError';
   readonly code = 'InvalidTransforms';
   readonly retry = 'never';
 }
 
-/** Makes them ready for use; they were checked when their spec was accepted. @throws InvalidTransformsError naming what is wrong */
+/** Compiles transforms that were validated when their spec was accepted. @throws InvalidTransformsError */
 export function compiledTransforms(transforms: readonly TransformSpec[]): CompiledTransforms {
   const compiled = compileTransforms(transforms, []);
   if (compiled.kind === 'compiled') return compiled.transforms;
@@ -36,18 +36,14 @@ export function compiledTransforms(transforms: readonly TransformSpec[]): Compil
 }
 
 export interface TransformedPoint extends OpenPoint {
-  /** This is the manifest as in the store: it speaks of the source. */
+  /** The stored manifest, which describes the source. */
   readonly captured: PointManifest;
-  /**
-   * By its key in the recovery region, this says why an object cannot be as it should;
-   * `object()` has none of these.
-   */
+  /** Why a transform failed, by the object's key in the recovery region. `object()` omits these objects. */
   readonly failures: ReadonlyMap<string, string>;
   readonly warnings: readonly string[];
   /**
-   * Returns the digest of an object as it is to be in the recovery region, to be compared with
-   * that of the live one; those in the manifest are of the captured objects. It is undefined
-   * when the point has no such object.
+   * Returns the digest of the transformed object, for comparison with the live one; undefined if the point has no
+   * such object. The digests in the manifest are those of the captured objects.
    */
   objectDigest(key: string): string | undefined;
 }
@@ -55,7 +51,7 @@ export interface TransformedPoint extends OpenPoint {
 /** @throws InvalidTransformsError */
 export function transformedPoint(point: OpenPoint, transforms: readonly TransformSpec[]): TransformedPoint {
   const compiled = compiledTransforms(transforms);
-  if (compiled.transforms.length === 0) return asItIs(point);
+  if (compiled.transforms.length === 0) return untransformed(point);
   const { to } = compiled.namespaces;
   const captured = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
   const { outcomes, warnings } = transformForRecovery(captured, compiled);
@@ -63,9 +59,9 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
   const failures = new Map<string, string>();
   const replaced = new Set<string>();
   for (const [key, outcome] of outcomes) {
-    const place = renamedKey(key, to);
-    if (outcome.kind === 'transformed') objects.set(place, outcome.object);
-    else if (outcome.kind === 'failed') failures.set(place, describeFailure(key, outcome));
+    const recoveryKey = renamedKey(key, to);
+    if (outcome.kind === 'transformed') objects.set(recoveryKey, outcome.object);
+    else if (outcome.kind === 'failed') failures.set(recoveryKey, describeFailure(key, outcome));
     else replaced.add(key);
   }
   const object = (key: string): KubeObject | undefined => (failures.has(key) ? undefined : objects.get(key));
@@ -80,7 +76,7 @@ export function transformedPoint(point: OpenPoint, transforms: readonly Transfor
   };
 }
 
-function asItIs(point: OpenPoint): TransformedPoint {
+function untransformed(point: OpenPoint): TransformedPoint {
   return {
     manifest: point.manifest,
     captured: point.manifest,
@@ -95,7 +91,7 @@ function asItIs(point: OpenPoint): TransformedPoint {
 const digestOf = (object: KubeObject | undefined): string | undefined =>
   object === undefined ? undefined : objectDigest(object);
 
-/** Returns the name in the recovery region of a namespace of the source. @throws InvalidTransformsError */
+/** Maps a source namespace to its name in the recovery region. @throws InvalidTransformsError */
 export function recoveryNamespace(namespace: string, transforms: readonly TransformSpec[]): string {
   return compiledTransforms(transforms).namespaces.to.get(namespace) ?? namespace;
 }
@@ -105,35 +101,33 @@ export function describeFailure(key: string, failed: Extract<Transformed, { kind
 }
 
 /**
- * Returns the outcomes of all objects, by key in the source. A patch that sets what no restore
- * writes fails: it would be taken for done.
+ * Transforms all objects and returns the outcomes by source key. A patch fails if it sets a field that restores never
+ * write, because it would otherwise appear to have worked.
  */
 export function transformForRecovery(objects: readonly KubeObject[], compiled: CompiledTransforms) {
   const { outcomes, warnings } = transformObjects(objects, compiled);
-  const checked = [...outcomes].map(([key, outcome]) => [key, withoutVainPatch(outcome)] as const);
+  const checked = [...outcomes].map(([key, outcome]) => [key, rejectIneffectivePatch(outcome)] as const);
   return { outcomes: new Map(checked), warnings };
 }
 
-function withoutVainPatch(outcome: Transformed): Transformed {
+function rejectIneffectivePatch(outcome: Transformed): Transformed {
   if (outcome.kind !== 'transformed') return outcome;
   const patches = outcome.changes.filter(({ set }) => set !== undefined);
   if (patches.length === 0) return outcome;
   const written = normalize(outcome.object);
-  // An item at the end of a list is named `-`, and found nowhere: its list is.
-  const place = (set: readonly string[] = []) => (set.at(-1) === '-' ? set.slice(0, -1) : set);
-  const vain = patches.find(
+  // The token `-` (append) does not resolve to a value, so check the list itself.
+  const resolvable = (set: readonly string[] = []) => (set.at(-1) === '-' ? set.slice(0, -1) : set);
+  const ineffective = patches.find(
     ({ set }) =>
-      valueAt(outcome.object, place(set)) !== undefined && valueAt(written, place(set)) === undefined,
+      valueAt(outcome.object, resolvable(set)) !== undefined &&
+      valueAt(written, resolvable(set)) === undefined,
   );
-  if (vain === undefined) return outcome;
-  const reason = `${vain.field} is left to the recovery cluster and never written there: remove the operation`;
-  return { kind: 'failed', transform: vain.transform, reason };
+  if (ineffective === undefined) return outcome;
+  const reason = `${ineffective.field} is set by the recovery cluster and is never restored: remove the operation`;
+  return { kind: 'failed', transform: ineffective.transform, reason };
 }
 
-/**
- * Says whether a unit can be applied: it returns what its objects' failures say, undefined
- * when there are none.
- */
+/** Returns the transform failures of a unit's objects, or undefined if the unit can be applied. */
 export function unitFailure({ manifest, failures }: TransformedPoint, unit: string): string | undefined {
   if (failures.size === 0) return undefined;
   const keys = manifest.units.find(({ id }) => id === unit)?.objects ?? [];
@@ -142,8 +136,8 @@ export function unitFailure({ manifest, failures }: TransformedPoint, unit: stri
 }
 
 /**
- * Returns the point to restore what is left of a unit from, when some of it cannot be as it
- * should. It is undefined when the rest is not to be there without that, as no workload is.
+ * Returns a point for restoring the rest of a unit in which some transforms failed. It is undefined unless all
+ * remaining objects are passive, because a workload must not start without the failed objects.
  */
 export function restOfUnit(point: TransformedPoint, unit: string): OpenPoint | undefined {
   const rest = withoutFailures(point);
@@ -152,7 +146,7 @@ export function restOfUnit(point: TransformedPoint, unit: string): OpenPoint | u
   return objects.length > 0 && objects.every(isPassive) ? rest : undefined;
 }
 
-/** Returns the point without what cannot be as it should: the rest can still be asked about. */
+/** Returns the point without the objects whose transforms failed, so that the rest can still be checked. */
 export function withoutFailures(point: TransformedPoint): OpenPoint {
   const { failures, manifest } = point;
   if (failures.size === 0) return point;

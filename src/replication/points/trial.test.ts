@@ -6,7 +6,7 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { StoreError } from '../../store/store.ts';
 import { nativeEngine } from '../native.ts';
 
-test('a store that cannot be written is said before the source is read', async () => {
+test('an unwritable store is reported before the source is read', async () => {
   const refuse = () => Promise.reject(new StoreError('StoreReadOnly', 'mount its volume writable'));
   const store = {
     location: 'file:///points',
@@ -23,7 +23,7 @@ test('a store that cannot be written is said before the source is read', async (
     objectives: { rpo: '5m', rto: '10m' },
     resources: { namespaces: ['shop'] },
   });
-  // A cluster that is asked anything fails the test.
+  // Any request to the cluster fails the test.
   const regions = { source: partialCluster('eu-west', {}), recovery: undefined };
   const engine = nativeEngine({ store, clock: manualClock(), log: silent });
 

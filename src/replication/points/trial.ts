@@ -1,6 +1,6 @@
 /**
- * Whether points can be written to a store: full, read-only, of another bucket or
- * with other credentials, it would else say so at the end of a long first capture.
+ * Checks that a store is writable. Otherwise a full or read-only store, a wrong bucket or wrong credentials would only
+ * show up at the end of a long first capture.
  */
 import type { Store } from '../../store/store.ts';
 import type { ScenarioIdentity } from '../scenario.ts';

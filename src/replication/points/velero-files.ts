@@ -1,7 +1,6 @@
 /**
- * The files beside the archive that make a point a finished Velero backup: so
- * that a stock Velero, pointed at the store, can list and restore it when
- * Antipode itself is lost.
+ * Builds the files that, together with the archive, make a recovery point a completed Velero backup. A stock Velero
+ * can then list and restore it even if Antipode itself is lost.
  */
 import { gzipSync } from 'node:zlib';
 import { textAt } from '../../api/fields.ts';
@@ -10,13 +9,10 @@ import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../../api/ownershi
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { VELERO_FORMAT_VERSION } from './layout.ts';
 
-/**
- * Velero deletes expired backups. Which points are kept is Antipode's decision,
- * so they expire ten years on: later than any of them is kept.
- */
+/** Velero deletes expired backups, but retention is Antipode's decision. Ten years outlasts any recovery point. */
 const LIFETIME_HOURS = 10 * 365 * 24;
 
-/** A Backup as Velero leaves it when done. Any other phase would be taken for work to do. */
+/** Builds a completed Backup. Velero would try to process a Backup in any other phase. */
 export function backupResource(manifest: PointManifest, namespaces: readonly string[]): object {
   const expiration = new Date(Date.parse(manifest.capturedAt) + LIFETIME_HOURS * 3_600_000);
   const count = manifest.objects.length;
@@ -52,12 +48,12 @@ export function backupResource(manifest: PointManifest, namespaces: readonly str
   };
 }
 
-/** Whether a backup's record says that Antipode made it: only such files are ever removed. */
+/** Whether a Backup record was written by Antipode. Only such backups are ever removed. */
 export function isOurBackup(record: unknown): boolean {
   return textAt(record, 'metadata', 'labels', 'app.kubernetes.io/managed-by') === FIELD_MANAGER;
 }
 
-/** The optional files, by what follows `<name>-` in their key. */
+/** Builds the optional files, by the part of their key that follows `<name>-`. */
 export function extraFiles(
   manifest: PointManifest,
   objects: readonly KubeObject[],

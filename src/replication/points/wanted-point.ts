@@ -1,7 +1,6 @@
 /**
- * A recovery point as people want it in the recovery region by now: without what
- * they leave out, and transformed. The stored point is not touched, so what they
- * change after the loss of the source holds for the points that exist.
+ * A view of a recovery point with the current exclusions and transforms applied. The stored point is unchanged, so
+ * spec changes made after the loss of the source region still apply to existing points.
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import { keysLeftOut, type LeavingOut, namedIn } from '../../domain/execution/left-out.ts';
@@ -20,7 +19,7 @@ export function wantedPoint(
   return { ...transformedPoint(chosen, transforms), captured: point.manifest };
 }
 
-/** Without what is left out, and else as it was captured. @throws InvalidTransformsError */
+/** Applies the exclusions but not the transforms. @throws InvalidTransformsError */
 export function chosenPoint(
   point: OpenPoint,
   leavingOut: LeavingOut,
@@ -36,7 +35,7 @@ export function chosenPoint(
   };
 }
 
-/** Keys in the recovery region of what is named, as it is there or in the source. @throws InvalidTransformsError */
+/** Resolves object names from either region to keys in the recovery region. @throws InvalidTransformsError */
 export function keysNamed(
   texts: readonly string[],
   point: OpenPoint,
@@ -46,7 +45,7 @@ export function keysNamed(
   return namedIn(texts, point, renamed).map(renamed);
 }
 
-/** The key in the recovery region. @throws InvalidTransformsError */
+/** Returns a function that maps a source key to its key in the recovery region. @throws InvalidTransformsError */
 export function renamedBy(transforms: readonly TransformSpec[]): (key: string) => string {
   const { to } = compiledTransforms(transforms).namespaces;
   return (key) => renamedKey(key, to);

@@ -16,7 +16,7 @@ const token = anObject('Secret', 'shop/robot-token', {
 });
 const account = anObject('ServiceAccount', 'shop/robot');
 
-/** A region whose token controller fills token Secrets in; restores the Secret there, again and again. */
+/** A region with a fake token controller. The Secret can be restored into it repeatedly. */
 function region(...objects: readonly KubeObject[]) {
   const memory = memoryCluster('eu-north', { '': ['Secret', 'ServiceAccount', 'Namespace'] }, (key) => {
     const made = memory.objects.get(key);
@@ -53,7 +53,7 @@ function region(...objects: readonly KubeObject[]) {
   return { memory, restore };
 }
 
-test('a token Secret is made without the token of the source, and left as the cluster has filled it in', async () => {
+test('a token Secret is created without the source token, and the token that the cluster adds is kept', async () => {
   const { memory, restore } = region(account);
 
   expect(await restore()).toMatchObject([{ kind: 'applied', object: { data: { token: 'bmV3' } } }]);
@@ -61,7 +61,7 @@ test('a token Secret is made without the token of the source, and left as the cl
   expect(memory.calls.filter((call) => /^(create|apply|patch) Secret/.test(call))).toEqual(['create Secret']);
 });
 
-test('a token Secret waits for an account that is not part of the point, since it would be deleted', async () => {
+test('a token Secret waits for a ServiceAccount that is not in the point, because it would be deleted', async () => {
   const { memory, restore } = region();
 
   expect(await restore()).toMatchObject([

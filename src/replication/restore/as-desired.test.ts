@@ -8,17 +8,17 @@ const web = (replicas: number, metadata: object = {}) =>
 describe('an object that exists', () => {
   const desired = withDesiredDigest(web(3));
 
-  test('is as desired while the same is desired, whatever others have made of it', () => {
+  test('is left alone while the desired state is unchanged, whatever others have modified', () => {
     expect(isAsDesired({ ...desired, spec: { replicas: 9 } }, withDesiredDigest(web(3)))).toBe(true);
     expect(isAsDesired(desired, withDesiredDigest(web(4)))).toBe(false);
   });
 
-  test('is compared when the first release has written it, without a note', () => {
+  test('is compared by content if the first release wrote it without a digest', () => {
     expect(isAsDesired(web(3), desired)).toBe(true);
     expect(isAsDesired(web(4), desired)).toBe(false);
   });
 
-  test('is written again when it was held in standby', () => {
+  test('is written again if it is a standby object', () => {
     const { annotations } = desired.metadata;
     const standby = web(3, { annotations: { ...annotations, 'antipode.dev/standby': '{"changes":[]}' } });
     expect(isAsDesired(standby, desired)).toBe(false);
@@ -27,9 +27,9 @@ describe('an object that exists', () => {
 
 test.each([
   ['scaled here', 5, '2026-01-02T00:00:00Z', 5],
-  ['scaled in the source, before it was made here', 5, '2025-12-31T00:00:00Z', 3],
-  ['scaled to nothing', 0, '2026-01-02T00:00:00Z', 3],
-])('of a workload that was %s, written otherwise', (_, replicas, time, expected) => {
+  ['scaled in the source before it was created here', 5, '2025-12-31T00:00:00Z', 3],
+  ['scaled to zero', 0, '2026-01-02T00:00:00Z', 3],
+])('gets the right replica count on update if it was %s', (_, replicas, time, expected) => {
   const fieldsV1 = { 'f:spec': { 'f:replicas': {} } };
   const scaled = { manager: 'kube-controller-manager', operation: 'Update', subresource: 'scale' };
   const metadata = {

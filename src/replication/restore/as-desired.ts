@@ -1,7 +1,6 @@
 /**
- * This file decides what a later restore leaves alone. An object keeps the digest of
- * what was desired of it, and while that is the same, it stays as others have made it
- * since: an autoscaler, a person, the next release.
+ * Decides which objects a repeated restore leaves unchanged. Each restored object records the digest of its desired
+ * state. While that digest is the same, later changes by an autoscaler, an administrator or a deployment are kept.
  */
 import { fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -11,18 +10,18 @@ import { objectDigest } from '../objects/digest.ts';
 import { wholeEntries } from '../objects/managers.ts';
 import { annotatedWith } from './prepare.ts';
 
-/** @param object whole, as it is to be written */
+/** @param object the complete object, as it will be written */
 export function withDesiredDigest(object: KubeObject): KubeObject {
-  const noted = annotatedWith(object.metadata.annotations, WISH_ANNOTATION, objectDigest(object));
-  return { ...object, metadata: { ...object.metadata, ...noted } };
+  const recorded = annotatedWith(object.metadata.annotations, WISH_ANNOTATION, objectDigest(object));
+  return { ...object, metadata: { ...object.metadata, ...recorded } };
 }
 
-/** @param wanted with its digest. What is held in standby was written to be written again. */
+/** A standby object never matches, because it must be activated. @param wanted includes its digest annotation */
 export function isAsDesired(existing: KubeObject, wanted: KubeObject): boolean {
   if (isStandby(existing)) return false;
-  const noted = annotationOf(existing, WISH_ANNOTATION);
-  if (noted !== undefined) return noted === annotationOf(wanted, WISH_ANNOTATION);
-  // The first release has written it, or there was no room for the digest.
+  const recorded = annotationOf(existing, WISH_ANNOTATION);
+  if (recorded !== undefined) return recorded === annotationOf(wanted, WISH_ANNOTATION);
+  // The object was written by the first release, or its annotations had no room for the digest.
   return (
     annotationOf(existing, RECOVERY_POINT_ANNOTATION) === annotationOf(wanted, RECOVERY_POINT_ANNOTATION) &&
     objectDigest(existing) === objectDigest(wanted)
@@ -33,12 +32,12 @@ const annotationOf = ({ metadata }: KubeObject, name: string): string | undefine
   metadata.annotations?.[name];
 
 /**
- * Of what is desired otherwise one thing stays: to how many an autoscaler or a person has
- * scaled it here, for it may be under load. None at all is no such number.
+ * Preserves a replica count that an autoscaler or administrator set in this region, because the workload may be under
+ * load. A count of zero is not preserved.
  */
 export function asScaled(wanted: KubeObject, existing: KubeObject): KubeObject {
   const { creationTimestamp = '' } = existing.metadata;
-  // What was handed over of the source was written before this object was there.
+  // Entries transferred from the source are older than this object, so they do not count.
   const isScaled = wholeEntries(existing).some(
     (entry) => entry['subresource'] === 'scale' && (textAt(entry, 'time') ?? '') > creationTimestamp,
   );

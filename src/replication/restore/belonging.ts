@@ -1,28 +1,28 @@
-/** What objects of the target belong to: what owns them, and whose application a namespace has. */
+/** Resolves owner chains in the target, and detects whether another application uses a namespace. */
 import { groupOf, type KubeObject, type OwnerReference } from '../../api/object.ts';
 import { isOurs } from '../../api/ownership.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 
-/** Owners of owners: a Secret of a Certificate of an Ingress has two. Nobody makes more than a few. */
-const LONGEST_LINE = 8;
+/** Real chains are short: the Secret of a Certificate of an Ingress has two owners. */
+const MAX_OWNER_DEPTH = 8;
 
-/** What owns it, and what owns that: the controller where there is one. @throws KubeError */
+/** Returns an object's owner, that owner's owner and so on, preferring controllers. @throws KubeError */
 export async function lineOf(
   cluster: Cluster,
   object: KubeObject,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const line: KubeObject[] = [];
+  const chain: KubeObject[] = [];
   let last: KubeObject | undefined = object;
-  while (last !== undefined && line.length < LONGEST_LINE) {
+  while (last !== undefined && chain.length < MAX_OWNER_DEPTH) {
     const owners: readonly OwnerReference[] = last.metadata.ownerReferences ?? [];
     const owner = owners.find(({ controller }) => controller === true) ?? owners[0];
     last = owner && (await ownerIn(cluster, owner, object.metadata.namespace, signal));
-    if (last !== undefined) line.push(last);
+    if (last !== undefined) chain.push(last);
   }
-  return line;
+  return chain;
 }
 
 async function ownerIn(
@@ -38,7 +38,7 @@ async function ownerIn(
   return found?.metadata.uid === uid ? found : undefined;
 }
 
-/** Whether a Pod is in a namespace that belongs to nothing of ours. Not knowing counts as yes. @throws KubeError */
+/** Whether a namespace has a Pod from outside this scenario. True if listing Pods is forbidden. @throws KubeError */
 export async function isUsedByOthers(
   cluster: Cluster,
   namespace: string,
@@ -49,11 +49,11 @@ export async function isUsedByOthers(
   if (type === undefined) return false;
   try {
     const { items } = await cluster.list(type, { namespace }, signal);
-    // Those of one controller are alike.
-    const kinds = new Map(items.map((pod) => [pod.metadata.ownerReferences?.[0]?.uid ?? pod, pod]));
-    for (const pod of kinds.values()) {
-      const line = [pod, ...(await lineOf(cluster, pod, signal))];
-      if (!line.some((one) => isOurs(one, scenario))) return true;
+    // Checking one Pod per controller is enough.
+    const podsByOwner = new Map(items.map((pod) => [pod.metadata.ownerReferences?.[0]?.uid ?? pod, pod]));
+    for (const pod of podsByOwner.values()) {
+      const chain = [pod, ...(await lineOf(cluster, pod, signal))];
+      if (!chain.some((member) => isOurs(member, scenario))) return true;
     }
     return false;
   } catch (error) {

@@ -16,7 +16,7 @@ const configMaps: ResourceType = {
 const never = new AbortController().signal;
 const FIRST = slots(INITIAL_CONCURRENCY);
 
-/** A cluster that answers when the test says so, and asks for less as often as it says. */
+/** A cluster whose responses and throttling are controlled by the test. */
 function slowCluster() {
   const open: (() => void)[] = [];
   const state = { refusals: 0, now: 0, most: 0 };
@@ -36,7 +36,7 @@ const settled = async (): Promise<void> => {
 };
 const ask = (cluster: Cluster, signal = never) => cluster.get(configMaps, { name: 'a' }, signal);
 
-/** Answers what is under way, as it was at that moment. */
+/** Answers the requests that are in flight at this moment. */
 async function answer(open: (() => void)[]): Promise<number> {
   const now = open.splice(0);
   for (const done of now) done();
@@ -44,8 +44,8 @@ async function answer(open: (() => void)[]): Promise<number> {
   return now.length;
 }
 
-describe('a cluster seen through its limit', () => {
-  test('is the same for all who send to it, and has one limit', async () => {
+describe('a cluster with a concurrency limit', () => {
+  test('has one wrapper and one limit for all callers', async () => {
     const { cluster, open, clock } = slowCluster();
     const limits = clusterLimits(clock);
     const [one, other] = [limits.limited(cluster), limits.limited(cluster)];
@@ -57,7 +57,7 @@ describe('a cluster seen through its limit', () => {
     await Promise.all(calls);
   });
 
-  test('gets more at once while it answers well, and never more than the most', async () => {
+  test('gets more concurrent requests while it responds well, up to the maximum', async () => {
     const { cluster, open, state, clock } = slowCluster();
     const limited = clusterLimits(clock).limited(cluster);
     const calls = Array.from({ length: 400 }, () => ask(limited));
@@ -68,7 +68,7 @@ describe('a cluster seen through its limit', () => {
     expect(state.most).toBe(MOST);
   });
 
-  test('gets less at once from the moment it asks for it, and less only once for what was under way', async () => {
+  test('gets fewer as soon as it throttles, and only one reduction for the requests in flight', async () => {
     const { cluster, open, state, clock } = slowCluster();
     const limited = clusterLimits(clock).limited(cluster);
     const calls = Array.from({ length: 200 }, () => ask(limited));
@@ -82,7 +82,7 @@ describe('a cluster seen through its limit', () => {
     await Promise.all(calls);
   });
 
-  test('who gives up while waiting leaves the place to others', async () => {
+  test('a caller that aborts while waiting leaves its slot to others', async () => {
     const { cluster, open, clock } = slowCluster();
     const limited = clusterLimits(clock).limited(cluster);
     const calls = Array.from({ length: FIRST }, () => ask(limited));
@@ -98,7 +98,7 @@ describe('a cluster seen through its limit', () => {
     await Promise.all([...calls, patient]);
   });
 
-  test('a call that fails gives its place back', async () => {
+  test('a failed call releases its slot', async () => {
     const { clock } = slowCluster();
     const broken = partialCluster('eu-north', { get: () => Promise.reject(new Error('no answer')) });
     const limited = clusterLimits(clock).limited(broken);

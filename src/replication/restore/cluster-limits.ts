@@ -1,26 +1,25 @@
 /**
- * This file bounds how many requests restores, preflights and rehearsals send to
- * a cluster at once: there is one limit for each cluster, whoever sends. How high
- * it is, is decided in concurrency.ts.
+ * Limits the concurrent requests that restores, preflights and dry runs send to a cluster. All callers share one limit
+ * per cluster. concurrency.ts computes its value.
  */
 import { between, type Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { type Concurrency, INITIAL_CONCURRENCY, nextConcurrency, roundSize, slots } from './concurrency.ts';
 
-/** Returns clusters behind their limits: the same one for the same cluster, as long as that is in use. */
+/** Wraps a cluster in its limit. The same cluster always gets the same wrapper while it is in use. */
 export interface ClusterLimits {
   limited(cluster: Cluster): Cluster;
 }
 
 export function clusterLimits(clock: Pick<Clock, 'tick'>): ClusterLimits {
-  const known = new WeakMap<Cluster, Cluster>();
+  const wrappers = new WeakMap<Cluster, Cluster>();
   return {
     limited: (cluster) => {
-      const limited = known.get(cluster) ?? limitedCluster(cluster, new Limit(cluster, clock));
-      known.set(cluster, limited);
-      // The cluster is seen through its limit already: it must not wait for two.
-      known.set(limited, limited);
+      const limited = wrappers.get(cluster) ?? limitedCluster(cluster, new Limit(cluster, clock));
+      wrappers.set(cluster, limited);
+      // Never wrap a wrapper, or each request would wait for two slots.
+      wrappers.set(limited, limited);
       return limited;
     },
   };
@@ -30,7 +29,7 @@ function limitedCluster(cluster: Cluster, limit: Limit): Cluster {
   return {
     ...cluster,
     get: (type, key, signal) => limit.measure(signal, () => cluster.get(type, key, signal)),
-    // A list takes as long as it is: it waits its turn and says nothing of how busy the server is.
+    // A list takes a slot but is not measured: its duration depends on its size, not on the server's load.
     list: (type, options, signal) => limit.take(signal, () => cluster.list(type, options, signal)),
     apply: (object, options, signal) => limit.measure(signal, () => cluster.apply(object, options, signal)),
     create: (object, signal, options) => limit.measure(signal, () => cluster.create(object, signal, options)),
@@ -42,7 +41,7 @@ function limitedCluster(cluster: Cluster, limit: Limit): Cluster {
   };
 }
 
-/** Who comes first is served first. */
+/** A first-in, first-out semaphore with an adaptive size. */
 class Limit {
   readonly #cluster: Pick<Cluster, 'refusals'>;
   readonly #clock: Pick<Clock, 'tick'>;
@@ -50,7 +49,7 @@ class Limit {
   #concurrency: Concurrency = INITIAL_CONCURRENCY;
   #busy = 0;
   #round = { calls: 0, latency: 0, wanted: false, refusedBefore: 0 };
-  /** This counts the reductions: answers to calls from before the last one say nothing of it. */
+  /** Counts the reductions of the limit. Calls that started before the last one are not measured. */
   #reductions = 0;
 
   constructor(cluster: Pick<Cluster, 'refusals'>, clock: Pick<Clock, 'tick'>) {
@@ -58,9 +57,9 @@ class Limit {
     this.#clock = clock;
   }
 
-  /** @throws what `call` throws; the signal's reason when it aborts before its turn */
+  /** @throws whatever `call` throws, or the signal's reason if it aborts while waiting for a slot */
   async take<T>(signal: AbortSignal, call: () => Promise<T>): Promise<T> {
-    await this.#turn(signal);
+    await this.#acquire(signal);
     try {
       return await call();
     } finally {
@@ -76,26 +75,26 @@ class Limit {
       try {
         return await call();
       } finally {
-        if (reductions === this.#reductions) this.#learn(between(start, this.#clock.tick()));
+        if (reductions === this.#reductions) this.#recordLatency(between(start, this.#clock.tick()));
         else this.#round.refusedBefore = this.#cluster.refusals();
       }
     });
   }
 
-  async #turn(signal: AbortSignal): Promise<void> {
+  async #acquire(signal: AbortSignal): Promise<void> {
     signal.throwIfAborted();
     if (this.#waiting.size === 0 && this.#busy < slots(this.#concurrency)) {
       this.#busy += 1;
       return;
     }
     this.#round.wanted = true;
-    const turn = aTurn();
-    this.#waiting.add(turn.come);
+    const slot = pendingSlot();
+    this.#waiting.add(slot.grant);
     try {
-      await orAborted(turn.came, signal);
+      await orAborted(slot.granted, signal);
     } catch (error) {
-      // It may have come at the very moment of the abort: then it is somebody else's now.
-      if (!this.#waiting.delete(turn.come)) {
+      // The slot may have been granted just as the signal aborted. If so, pass it on.
+      if (!this.#waiting.delete(slot.grant)) {
         this.#busy -= 1;
         this.#admit();
       }
@@ -104,20 +103,20 @@ class Limit {
   }
 
   #admit(): void {
-    for (const come of this.#waiting) {
+    for (const grant of this.#waiting) {
       if (this.#busy >= slots(this.#concurrency)) return;
-      this.#waiting.delete(come);
+      this.#waiting.delete(grant);
       this.#busy += 1;
-      come();
+      grant();
     }
   }
 
-  #learn(latency: number): void {
+  #recordLatency(latency: number): void {
     this.#round.calls += 1;
     this.#round.latency += latency;
     const { calls, refusedBefore } = this.#round;
     const refused = this.#cluster.refusals() - refusedBefore;
-    // A refusal is heeded at once: the rest of the round would only confirm it.
+    // React to throttling immediately, because the rest of the round would only confirm it.
     if (refused === 0 && calls < roundSize(this.#concurrency)) return;
     const before = this.#concurrency;
     const wanted = this.#round.wanted || this.#waiting.size > 0;
@@ -128,10 +127,10 @@ class Limit {
   }
 }
 
-function aTurn(): { readonly came: Promise<void>; readonly come: () => void } {
-  let come = (): void => undefined;
-  const came = new Promise<void>((resolve) => {
-    come = resolve;
+function pendingSlot(): { readonly granted: Promise<void>; readonly grant: () => void } {
+  let grant = (): void => undefined;
+  const granted = new Promise<void>((resolve) => {
+    grant = resolve;
   });
-  return { came, come };
+  return { granted, grant };
 }

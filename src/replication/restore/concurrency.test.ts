@@ -14,17 +14,17 @@ const calm: Round = { latency: 10, refused: 0, wanted: true };
 const after = (concurrency: Concurrency, ...rounds: readonly Round[]): Concurrency =>
   rounds.reduce(nextConcurrency, concurrency);
 const times = (count: number, round: Round): readonly Round[] => Array.from({ length: count }, () => round);
-/** A server that adds 5 ms for each call under way: all its cores are busy. */
+/** A CPU-bound server that adds 5 ms for each concurrent call. */
 const saturated = (concurrency: Concurrency): Concurrency =>
   nextConcurrency(concurrency, { ...calm, latency: 5 * slots(concurrency) });
 
-describe('the limit of requests under way', () => {
-  test('doubles to its most on an idle server, and stays there', () => {
+describe('the concurrency limit', () => {
+  test('doubles up to the maximum on an idle server, and stays there', () => {
     const limits = [0, 1, 2, 3].map((rounds) => slots(after(INITIAL_CONCURRENCY, ...times(rounds, calm))));
     expect(limits).toEqual([8, 16, 32, 32]);
   });
 
-  test('is halved by a single refusal, and then rises by one a round', () => {
+  test('is halved by one throttled response, and then rises by one per round', () => {
     const refused = after(INITIAL_CONCURRENCY, calm, calm, { ...calm, refused: 1 });
     expect(slots(refused)).toBe(16);
     expect(slots(after(refused, calm, calm))).toBe(18);
@@ -36,21 +36,21 @@ describe('the limit of requests under way', () => {
     expect(slots(after(usual, { ...calm, latency: 19 }))).toBe(slots(usual));
   });
 
-  test('does not fall because more calls under way make each one slower on a busy server', () => {
+  test('does not fall just because more concurrent calls slow each other on a busy server', () => {
     const concurrency = saturated(saturated(saturated(saturated(INITIAL_CONCURRENCY))));
     expect(slots(concurrency)).toBe(MOST);
   });
 
-  test('falls when writes take longer than Kubernetes promises, whatever is usual', () => {
+  test('falls when writes exceed the Kubernetes SLO, regardless of the average', () => {
     const slow: Round = { ...calm, latency: 1001 };
     expect(slots(after(INITIAL_CONCURRENCY, slow))).toBeLessThan(slots(INITIAL_CONCURRENCY));
   });
 
-  test('does not rise while it is not used up', () => {
+  test('does not rise while it is not fully used', () => {
     expect(after(INITIAL_CONCURRENCY, { ...calm, wanted: false }).limit).toBe(INITIAL_CONCURRENCY.limit);
   });
 
-  test('gets used to a server that has become slower for good', () => {
+  test('adapts to a server that has become permanently slower', () => {
     const slower = times(80, { ...calm, latency: 40 });
     const calmly = after(INITIAL_CONCURRENCY, ...times(30, calm));
     const [first] = slower;
@@ -59,7 +59,7 @@ describe('the limit of requests under way', () => {
     expect(slots(after(calmly, ...slower))).toBe(MOST);
   });
 
-  test('is always between one and the most, whatever the server does', () => {
+  test('always stays between one and the maximum', () => {
     const round = fc.record({
       latency: fc.double({ min: 0, max: 60_000, noNaN: true }),
       refused: fc.nat(40),
@@ -75,7 +75,7 @@ describe('the limit of requests under way', () => {
     );
   });
 
-  test('never rises on a refusal', () => {
+  test('never rises after throttling', () => {
     fc.assert(
       fc.property(fc.integer({ min: 1, max: MOST }), fc.integer({ min: 1, max: 99 }), (limit, refused) => {
         const concurrency: Concurrency = { limit, starting: false, usual: 1 };

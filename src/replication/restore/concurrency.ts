@@ -1,60 +1,53 @@
 /**
- * This file decides from its answers how many requests a cluster is sent at once.
- * It is pure; who waits for whom is in cluster-limits.ts.
+ * Adapts the number of concurrent requests to a cluster's responses. Pure; cluster-limits.ts does the queueing.
  *
- * The limit rises while answers come as before and falls at once when the
- * server says that it has too much (429, 503) or takes longer for the same
- * work: additive increase, multiplicative decrease, the rule that shares a
- * resource fairly among clients that do not know of each other (Chiu and Jain,
- * "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance",
- * 1989). The start is TCP's (RFC 5681): doubling until the first sign of
- * trouble, so that an idle server is used fully after a few rounds.
+ * The limit rises while response times are stable. It falls immediately when the server throttles (429, 503) or takes
+ * longer for the same work. This is additive increase, multiplicative decrease, which shares a resource fairly among
+ * independent clients (Chiu and Jain, "Analysis of the Increase and Decrease Algorithms for Congestion Avoidance",
+ * 1989). As in TCP slow start (RFC 5681), the limit doubles until the first sign of overload, so an idle server is
+ * fully used after a few rounds.
  *
- * A server whose cores are all busy answers each call later the more are sent
- * at once. That is not yet trouble, and throughput does not suffer from it, so
- * what is watched is the time per call *and slot* (Little's law: the time that
- * one call adds), not the latency. It rises when the server has others to serve.
+ * When all of a server's cores are busy, latency grows with concurrency but throughput does not suffer. The signal is
+ * therefore the latency *per slot* (by Little's law, the time that one call adds), which rises only when the server
+ * is also serving other clients.
  */
 
 export interface Concurrency {
-  /** So many requests may be under way at once; a fraction does not count yet. */
+  /** The maximum number of concurrent requests. Fractions are rounded down. */
   readonly limit: number;
-  /** The limit still doubles, as no trouble was seen yet. */
+  /** Whether the limit is still doubling (slow start). */
   readonly starting: boolean;
-  /** A call usually takes so long per slot, in milliseconds; undefined before the first round. */
+  /** The moving average of the latency per slot, in milliseconds; undefined before the first round. */
   readonly usual: number | undefined;
 }
 
-/** This is what the calls of one round have shown: there are as many as the limit, at least {@link ROUND}. */
+/** The measurements of one round. A round has as many calls as the limit, and at least {@link MIN_ROUND_SIZE}. */
 export interface Round {
-  /** The calls took so many milliseconds on average. */
+  /** The mean latency in milliseconds. */
   readonly latency: number;
-  /** So many answers asked for less, also to calls that then succeeded. */
+  /** The number of throttled responses, including those for calls that succeeded on retry. */
   readonly refused: number;
-  /** Calls had to wait for the limit: else a higher one would be of no use, and of no proof. */
+  /** Whether any call waited for a slot. If none did, a higher limit would be neither useful nor tested. */
   readonly wanted: boolean;
 }
 
-/** A client has so many connections (src/kube/connection-pool.ts): more calls would only wait for one. */
+/** The size of a client's connection pool (src/kube/connection-pool.ts). More calls would only wait there. */
 export const MOST = 32;
-const FIRST = 8;
-/** Fewer calls say nothing. */
+const INITIAL_LIMIT = 8;
+/** Fewer calls give no reliable measurement. */
 export const ROUND = 8;
-/** The limit falls to this share on refusals, as TCP does on a loss. */
-const HALVE = 0.5;
-/**
- * The limit falls less on rising time: it may be the kind of objects that costs more (TCP
- * Vegas reacts less too).
- */
-const EASE = 0.8;
-/** Time is rising when it is this many times the usual. */
-const RISING = 2;
-/** A round has this weight in what is usual. */
-const WEIGHT = 0.2;
-/** Longer is trouble whatever is usual: the 99th percentile that Kubernetes promises for writes (its API call latency SLO). */
+/** The factor applied to the limit after throttling, as in TCP after packet loss. */
+const THROTTLE_FACTOR = 0.5;
+/** A gentler factor for rising latency, as in TCP Vegas, because the objects may simply be more expensive. */
+const LATENCY_FACTOR = 0.8;
+/** Latency counts as rising when it exceeds the average by this factor. */
+const RISING_THRESHOLD = 2;
+/** The weight of one round in the moving average. */
+const ROUND_WEIGHT = 0.2;
+/** Any higher latency indicates overload. This is the 99th percentile SLO that Kubernetes sets for writes. */
 const SLO_MILLIS = 1000;
 
-export const INITIAL_CONCURRENCY: Concurrency = { limit: FIRST, starting: true, usual: undefined };
+export const INITIAL_CONCURRENCY: Concurrency = { limit: INITIAL_LIMIT, starting: true, usual: undefined };
 
 export const slots = ({ limit }: Concurrency): number => Math.floor(limit);
 export const roundSize = (concurrency: Concurrency): number => Math.max(ROUND, slots(concurrency));
@@ -62,15 +55,15 @@ export const roundSize = (concurrency: Concurrency): number => Math.max(ROUND, s
 export function nextConcurrency(concurrency: Concurrency, { latency, refused, wanted }: Round): Concurrency {
   const time = latency / slots(concurrency);
   const { usual = time } = concurrency;
-  const learnt = usual + (time - usual) * WEIGHT;
+  const average = usual + (time - usual) * ROUND_WEIGHT;
   const lower = (factor: number): Concurrency => ({
     limit: Math.max(1, concurrency.limit * factor),
     starting: false,
-    usual: learnt,
+    usual: average,
   });
-  if (refused > 0) return lower(HALVE);
-  if (time > usual * RISING || latency > SLO_MILLIS) return lower(EASE);
-  if (!wanted) return { ...concurrency, usual: learnt };
+  if (refused > 0) return lower(THROTTLE_FACTOR);
+  if (time > usual * RISING_THRESHOLD || latency > SLO_MILLIS) return lower(LATENCY_FACTOR);
+  if (!wanted) return { ...concurrency, usual: average };
   const higher = concurrency.starting ? concurrency.limit * 2 : concurrency.limit + 1;
-  return { limit: Math.min(MOST, higher), starting: concurrency.starting, usual: learnt };
+  return { limit: Math.min(MOST, higher), starting: concurrency.starting, usual: average };
 }

@@ -1,8 +1,7 @@
 /**
- * This file decides about an object with what the target tells of it: what the
- * existing one belongs to, and whether a platform has put the same elsewhere. A
- * restore, a preflight and a rehearsal all decide here, so they agree. Only what exists and
- * is not ours costs a request, and of that only what a controller has made.
+ * Gathers the context for an ownership decision (objects/decide.ts) from the target: the existing object's owners, and
+ * whether a platform created the same object in other namespaces. Restores, preflights and dry runs all use it, so
+ * they agree. Only existing controller-created objects that Antipode does not own cost extra requests.
  */
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
@@ -24,7 +23,7 @@ export interface DecisionContext {
   readonly scenario: ScenarioIdentity;
 }
 
-/** @param type of `captured` in the target. @throws KubeError */
+/** `type` is the resource type of `captured` in the target. @throws KubeError */
 export async function decideIn(
   context: DecisionContext,
   key: string,
@@ -32,12 +31,12 @@ export async function decideIn(
   signal: AbortSignal,
 ): Promise<Decision> {
   const { scenario, point } = context;
-  const isTheirs = existing !== undefined && !isOurs(existing, scenario);
-  if (!isTheirs) return decide(captured, existing, scenario);
+  const isUnowned = existing !== undefined && !isOurs(existing, scenario);
+  if (!isUnowned) return decide(captured, existing, scenario);
   if (captured.metadata.namespace === undefined)
-    return decide(captured, existing, scenario, { needs: needsOf(captured, point) });
-  const makers = point.manifest.objects.find((one) => one.key === key)?.makers;
-  const known = await surroundings(context, { captured, existing, type }, signal);
+    return decide(captured, existing, scenario, { needs: requirementsOf(captured, point) });
+  const makers = point.manifest.objects.find((entry) => entry.key === key)?.makers;
+  const known = await ownershipContext(context, { captured, existing, type }, signal);
   return decide(captured, existing, scenario, { ...known, makers });
 }
 
@@ -48,18 +47,18 @@ export interface Found {
 }
 
 /** @throws KubeError */
-async function surroundings(
+async function ownershipContext(
   context: DecisionContext,
   { captured, existing, type }: Found & { readonly existing: KubeObject },
   signal: AbortSignal,
 ): Promise<Known> {
   if (existing.metadata.labels?.[SCENARIO_LABEL] !== undefined) return {};
   const owners = await lineOf(context.cluster, existing, signal);
-  const isBelonging = owners.some(({ metadata }) => metadata.namespace !== undefined);
-  if (isBelonging || controllersOf(existing).length === 0) return { owners };
+  const hasNamespacedOwner = owners.some(({ metadata }) => metadata.namespace !== undefined);
+  if (hasNamespacedOwner || controllersOf(existing).length === 0) return { owners };
   const named = await namedBy(context, captured, existing, signal);
   if (named.length > 0) return { owners, named };
-  const namesakes = await namesakesOf(context.cluster, existing, type, signal);
+  const namesakes = await sameNameObjectsOf(context.cluster, existing, type, signal);
   if (namesakes.length > 0) return { owners, namesakes };
   const { namespace = '' } = existing.metadata;
   const isPrepared = !(await isUsedByOthers(context.cluster, namespace, context.scenario, signal));
@@ -67,9 +66,8 @@ async function surroundings(
 }
 
 /**
- * Returns the custom resources of the source that both objects name in the same label or
- * annotation, and what owns them: operators note in this way for whom they have made what they
- * do not own.
+ * Returns the source's custom resources that both objects name in the same label or annotation, and their owners.
+ * Operators use this to link objects that they create without an owner reference.
  * @throws KubeError
  */
 async function namedBy(
@@ -78,12 +76,12 @@ async function namedBy(
   existing: KubeObject,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const [here, there] = [captured, existing].map(({ metadata }) => ({
+  const [inSource, inTarget] = [captured, existing].map(({ metadata }) => ({
     ...metadata.labels,
     ...metadata.annotations,
   }));
   const values = new Set(
-    Object.entries(here ?? {}).flatMap(([name, value]) => (there?.[name] === value ? [value] : [])),
+    Object.entries(inSource ?? {}).flatMap(([name, value]) => (inTarget?.[name] === value ? [value] : [])),
   );
   const { objects, leftOut } = point.manifest;
   const refs = [...objects, ...leftOut].flatMap(({ key }) => {
@@ -98,19 +96,15 @@ async function namedBy(
   const found = await Promise.all(
     refs.map(async (ref) => {
       const type = await cluster.typeFor(ref, signal);
-      const one = type && (await cluster.get(type, ref, signal));
-      return one === undefined ? [] : [one, ...(await lineOf(cluster, one, signal))];
+      const resource = type && (await cluster.get(type, ref, signal));
+      return resource === undefined ? [] : [resource, ...(await lineOf(cluster, resource, signal))];
     }),
   );
   return found.flat();
 }
 
-/**
- * Returns none where all namespaces may not be looked through: then nothing is known of
- * others.
- * @throws KubeError
- */
-async function namesakesOf(
+/** Returns nothing if listing across namespaces is forbidden. @throws KubeError */
+async function sameNameObjectsOf(
   cluster: Cluster,
   { metadata }: KubeObject,
   type: ResourceType,
@@ -127,13 +121,13 @@ async function namesakesOf(
   }
 }
 
-/** Returns what the rest of the point asks of an object that all the cluster shares. */
-function needsOf(captured: KubeObject, point: OpenPoint): Needs {
+/** Returns what the rest of the point requires of a shared, cluster-scoped object. */
+function requirementsOf(captured: KubeObject, point: OpenPoint): Needs {
   switch (kindOf(captured)) {
     case 'CustomResourceDefinition.apiextensions.k8s.io': {
       const prefix = `${textAt(captured, 'spec', 'names', 'kind')}.${textAt(captured, 'spec', 'group')}/`;
-      const ofIt = point.manifest.objects.filter(({ key }) => key.startsWith(prefix));
-      return { versions: [...new Set(ofIt.map(({ apiVersion }) => apiVersion))] };
+      const instances = point.manifest.objects.filter(({ key }) => key.startsWith(prefix));
+      return { versions: [...new Set(instances.map(({ apiVersion }) => apiVersion))] };
     }
     case 'StorageClass.storage.k8s.io':
       return { drivers: driversOf(captured.metadata.name, point) };

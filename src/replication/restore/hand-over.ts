@@ -1,7 +1,6 @@
 /**
- * Gives the fields of all that was restored to those who had them in the source, once
- * the application serves: a write for each object, which a recovery has no time for
- * before. Nothing of the objects themselves changes.
+ * Transfers the fields of all restored objects to their field managers in the source. It costs one write per object,
+ * so it runs only after the application is serving. Only `managedFields` changes.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { grouped } from '../../domain/graph/grouped.ts';
@@ -12,10 +11,10 @@ import type { OpenPoint } from '../engine.ts';
 import { handedOver } from '../objects/hand-over.ts';
 import type { Target } from './target.ts';
 
-/** Lists, and writes of one list, under way at once. */
+/** The maximum number of concurrent lists, and of concurrent writes per list. */
 const PARALLEL = 8;
-/** How often an object is looked at anew because its controller wrote it meanwhile. */
-const ATTEMPTS = 5;
+/** The maximum number of attempts when the object's controller writes it concurrently. */
+const MAX_ATTEMPTS = 5;
 
 interface Restored {
   readonly found: KubeObject;
@@ -29,7 +28,7 @@ export async function handOver(
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const problems: string[] = [];
-  const each = <Item>(items: readonly Item[], work: (item: Item) => Promise<void>) =>
+  const forEach = <Item>(items: readonly Item[], work: (item: Item) => Promise<void>) =>
     inParallel(items, PARALLEL, async (item) => {
       try {
         await work(item);
@@ -42,16 +41,16 @@ export async function handOver(
   const parts = grouped(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
     JSON.stringify([apiVersion, kind, namespace]),
   );
-  await each([...parts.values()], async (part) => {
+  await forEach([...parts.values()], async (part) => {
     const type = await typeOf(part, target, signal);
     if (type === undefined) return;
     const restored = await restoredOf(part, type, target, signal);
-    await each(restored, (one) => handOverOne(one, type, target, signal));
+    await forEach(restored, (pair) => handOverOne(pair, type, target, signal));
   });
   return problems;
 }
 
-/** @param part of one kind. @throws KubeError */
+/** @param part objects of one kind. @throws KubeError */
 async function typeOf(
   [first]: readonly KubeObject[],
   target: Target,
@@ -61,7 +60,7 @@ async function typeOf(
   return served?.kind === 'served' ? served.type : undefined;
 }
 
-/** What the target has of them. @param part of one kind and namespace. @throws KubeError */
+/** Pairs captured objects with their live copies. @param part objects of one kind and namespace. @throws KubeError */
 async function restoredOf(
   part: readonly KubeObject[],
   type: ResourceType,
@@ -71,7 +70,7 @@ async function restoredOf(
   const byName = new Map(part.map((captured) => [captured.metadata.name, captured]));
   const namespace = part[0]?.metadata.namespace;
   const keep = ({ metadata }: KubeObject): boolean => byName.has(metadata.name);
-  // Of cluster-wide kinds there may be very many that do not concern us.
+  // Cluster-scoped kinds can have very many unrelated objects, so get those by name.
   const items =
     namespace === undefined
       ? await inParallel([...byName.keys()], PARALLEL, (name) => cluster.get(type, { name }, signal))
@@ -99,7 +98,7 @@ async function handOverOne(
       return;
     } catch (error) {
       const isChanged = error instanceof KubeError && error.code === 'Conflict';
-      if (!isChanged || attempt === ATTEMPTS) throw error;
+      if (!isChanged || attempt === MAX_ATTEMPTS) throw error;
     }
     live = await cluster.get(type, live.metadata, signal);
   }

@@ -1,8 +1,7 @@
 /**
- * Whether a definition that the target had already keeps all that an object
- * says. One of another release takes what it does not know and forgets it, and
- * nobody would notice until the backup is missing that was asked for. So such an
- * object is tried before it is made.
+ * Checks that a CRD already installed in the target preserves all fields of a custom resource. A CRD from another
+ * release silently prunes unknown fields, which might go unnoticed until, say, a configured backup is missing. Such
+ * objects are therefore dry-run before they are created.
  */
 import { isFields } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
@@ -15,11 +14,11 @@ import { fieldsForgotten, type Obstacle } from './obstacles.ts';
 import type { DesiredObject } from './replay.ts';
 import type { Target } from './target.ts';
 
-const FIELDS_NAMED = 5;
+const MAX_LISTED_FIELDS = 5;
 
 /**
- * Asks only for custom resources.
- * @returns undefined when nothing would be lost, or that cannot be tried
+ * Sends requests only for custom resources.
+ * @returns undefined if no field would be pruned, or if the dry run fails
  * @throws KubeError
  */
 export async function forgottenBy(
@@ -33,21 +32,21 @@ export async function forgottenBy(
   const sent = { ...normalize(captured), metadata };
   try {
     const kept = await target.cluster.create(sent, signal, { dryRun: true });
-    const lost = missingIn(omit(kept, HEAD), omit(sent, HEAD), '');
+    const lost = missingIn(omit(kept, ENVELOPE_FIELDS), omit(sent, ENVELOPE_FIELDS), '');
     if (lost.length === 0) return undefined;
-    return fieldsForgotten(key, firstFew(lost, FIELDS_NAMED), target.cluster.name);
+    return fieldsForgotten(key, firstFew(lost, MAX_LISTED_FIELDS), target.cluster.name);
   } catch (error) {
-    // The object itself gets the same answer, or is there already.
+    // The real request will get the same error, or the object already exists.
     if (signal.aborted || !(error instanceof KubeError)) throw error;
     return undefined;
   }
 }
 
-const HEAD: readonly string[] = ['apiVersion', 'kind', 'metadata', 'status'];
+const ENVELOPE_FIELDS: readonly string[] = ['apiVersion', 'kind', 'metadata', 'status'];
 
-/** Paths of what `sent` has and `kept` has not; what has another value was only put otherwise. */
+/** Returns the paths in `sent` that `kept` lacks. A changed value counts as normalised, not as lost. */
 export function missingIn(kept: unknown, sent: unknown, path: string): readonly string[] {
-  // A null says that there is nothing.
+  // A null is equivalent to an absent field.
   if (sent === null || sent === undefined) return [];
   if (kept === undefined) return [path];
   if (Array.isArray(sent))

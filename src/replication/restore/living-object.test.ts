@@ -27,7 +27,7 @@ const { tree } = fc.letrec<{ tree: Fields; value: unknown }>((tie) => ({
   value: fc.oneof({ maxDepth: 3 }, fc.integer(), fc.array(fc.integer(), { maxLength: 2 }), tie('tree')),
 }));
 
-test('the changes make one object into the other, and there are none when they are the same', () => {
+test('the merge patch turns one object into the other, and is undefined if they are equal', () => {
   fc.assert(
     fc.property(tree, tree, (to, from) => {
       expect(merged(from, changesTo(to, from) ?? {})).toEqual(to);
@@ -48,7 +48,7 @@ test.each([
   ['VeleroDataMover', 'eu-west', 'Velero backup point-1'],
   ['Exclude', 'eu-west', 'there'],
 ] as const)(
-  'of a claim copied by %s the data is there in %s, or it is said where it is: %s',
+  'the data of a PVC copied by %s is readable in %s, or its location is reported: %s',
   (strategy, region, where) => {
     const volumes = [{ claim, strategy, reason: '' }];
     const manifest = manifestOf({ volumes, recoveryRegion: 'eu-north' });
@@ -57,7 +57,7 @@ test.each([
   },
 );
 
-describe('a ConfigMap that was asked for by name, where the application runs,', () => {
+describe('a ConfigMap in the active region', () => {
   const key = 'ConfigMap/shop/settings';
   const live = anObject('ConfigMap', 'shop/settings', {
     metadata: {
@@ -102,7 +102,7 @@ describe('a ConfigMap that was asked for by name, where the application runs,', 
     return memory.objects.get(key);
   }
 
-  test('has what the point has, and keeps its marks and its owner', async () => {
+  test('is reverted when requested by name, and keeps its Antipode metadata and its owner', async () => {
     expect(await restored(key)).toMatchObject({
       metadata: {
         labels: live.metadata.labels,
@@ -113,7 +113,7 @@ describe('a ConfigMap that was asked for by name, where the application runs,', 
     });
   });
 
-  test('stays as it is when only something else was named', async () => {
+  test('is unchanged when only another object is requested', async () => {
     expect(await restored()).toMatchObject({ data: { a: 'new', b: 'new' } });
   });
 });

@@ -1,7 +1,6 @@
 /**
- * An object that is there already where the application runs. A restore of chosen
- * objects leaves it as it is, unless it was asked for by name: then it is changed
- * back to what the point has, and nothing of it beyond that is touched.
+ * Restores an object that already exists in the active region. A selective restore leaves it unchanged unless it was
+ * requested by name. In that case its content is reverted to the recovery point, and nothing else is modified.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { type Fields, isFields } from '../../api/fields.ts';
@@ -16,7 +15,7 @@ import { normalize } from '../objects/normalize.ts';
 import { dataElsewhere, hasItsData, type Obstacle, unchangeable } from './obstacles.ts';
 import type { DesiredObject, Replay } from './replay.ts';
 
-/** @param isNamed whether it was asked for by name. @throws KubeError */
+/** @param isNamed whether the object was requested by name. @throws KubeError */
 export async function restoreLiving(
   { target: { cluster, owners } }: Replay,
   { key, captured, type }: DesiredObject,
@@ -37,12 +36,15 @@ export async function restoreLiving(
     return { kind: 'applied', object };
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
-    const remedy = 'delete it there, and restore it again: it is then made anew';
+    const remedy = 'delete it there, then restore it again to recreate it';
     return unchangeable(key, error.unchangeable, cluster.name, remedy);
   }
 }
 
-/** Whether it is of the application's last time in this region. One that was restored from here is the scenario's on both sides. */
+/**
+ * Whether the object is left over from the application's last run in this region. If the existing object has no
+ * scenario label, the captured one's label shows whether it was originally restored from here.
+ */
 export function isLeftBehind(
   { options, scenario, point }: Replay,
   captured: KubeObject,
@@ -54,14 +56,14 @@ export function isLeftBehind(
   return isOurs(labels?.[SCENARIO_LABEL] === undefined ? captured : existing, scenario);
 }
 
-/** What of an object is its user's. Its owners and finalizers are those of the region, and so are notes that only it has. */
+/** Returns the user-specified content. Owners, finalizers and state annotations are specific to the region. */
 function contentOf(object: KubeObject): KubeObject {
   const { metadata, ...content } = normalize(object);
   const { name, labels = {}, annotations = {} } = metadata;
   return { ...content, metadata: { name, labels, annotations } };
 }
 
-/** A JSON merge patch (RFC 7396) that makes `from` into `to`; undefined when they are the same. */
+/** Returns the JSON merge patch (RFC 7396) that turns `from` into `to`; undefined if they are equal. */
 export function changesTo(to: object, from: object): Fields | undefined {
   const before = new Map(Object.entries(from));
   const gone = [...before.keys()].filter((name) => !(name in to)).map((name) => [name, null] as const);
@@ -75,7 +77,7 @@ export function changesTo(to: object, from: object): Fields | undefined {
   return changes.length === 0 ? undefined : Object.fromEntries(changes);
 }
 
-/** Why a claim that is to be made anew would come back empty although the point has its data. */
+/** Explains why a recreated PVC would be empty even though the point has its data. */
 export function unreadableData(
   key: string,
   { name, volumes = [], sourceRegion, recoveryRegion }: PointManifest,
@@ -85,10 +87,10 @@ export function unreadableData(
   const traits = volume && traitsOf(volume);
   if (traits === undefined) return undefined;
   if (traits.restoredBy === 'velero')
-    return dataElsewhere(key, `in the Velero backup ${name}`, 'restore the claim from there with Velero');
+    return dataElsewhere(key, `in the Velero backup ${name}`, 'restore the PVC from that backup with Velero');
   if (traits.location === 'store' || (traits.location === 'storage' && region === sourceRegion))
     return undefined;
   if (recoveryRegion === undefined || region === recoveryRegion) return undefined;
-  const remedy = `make the claim, and copy the data back from ${recoveryRegion}`;
+  const remedy = `create the PVC and copy the data back from ${recoveryRegion}`;
   return dataElsewhere(key, `in ${recoveryRegion}`, remedy);
 }

@@ -1,4 +1,4 @@
-/** What a restore makes of a region that lives: operators that run there, classes and namespaces that exist. */
+/** Restores into a region that is in use, with running operators and existing classes and namespaces. */
 import { expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
@@ -23,8 +23,8 @@ const GROUPS = {
   'apiextensions.k8s.io': ['CustomResourceDefinition'],
 };
 
-/** A region with these objects, and a point of others that is restored into it. */
-function living(present: readonly KubeObject[], captured: readonly KubeObject[]) {
+/** Builds a region with the given objects, and a point to restore into it. */
+function activeRegion(present: readonly KubeObject[], captured: readonly KubeObject[]) {
   const clock = manualClock();
   const memory = memoryCluster('eu-north', GROUPS);
   memory.put(...present);
@@ -36,7 +36,7 @@ function living(present: readonly KubeObject[], captured: readonly KubeObject[])
     namespaced: !/^(Namespace|PriorityClass|CustomResourceDefinition)$/.test(kind),
     verbs: [],
   });
-  // A definition that knows `size` and nothing else.
+  // A CRD that defines only `size`.
   const create: Cluster['create'] = async (object, stop, options) => {
     const made = await memory.cluster.create(object, stop, options);
     return options?.dryRun === true && object.kind === 'Database' ? { ...made, spec: { size: 1 } } : made;
@@ -74,8 +74,8 @@ const workload = {
   metadata: { namespace: 'shop', name: 'guests', ...byOperator },
 };
 
-test('what the operator of a custom resource makes is left to it, and restored soon when none is seen', async () => {
-  const { clock, restore } = living([namespace], [database(), workload]);
+test('an operator-managed object is left to its operator, and restored soon if no operator is active', async () => {
+  const { clock, restore } = activeRegion([namespace], [database(), workload]);
 
   expect(kindsOf(await restore())).toBe('applied awaited');
   await clock.advance(seconds(10));
@@ -84,8 +84,8 @@ test('what the operator of a custom resource makes is left to it, and restored s
   expect(kindsOf(await restore())).toBe('applied applied');
 });
 
-test('an operator that is at work is given more time, and what it makes is accepted as it is', async () => {
-  const { clock, memory, restore } = living([namespace], [database(), workload]);
+test('an active operator gets more time, and the object that it creates is accepted unchanged', async () => {
+  const { clock, memory, restore } = activeRegion([namespace], [database(), workload]);
   await restore();
   memory.say('Database.tools.example/shop/guests', { phase: 'Creating' });
   await clock.advance(seconds(25));
@@ -98,31 +98,34 @@ test('an operator that is at work is given more time, and what it makes is accep
   expect(memory.objects.get(objectKey(made))?.metadata.labels).toBeUndefined();
 });
 
-test('what holds state is restored at once, for the operator to find', async () => {
+test('stateful objects are restored immediately, so that the operator finds them', async () => {
   const secret = anObject('Secret', 'shop/password', { metadata: byOperator });
-  const { restore } = living([namespace], [secret, database()]);
+  const { restore } = activeRegion([namespace], [secret, database()]);
 
   expect(kindsOf(await restore())).toBe('applied applied');
 });
 
-test('a resource of which the definition there would forget a field is not made, and says which', async () => {
+test('a resource is not created if the installed CRD would prune a field, and the field is reported', async () => {
   const definition = anObject('CustomResourceDefinition', 'databases.tools.example');
-  const { memory, restore } = living([namespace, definition], [database({ size: 1, backup: { keep: 7 } })]);
+  const { memory, restore } = activeRegion(
+    [namespace, definition],
+    [database({ size: 1, backup: { keep: 7 } })],
+  );
 
   const outcomes = await restore();
 
   expect(kindsOf(outcomes)).toBe('refused');
-  expect(notesOf(outcomes)).toContain('would forget spec.backup');
+  expect(notesOf(outcomes)).toContain('would drop spec.backup');
   expect(memory.all({ group: 'tools.example', kind: 'Database' })).toEqual([]);
 });
 
-test('a class that is the default in the source is not where the cluster has one', async () => {
+test('the default class of the source is not restored as the default if the cluster has one', async () => {
   const priority = (name: string) => anObject('PriorityClass', name, { value: 5, globalDefault: true });
-  const { memory, restore } = living([priority('north')], [priority('west')]);
+  const { memory, restore } = activeRegion([priority('north')], [priority('west')]);
 
   const outcomes = await restore();
 
-  expect(notesOf(outcomes)).toContain('eu-north has north');
+  expect(notesOf(outcomes)).toContain('eu-north already has the default north');
   const made = memory.objects.get('PriorityClass.scheduling.k8s.io/west');
   expect(made).toMatchObject({ value: 5 });
   expect(made?.['globalDefault']).toBeUndefined();
@@ -131,20 +134,20 @@ test('a class that is the default in the source is not where the cluster has one
 const labelled = (labels: Readonly<Record<string, string>>) =>
   anObject('Namespace', 'shop', { metadata: { labels } });
 const wanted = { 'mesh.example/inject': 'enabled', tier: 'gold' };
-const labelsOf = (memory: ReturnType<typeof living>['memory']) =>
+const labelsOf = (memory: ReturnType<typeof activeRegion>['memory']) =>
   memory.objects.get('Namespace/shop')?.metadata.labels;
 
 test('a namespace that exists gets the labels that it lacks, and keeps those that differ', async () => {
-  const { memory, restore } = living([labelled({ tier: 'tin' })], [labelled(wanted)]);
+  const { memory, restore } = activeRegion([labelled({ tier: 'tin' })], [labelled(wanted)]);
 
-  expect(notesOf(await restore())).toContain('has other values for tier');
+  expect(notesOf(await restore())).toContain('has different values for tier');
   expect(labelsOf(memory)).toEqual({ 'mesh.example/inject': 'enabled', tier: 'tin' });
 });
 
-test('a namespace in which others run gets no label, and that is said', async () => {
+test('a namespace that other applications use gets no labels, and this is reported', async () => {
   const pod = anObject('Pod', 'shop/theirs');
-  const { memory, restore } = living([labelled({ tier: 'tin' }), pod], [labelled(wanted)]);
+  const { memory, restore } = activeRegion([labelled({ tier: 'tin' }), pod], [labelled(wanted)]);
 
-  expect(notesOf(await restore())).toContain('without mesh.example/inject');
+  expect(notesOf(await restore())).toContain("lacks the source's mesh.example/inject");
   expect(labelsOf(memory)).toEqual({ tier: 'tin' });
 });

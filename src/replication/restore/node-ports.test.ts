@@ -8,7 +8,7 @@ const door = anObject('Service', 'shop/door', {
   spec: { ports: [{ port: 80, nodePort: 30080 }, { port: 443, nodePort: 30443 }, { port: 81 }] },
 });
 
-/** Words of the API server, which names one at a time. */
+/** Imitates the API server's error, which names one port at a time. */
 const refusing = (taken: readonly number[], service: KubeObject): Promise<KubeObject> => {
   const ports = JSON.parse(JSON.stringify(service['spec'])).ports.map(
     ({ nodePort }: { nodePort?: number }) => nodePort,
@@ -21,8 +21,8 @@ const refusing = (taken: readonly number[], service: KubeObject): Promise<KubeOb
 
 test.each([
   ['are all kept where they are free', [], [30080, 30443, undefined]],
-  ['are kept but for the one that is taken', [30443], [30080, undefined, undefined]],
-  ['are given up when all are taken', [30080, 30443], [undefined, undefined, undefined]],
+  ['are kept except for the one that is taken', [30443], [30080, undefined, undefined]],
+  ['are dropped when all are taken', [30080, 30443], [undefined, undefined, undefined]],
 ])('node ports %s', async (_, taken, expected) => {
   const written = await withFreePorts(door, (service) => refusing(taken, service));
   expect(written).toMatchObject({
@@ -31,7 +31,7 @@ test.each([
   expect(JSON.stringify(written).match(/nodePort/g) ?? []).toHaveLength(expected.filter(Boolean).length);
 });
 
-test('what is refused for another reason stays refused', async () => {
+test('other errors are not retried', async () => {
   const error = new KubeError('Invalid', 'spec.ports[2].nodePort: Invalid value', { cluster: 'eu-north' });
   await expect(withFreePorts(door, () => Promise.reject(error))).rejects.toBe(error);
 });

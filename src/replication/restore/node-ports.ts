@@ -1,7 +1,6 @@
 /**
- * Node ports are kept: firewalls and load balancers outside of the cluster know them.
- * The target may have given one to somebody else; then the Service gets another there,
- * and whoever relies on the old one has to be told.
+ * Preserves node ports, because external firewalls and load balancers depend on them. If a port is unavailable in the
+ * target, the Service gets a new one and the change is reported.
  */
 import { arrayAt, fieldsAt, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
@@ -9,8 +8,8 @@ import { KubeError } from '../../kube/errors.ts';
 import { drop } from '../objects/editing.ts';
 
 /**
- * Writes an object, without those node ports that the target does not give to it.
- * @param write is called again for each port that cannot be had. @throws what it throws for any other reason
+ * Writes an object, omitting any node ports that the target rejects.
+ * @param write is retried after each rejected port. @throws any other error from `write`
  */
 export async function withFreePorts<Result>(
   object: KubeObject,
@@ -25,10 +24,10 @@ export async function withFreePorts<Result>(
   }
 }
 
-/** Words of the API server: `spec.ports[0].nodePort: Invalid value: 30080: provided port is already allocated`. */
+/** Matches the API server's `spec.ports[0].nodePort: Invalid value: 30080: provided port is already allocated`. */
 const REFUSED_PORT = /spec\.ports\[(\d+)\]\.nodePort/;
 
-/** @returns undefined when the refusal is of something else */
+/** @returns undefined if the error is not about a node port */
 function withoutRefused(object: KubeObject, error: unknown): KubeObject | undefined {
   if (!isService(object) || !(error instanceof KubeError) || error.code !== 'Invalid') return undefined;
   const index = REFUSED_PORT.exec(error.message)?.[1];
@@ -37,21 +36,21 @@ function withoutRefused(object: KubeObject, error: unknown): KubeObject | undefi
   return { ...object, spec: drop(fieldsAt(object, 'spec') ?? {}, ['ports', index, 'nodePort']) };
 }
 
-/** @returns undefined unless users reach the Service by a node port and it has another one now */
+/** @returns a note if this is a NodePort Service whose ports changed */
 export function nodePortNote(captured: KubeObject, restored: KubeObject): string | undefined {
-  // A load balancer is told its node ports by the cluster.
+  // The cluster configures a load balancer's node ports automatically.
   if (!isService(captured) || textAt(captured, 'spec', 'type') !== 'NodePort') return undefined;
   const [before, after] = [nodePortsOf(captured), nodePortsOf(restored)];
   if (before === after) return undefined;
-  // A dry run draws none.
-  return `its node port is ${after || 'another one'} and no longer ${before}, which was not to be had there: whatever is outside of the cluster and uses it has to follow`;
+  // A dry run allocates no port, so `after` can be empty.
+  return `its node port changes from ${before}, which is unavailable there, to ${after || 'a new port'}: update any external clients that use it`;
 }
 
-/** An address that is asked for is one of the source region: a load balancer that cannot have it would never be there. */
+/** A requested address belongs to the source region, so a load balancer that kept it would never become ready. */
 export function addressNote(captured: KubeObject): string | undefined {
   const address = isService(captured) ? textAt(captured, 'spec', 'loadBalancerIP') : undefined;
   if (address === undefined) return undefined;
-  return `its spec.loadBalancerIP ${address} was left out, as it is an address of the source region: set one of this region there if it needs a fixed one`;
+  return `its spec.loadBalancerIP ${address} was removed because it belongs to the source region: set an address from this region if the Service needs a fixed one`;
 }
 
 const isService = ({ apiVersion, kind }: KubeObject): boolean =>

@@ -1,6 +1,6 @@
 /**
- * This file puts one object of a point into the target: it looks what is there under its name,
- * decides whose that is, and writes, accepts or waits accordingly.
+ * Restores one object: looks up the target's object of the same name, decides who owns it, and then writes, accepts or
+ * waits.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { accountOfToken } from '../../domain/graph/account-token.ts';
@@ -17,12 +17,9 @@ import { completePlace } from './place.ts';
 import type { DesiredObject, Replay } from './replay.ts';
 import { complement, create, update } from './write.ts';
 
-/** An object is decided about anew so often because it appeared just before it was created. */
-const ATTEMPTS = 3;
-/**
- * These refusals say something of the object, rather than of the server or the way to it:
- * others may fare better.
- */
+/** The maximum number of attempts when the object appears between the lookup and the create. */
+const MAX_ATTEMPTS = 3;
+/** Errors that concern one object rather than the server or the network, so other objects may still succeed. */
 export const OBJECT_REFUSALS: ReadonlySet<KubeErrorCode> = new Set([
   'AlreadyExists',
   'Conflict',
@@ -44,7 +41,7 @@ export async function restoreObject(
       return await restoreOnce(replay, key, captured, signal);
     } catch (error) {
       const appeared = error instanceof KubeError && error.code === 'AlreadyExists';
-      if (!appeared || attempt === ATTEMPTS) throw error;
+      if (!appeared || attempt === MAX_ATTEMPTS) throw error;
     }
   }
 }
@@ -59,23 +56,31 @@ async function restoreOnce(
   const { target } = replay;
   const served = await target.serves(key, captured, signal);
   if (served.kind === 'obstacle') return served.obstacle;
-  const inTheWay = await missingAccount(replay, key, captured, signal);
-  if (inTheWay !== undefined) return inTheWay;
+  const blocker = await checkServiceAccount(replay, key, captured, signal);
+  if (blocker !== undefined) return blocker;
   const { type, apiVersion } = served;
-  const { captured: fitting, note } = await besideDefault(target.cluster, captured, type, signal);
-  const desired = { key, captured: { ...fitting, apiVersion }, type, capturedAs: captured.apiVersion };
-  return noted(await fulfil(replay, desired, signal), note);
+  const { captured: adjusted, note } = await besideDefault(target.cluster, captured, type, signal);
+  const desired = { key, captured: { ...adjusted, apiVersion }, type, capturedAs: captured.apiVersion };
+  return withNote(await reconcileObject(replay, desired, signal), note);
 }
 
 /** @throws KubeError */
-async function fulfil(replay: Replay, desired: DesiredObject, signal: AbortSignal): Promise<ApplyOutcome> {
+async function reconcileObject(
+  replay: Replay,
+  desired: DesiredObject,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
   const { target, point, scenario, options } = replay;
   const { key, captured, type } = desired;
   const { overwrites } = options;
-  // What an operator makes may have come since the target was looked through.
-  const isLeft = operatedFor(captured, point) !== undefined;
-  if (!isLeft && overwrites === undefined && (await target.presence.isAbsent(key, type, captured, signal))) {
-    const outcome = await createUnseen(replay, desired, signal);
+  // An operator may have created the object since the target was listed.
+  const isOperatorManaged = operatedFor(captured, point) !== undefined;
+  if (
+    !isOperatorManaged &&
+    overwrites === undefined &&
+    (await target.presence.isAbsent(key, type, captured, signal))
+  ) {
+    const outcome = await createWithoutLookup(replay, desired, signal);
     if (outcome !== undefined) return outcome;
   }
   const existing =
@@ -104,7 +109,7 @@ async function fulfil(replay: Replay, desired: DesiredObject, signal: AbortSigna
     case 'being-deleted':
       break;
   }
-  return beingDeleted(key, 'an object of this name', decision.existing, cluster.name);
+  return beingDeleted(key, 'an object with this name', decision.existing, cluster.name);
 }
 
 /** @throws KubeError */
@@ -115,23 +120,23 @@ async function accept(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   target.owners.learn(existing);
-  if (captured.kind !== 'Namespace') return noted({ kind: 'applied', object: existing }, note);
+  if (captured.kind !== 'Namespace') return withNote({ kind: 'applied', object: existing }, note);
   const context = { cluster: target.cluster, point, scenario };
-  const place = await completePlace(context, captured, existing, { dryRun: false }, signal);
-  return noted({ kind: 'applied', object: place.existing }, place.note);
+  const completed = await completePlace(context, captured, existing, { dryRun: false }, signal);
+  return withNote({ kind: 'applied', object: completed.existing }, completed.note);
 }
 
-function noted(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
+function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome {
   if (outcome.kind !== 'applied' || note === undefined) return outcome;
   return { ...outcome, note: outcome.note === undefined ? note : `${outcome.note}; ${note}` };
 }
 
 /**
- * Checks that the account of a token Secret is there. It is restored before the Secret, unless
- * it is the one that the cluster makes in every namespace.
+ * Checks that a token Secret's ServiceAccount exists. It is restored before the Secret, unless it is the default one,
+ * which the cluster creates.
  * @throws KubeError
  */
-async function missingAccount(
+async function checkServiceAccount(
   { target: { cluster } }: Replay,
   key: string,
   captured: KubeObject,
@@ -146,24 +151,27 @@ async function missingAccount(
 }
 
 /** @throws KubeError */
-async function make(replay: Replay, desired: DesiredObject, signal: AbortSignal): Promise<ApplyOutcome> {
-  const forgotten = await forgottenBy(replay.target, desired, signal);
-  return forgotten ?? create(replay, desired, signal);
+async function checkAndCreate(
+  replay: Replay,
+  desired: DesiredObject,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
+  const pruned = await forgottenBy(replay.target, desired, signal);
+  return pruned ?? create(replay, desired, signal);
 }
 
 /**
- * Creates what is believed to be absent, without looking. A refusal counts only
- * once it is sure that there is none: quotas and webhooks answer before the API
- * server notices that the object is there already.
- * @returns undefined when it has to be looked at. @throws KubeError
+ * Creates an object that is believed to be absent, without a lookup. A rejection is inconclusive, because quotas and
+ * webhooks run before the API server detects that the object already exists.
+ * @returns undefined if a lookup is needed after all. @throws KubeError
  */
-async function createUnseen(
+async function createWithoutLookup(
   replay: Replay,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {
   try {
-    return await make(replay, desired, signal);
+    return await checkAndCreate(replay, desired, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || !OBJECT_REFUSALS.has(error.code)) throw error;
     await replay.target.presence.appeared(desired.key, desired.captured.metadata.name);
@@ -175,11 +183,11 @@ async function createUnseen(
 async function createIn(replay: Replay, desired: DesiredObject, signal: AbortSignal): Promise<ApplyOutcome> {
   const { namespace } = desired.captured.metadata;
   try {
-    return await make(replay, desired, signal);
+    return await checkAndCreate(replay, desired, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || namespace === undefined) throw error;
     if (error.code === 'AlreadyExists' || error.code === 'Invalid') throw error;
-    // The server's words for a namespace that is missing or going name neither it nor what holds it.
+    // The server's error for a missing or terminating namespace names neither the namespace nor its finalizers.
     const found = await replay.target.namespace(namespace, signal);
     const obstacle = replay.target.namespaceObstacle(desired.key, namespace, found);
     if (obstacle === undefined) throw error;

@@ -12,11 +12,11 @@ const error = (code: KubeErrorCode, denial?: 'rbac' | 'quota' | 'admission') =>
 
 test.each([
   ['a full quota', error('Forbidden', 'quota'), 'blocked', 'raise or remove the ResourceQuota'],
-  ['a webhook that denies', error('Forbidden', 'admission'), 'blocked', 'adapt or remove it'],
-  ['a missing right', error('Forbidden', 'rbac'), 'refused', 'role'],
-  ['a webhook that is down', error('Unavailable'), 'blocked', 'tried again'],
-  ['too many requests', error('TooManyRequests'), 'blocked', 'tried again'],
-  ['an unreachable server', error('Unreachable'), 'blocked', 'cannot be reached'],
+  ['a webhook that denies', error('Forbidden', 'admission'), 'blocked', 'adjust or remove the policy'],
+  ['a missing permission', error('Forbidden', 'rbac'), 'refused', 'RBAC permissions'],
+  ['a webhook that is down', error('Unavailable'), 'blocked', 'will retry'],
+  ['too many requests', error('TooManyRequests'), 'blocked', 'will retry'],
+  ['an unreachable server', error('Unreachable'), 'blocked', 'is unreachable'],
   ['an invalid object', error('Invalid'), 'refused', 'exclude it'],
   ['a revoked kubeconfig', error('Unauthorized'), 'blocked', 'renew the kubeconfig'],
 ])('%s names the object, the reason and the remedy', (_, problem, kind, remedy) => {

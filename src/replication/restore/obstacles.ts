@@ -1,6 +1,5 @@
 /**
- * What it means for a recovery when the target does not take an object: who or
- * what is in the way, whether waiting can help, and what a person can do.
+ * Builds the outcomes for objects that the target does not accept: the cause, whether a retry can help, and the remedy.
  */
 
 import { arrayAt, textAt } from '../../api/fields.ts';
@@ -10,91 +9,106 @@ import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { Decision, Whose } from '../objects/decide.ts';
 import type { NotProvided } from '../volumes/methods/method.ts';
 
-/** An outcome that stands in the way. */
+/** An outcome that blocks the restore of an object. */
 export type Obstacle = Exclude<ApplyOutcome, { kind: 'applied' }>;
 
-interface Meaning {
+interface Classification {
   readonly kind: 'blocked' | 'refused';
   readonly remedy: string;
 }
 
-const DENIALS: Readonly<Record<'rbac' | 'quota' | 'admission', Meaning>> = {
-  rbac: { kind: 'refused', remedy: "give the operator's user in that cluster the role for it" },
-  quota: { kind: 'blocked', remedy: 'raise or remove the ResourceQuota, or free what it counts' },
-  // Worth another try: a webhook may be served by something that is still starting.
+const DENIALS: Readonly<Record<'rbac' | 'quota' | 'admission', Classification>> = {
+  rbac: {
+    kind: 'refused',
+    remedy: "grant the operator's user the required RBAC permissions in that cluster",
+  },
+  quota: {
+    kind: 'blocked',
+    remedy: 'raise or remove the ResourceQuota, or free up the resources that it limits',
+  },
+  // Worth retrying, because the webhook's backend may still be starting.
   admission: {
     kind: 'blocked',
-    remedy: 'an admission policy or webhook of that cluster denies it: adapt or remove it',
+    remedy:
+      'an admission policy or webhook in that cluster denies it: adjust or remove the policy or webhook',
   },
 };
 
-const MEANINGS: Readonly<Record<Exclude<KubeError['code'], 'Forbidden'>, Meaning>> = {
-  NotFound: { kind: 'blocked', remedy: 'its namespace or kind has gone from that cluster: create it' },
-  AlreadyExists: { kind: 'blocked', remedy: 'something else creates and deletes it: stop that' },
-  Conflict: { kind: 'blocked', remedy: 'something else changes it at the same time: stop that' },
+const CLASSIFICATIONS: Readonly<Record<Exclude<KubeError['code'], 'Forbidden'>, Classification>> = {
+  NotFound: { kind: 'blocked', remedy: 'its namespace or kind no longer exists in that cluster: create it' },
+  AlreadyExists: {
+    kind: 'blocked',
+    remedy: 'another controller keeps creating and deleting it: stop that controller',
+  },
+  Conflict: {
+    kind: 'blocked',
+    remedy: 'another controller is modifying it concurrently: stop that controller',
+  },
   Invalid: {
     kind: 'refused',
-    remedy: 'that cluster does not accept it as it was captured: exclude it, or make the clusters alike',
+    remedy: 'that cluster rejects the object as captured: exclude it, or align the two clusters',
   },
   Unauthorized: { kind: 'blocked', remedy: "renew the kubeconfig in the region's Secret" },
   UntrustedCertificate: { kind: 'blocked', remedy: "correct the kubeconfig in the region's Secret" },
-  Gone: { kind: 'blocked', remedy: 'it is tried again' },
-  TooManyRequests: { kind: 'blocked', remedy: 'that API server is overloaded; it is tried again' },
+  Gone: { kind: 'blocked', remedy: 'Antipode will retry' },
+  TooManyRequests: { kind: 'blocked', remedy: 'that API server is overloaded; Antipode will retry' },
   Unavailable: {
     kind: 'blocked',
-    remedy: 'that API server, or a webhook it calls, fails; it is tried again',
+    remedy: 'that API server or one of its webhooks is failing; Antipode will retry',
   },
-  Unreachable: { kind: 'blocked', remedy: 'that API server cannot be reached; it is tried again' },
-  Malformed: { kind: 'blocked', remedy: 'is that address really a Kubernetes API server?' },
+  Unreachable: { kind: 'blocked', remedy: 'that API server is unreachable; Antipode will retry' },
+  Malformed: { kind: 'blocked', remedy: 'check that the address is a Kubernetes API server' },
 };
 
 /** @param key refKey of the object that was to be applied */
 export function obstacleOf(key: string, error: KubeError): Obstacle {
-  const meaning = error.code === 'Forbidden' ? DENIALS[error.denial ?? 'rbac'] : MEANINGS[error.code];
-  const { kind, remedy } = meaning;
+  const classification =
+    error.code === 'Forbidden' ? DENIALS[error.denial ?? 'rbac'] : CLASSIFICATIONS[error.code];
+  const { kind, remedy } = classification;
   const why = { cause: error.message, remedy };
   return { kind, key, message: `${key}: ${error.message} (${remedy})`, why };
 }
 
-function obstacle(kind: Obstacle['kind'], key: string, cause: string, remedy: string, join = ': '): Obstacle {
+function blocker(kind: Obstacle['kind'], key: string, cause: string, remedy: string, join = ': '): Obstacle {
   return { kind, key, message: `${key}: ${cause}${join}${remedy}`, why: { cause, remedy } };
 }
 
 /** @param cluster name of the target */
 export function notServed(key: string, apiVersion: string, cluster: string): Obstacle {
   const remedy =
-    'install what provides it (a CustomResourceDefinition or a newer Kubernetes), or leave the kind out with resources.excludeKinds';
-  return obstacle('refused', key, `${cluster} does not serve ${apiVersion}`, remedy);
+    'install its CustomResourceDefinition or upgrade Kubernetes, or exclude the kind with resources.excludeKinds';
+  return blocker('refused', key, `${cluster} does not serve ${apiVersion}`, remedy);
 }
 
-/** @param served the apiVersion under which the target has the same kind */
+/** @param served the apiVersion in which the target serves the same kind */
 export function versionNotServed(key: string, wanted: KindAt, served: string, cluster: string): Obstacle {
   const { apiVersion, kind } = wanted;
-  const cause = `${cluster} serves ${kind} as ${served} and not as ${apiVersion}, as which it was captured`;
-  const remedy = `serve ${apiVersion} there as well, or let the source prefer ${served}, so that the next recovery point has it so`;
-  return obstacle('refused', key, cause, remedy);
+  const cause = `${cluster} serves ${kind} as ${served}, but it was captured as ${apiVersion}`;
+  const remedy = `serve ${apiVersion} there as well, or make ${served} the preferred version in the source so that the next recovery point uses it`;
+  return blocker('refused', key, cause, remedy);
 }
 
 type KindAt = Pick<KubeObject, 'apiVersion' | 'kind'>;
 
-/** The definition of the kind is part of the same recovery point, and not in effect yet. */
+/** For a kind whose CRD is in the same recovery point but is not established yet. */
 export function notServedYet(key: string, apiVersion: string, cluster: string): Obstacle {
   const remedy = 'its CustomResourceDefinition is part of the recovery';
-  return obstacle('blocked', key, `${cluster} does not serve ${apiVersion} yet`, remedy, '; ');
+  return blocker('blocked', key, `${cluster} does not serve ${apiVersion} yet`, remedy, '; ');
 }
 
-/** @param found what is on its way out, as the target has it: of the same name, or the namespace */
+/** @param found the terminating object in the target: either the one with the same name, or the namespace */
 export function beingDeleted(key: string, subject: string, found: KubeObject, cluster: string): Obstacle {
-  const holders = holdersOf(found);
+  const finalizers = finalizersOf(found);
   const cause = `${subject} is being deleted in ${cluster}`;
-  if (holders === '') return obstacle('blocked', key, cause, 'recovery goes on once it is gone', '; ');
+  if (finalizers === '')
+    return blocker('blocked', key, cause, 'the recovery continues once it is gone', '; ');
   const remedy =
-    'recovery goes on once it is gone: whoever put them there has to take them off, Antipode never does';
-  return obstacle('blocked', key, `${cause}, held by the finalizers ${holders}`, remedy, '; ');
+    'the recovery continues once it is gone: the controllers that added the finalizers must remove them, because Antipode never does';
+  return blocker('blocked', key, `${cause}, held by the finalizers ${finalizers}`, remedy, '; ');
 }
 
-/** The finalizers of an object; of a namespace those of what is left in it, in the words of its controller. */
-function holdersOf(found: KubeObject): string {
+/** Lists an object's finalizers. For a namespace, adds its controller's report of the finalizers left inside it. */
+function finalizersOf(found: KubeObject): string {
   const remaining = arrayAt(found, 'status', 'conditions')
     .filter((condition) => textAt(condition, 'status') === 'True')
     .filter((condition) => textAt(condition, 'type') === 'NamespaceFinalizersRemaining')
@@ -103,8 +117,8 @@ function holdersOf(found: KubeObject): string {
 }
 
 /**
- * Ours from before, and different where the API allows no change.
- * @param fields that cannot be changed
+ * For an object that Antipode restored earlier and that differs in immutable fields.
+ * @param fields the immutable fields
  */
 export function unchangeable(
   key: string,
@@ -112,91 +126,96 @@ export function unchangeable(
   cluster: string,
   remedy: string,
 ): Obstacle {
-  const cause = `${cluster} has an earlier copy of it that differs in ${fields.join(', ')}, which cannot be changed`;
-  return obstacle('refused', key, cause, remedy);
+  const cause = `${cluster} has an earlier copy that differs in immutable fields (${fields.join(', ')})`;
+  return blocker('refused', key, cause, remedy);
 }
 
-/** An object that is made anew was deleted and has not gone yet. */
+/** For an object that was deleted in order to be recreated and is still terminating. */
 export function makingWay(key: string, found: KubeObject, cluster: string): Obstacle {
-  const holders = holdersOf(found);
-  const cause = `the earlier copy of it in ${cluster} was deleted to make it anew and is not gone yet`;
-  const held = holders === '' ? cause : `${cause}, held by the finalizers ${holders}`;
-  return obstacle('blocked', key, held, 'recovery goes on once it is gone', '; ');
+  const finalizers = finalizersOf(found);
+  const cause = `the earlier copy in ${cluster} was deleted so that it can be recreated, and is still terminating`;
+  const held = finalizers === '' ? cause : `${cause}, held by the finalizers ${finalizers}`;
+  return blocker('blocked', key, held, 'the recovery continues once it is gone', '; ');
 }
 
-/** It was asked for by name where the application runs. */
+/** For an existing PVC that was requested by name in the active region. */
 export const hasItsData = (key: string, cluster: string): Obstacle =>
-  obstacle(
+  blocker(
     'refused',
     key,
-    `${cluster} has this claim, and what it holds is never overwritten`,
-    'stop what uses it and delete it there, then restore it again',
+    `this PVC already exists in ${cluster}, and Antipode never overwrites its data`,
+    'stop the workloads that use it, delete it there, then restore it again',
   );
 
-/** Of a claim that is to be made anew. @param where its data is */
+/** For a PVC that is to be recreated. @param where the location of its data */
 export const dataElsewhere = (key: string, where: string, remedy: string): Obstacle =>
-  obstacle('refused', key, `its data is ${where}`, remedy);
+  blocker('refused', key, `its data is ${where}`, remedy);
 
 export function namespaceMissing(key: string, namespace: string, cluster: string): Obstacle {
-  return obstacle('blocked', key, `${cluster} has no namespace ${namespace}`, 'create it');
+  return blocker('blocked', key, `${cluster} has no namespace ${namespace}`, 'create it');
 }
 
-/** @param fields that the definition in the target does not know */
+/** @param fields the fields that the target's CRD does not define */
 export function fieldsForgotten(key: string, fields: string, cluster: string): Obstacle {
-  const cause = `the definition of its kind that ${cluster} has would forget ${fields}`;
+  const cause = `the CRD installed in ${cluster} would drop ${fields}`;
   const remedy =
-    'bring the operator there to the release of the source, or take the fields out with a patch in spec.replication.transforms';
-  return obstacle('refused', key, cause, remedy);
+    "upgrade the operator there to the source's release, or remove the fields with a patch in spec.replication.transforms";
+  return blocker('refused', key, cause, remedy);
 }
 
 /** For a PVC whose data is not ready to be used. */
 export function notProvided(key: string, why: NotProvided): Obstacle {
-  if (!('kind' in why)) return obstacle('blocked', key, why.cause, why.remedy);
+  if (!('kind' in why)) return blocker('blocked', key, why.cause, why.remedy);
   const message = `${key}: ${why.message}`;
   return why.kind === 'failed'
     ? { kind: 'blocked', key, message }
     : { kind: 'awaited', key, message, isProgressing: why.isProgressing === true };
 }
 
-/** Of a Secret for the token of an account: the cluster deletes it as soon as it sees it. */
+/** For a token Secret without its ServiceAccount, which the cluster would delete immediately. */
 export function accountMissing(key: string, account: string, cluster: string): Obstacle {
-  const cause = `${cluster} has no ServiceAccount ${account}, and deletes a token Secret of an account that is not there`;
-  return obstacle(
+  const cause = `${cluster} has no ServiceAccount ${account}, so it would delete this token Secret`;
+  return blocker(
     'blocked',
     key,
     cause,
-    'create the account, or leave the Secret out with resources.exclude',
+    'create the ServiceAccount, or exclude the Secret with resources.exclude',
   );
 }
 
-/** Somebody else's, or shared by all of the cluster and not fit for the job. Nobody is told to delete what would come again, or take more with it. */
-export function foreign(key: string, cluster: string, { whose, why }: Theirs): Obstacle {
+/**
+ * For an object that belongs to someone else, or a shared object that cannot be used. The remedy never suggests
+ * deleting an object that a controller would recreate, or whose deletion would cascade.
+ */
+export function foreign(key: string, cluster: string, { whose: owner, why }: ForeignDecision): Obstacle {
   if (why !== undefined) {
-    const cause = `${cluster} has one of its own, which is left untouched and ${why.cause}`;
-    return obstacle('foreign', key, cause, why.remedy);
+    const cause = `the existing object in ${cluster} is left untouched and ${why.cause}`;
+    return blocker('foreign', key, cause, why.remedy);
   }
-  const cause = `${cluster} already has one that ${wordsFor(whose)}; it is left untouched`;
-  return obstacle(
+  const cause = `it already exists in ${cluster} and ${describeOwner(owner)}; it is left untouched`;
+  return blocker(
     'foreign',
     key,
     cause,
-    whose.kind === 'user' ? `${ELSEWHERE}, or remove it there if nobody needs it` : ELSEWHERE,
+    owner.kind === 'user'
+      ? `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`
+      : RELOCATE_REMEDY,
   );
 }
 
-type Theirs = Pick<Extract<Decision, { kind: 'foreign' }>, 'whose' | 'why'>;
+type ForeignDecision = Pick<Extract<Decision, { kind: 'foreign' }>, 'whose' | 'why'>;
 
-const ELSEWHERE =
-  'restore into another namespace with namespaces in spec.replication.transforms, or leave it out with resources.exclude';
+const RELOCATE_REMEDY =
+  'restore into another namespace with namespaces in spec.replication.transforms, or exclude it with resources.exclude';
 
-function wordsFor(whose: Whose): string {
-  switch (whose.kind) {
+function describeOwner(owner: Whose): string {
+  switch (owner.kind) {
     case 'scenario':
-      return `belongs to the scenario ${whose.name}`;
+      return `belongs to the scenario ${owner.name}`;
     case 'controller':
-      return `was not put there by Antipode, but made by ${whose.name}`;
+      return `was not created by Antipode, but by ${owner.name}`;
     case 'user':
       break;
   }
-  return 'was not put there by Antipode';
+  return 'was not created by Antipode';
 }

@@ -1,15 +1,14 @@
 /**
- * A cluster has one default of a kind: two PriorityClasses are refused, two
- * IngressClasses stop every Ingress that names none, and of two StorageClasses
- * the newer one wins for everybody there. So a class that was the default in the
- * source comes without that mark where the target has a default of its own.
+ * Restores a default class as a non-default one if the target already has a default. A second default PriorityClass is
+ * rejected, two default IngressClasses block every Ingress without a class, and the newer of two default
+ * StorageClasses would win for the whole cluster.
  */
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { withoutKeys } from '../objects/editing.ts';
 
-const MARKS: readonly string[] = [
+const DEFAULT_ANNOTATIONS: readonly string[] = [
   'groupsnapshot.storage.kubernetes.io/is-default-class',
   'ingressclass.kubernetes.io/is-default-class',
   'snapshot.storage.kubernetes.io/is-default-class',
@@ -19,14 +18,15 @@ const MARKS: readonly string[] = [
 
 /** Whether it is marked as the default of its kind; PriorityClasses have a field for it. */
 export const isDefault = (object: KubeObject): boolean =>
-  object['globalDefault'] === true || MARKS.some((mark) => object.metadata.annotations?.[mark] === 'true');
+  object['globalDefault'] === true ||
+  DEFAULT_ANNOTATIONS.some((mark) => object.metadata.annotations?.[mark] === 'true');
 
 export interface BesideDefault {
   readonly captured: KubeObject;
   readonly note?: string;
 }
 
-/** Asks the target only about a class that is the default in the source. @throws KubeError */
+/** Queries the target only for a class that is the default in the source. @throws KubeError */
 export async function besideDefault(
   cluster: Cluster,
   captured: KubeObject,
@@ -37,14 +37,14 @@ export async function besideDefault(
   const { name } = captured.metadata;
   const { items } = await cluster.list(type, {}, signal);
   // Snapshot classes have a default for each driver.
-  const rivals = items.filter((item) => at(item, 'driver') === at(captured, 'driver') && isDefault(item));
-  const rival = rivals.find(({ metadata }) => metadata.name !== name);
-  if (rival === undefined) return { captured };
+  const defaults = items.filter((item) => at(item, 'driver') === at(captured, 'driver') && isDefault(item));
+  const otherDefault = defaults.find(({ metadata }) => metadata.name !== name);
+  if (otherDefault === undefined) return { captured };
   const { globalDefault: _, ...plain } = captured;
   const { annotations, ...metadata } = captured.metadata;
-  const kept = withoutKeys(annotations, MARKS);
+  const kept = withoutKeys(annotations, DEFAULT_ANNOTATIONS);
   return {
     captured: { ...plain, metadata: kept === undefined ? metadata : { ...metadata, annotations: kept } },
-    note: `is not the default there: ${cluster.name} has ${rival.metadata.name} for that`,
+    note: `is not restored as the default: ${cluster.name} already has the default ${otherDefault.metadata.name}`,
   };
 }

@@ -1,7 +1,7 @@
 /**
- * Leaves to the operators of the target what they make themselves, and notices
- * where none does. How long one is waited for depends on whether it is seen at
- * work: the application must not stay down for an operator that is not there.
+ * Waits for operators in the target to create the objects that they manage, and restores those objects if they do not.
+ * The timeout depends on whether the operator shows any activity, so that a missing operator cannot keep the
+ * application down.
  */
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
@@ -12,33 +12,33 @@ import { isUser, makersOf } from '../objects/makers.ts';
 import { normalize } from '../objects/normalize.ts';
 import type { Replay } from './replay.ts';
 
-/** Since the owner was there. Operators begin within seconds, and make one thing after the other. */
-const AT_WORK = seconds(30);
+/** Counted from the owner's creation. Operators start within seconds but create their objects sequentially. */
+const ACTIVE_OPERATOR_TIMEOUT = seconds(30);
 
 /**
- * @param captured what the target does not have
- * @returns undefined when it is to be restored now
+ * @param captured an object that does not exist in the target
+ * @returns undefined if it should be restored now
  * @throws KubeError
  */
 export async function leftToOperator(
-  { target, point, patience: waited }: Replay,
+  { target, point, operatorTimers: timers }: Replay,
   key: string,
   captured: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {
   const ownerKey = operatedFor(captured, point);
   const owner = ownerKey === undefined ? undefined : parseRefKey(ownerKey);
-  if (waited === undefined || ownerKey === undefined || owner === undefined) return undefined;
-  // One that goes before its owner is needed by that.
+  if (timers === undefined || ownerKey === undefined || owner === undefined) return undefined;
+  // An object that is ordered before its owner is a dependency of that owner.
   if (target.owners.ownedBefore(ownerKey).includes(key)) return undefined;
   const { cluster } = target;
   const type = await cluster.typeFor(owner, signal);
   const live = type && (await cluster.get(type, owner, signal));
   if (live === undefined) return undefined;
-  const enough = isOperated(live, point.object(ownerKey)) ? AT_WORK : FIRST_SIGN;
-  if (waited.passed(ownerKey) >= enough) return undefined;
-  const cause = `it is left to the operator of ${ownerKey}, which makes it in ${cluster.name}`;
-  const remedy = 'it is restored if that does not happen soon';
+  const timeout = isOperated(live, point.object(ownerKey)) ? ACTIVE_OPERATOR_TIMEOUT : FIRST_SIGN;
+  if (timers.passed(ownerKey) >= timeout) return undefined;
+  const cause = `waiting for the operator of ${ownerKey} to create it in ${cluster.name}`;
+  const remedy = 'Antipode restores it if that does not happen soon';
   return { kind: 'awaited', key, message: `${key}: ${cause}; ${remedy}`, why: { cause, remedy } };
 }
 

@@ -1,7 +1,6 @@
 /**
- * Owners of restored objects: under which uid the target has them, and which
- * objects went before their owner because the owner needs them, so that
- * ownership has to be written afterwards.
+ * Resolves the owners of restored objects to their uids in the target. Also tracks objects that are restored before an
+ * owner that depends on them, because their owner references must be written afterwards.
  */
 import { groupOf, type KubeObject, type OwnerReference, objectKey, refKey } from '../../api/object.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
@@ -14,14 +13,14 @@ export class Owners {
   readonly #point: OpenPoint;
   /** By refKey of the owner. */
   readonly #uids = new Map<string, Promise<string | undefined>>();
-  #belated: ReadonlyMap<string, readonly string[]> | undefined;
+  #earlyDependents: ReadonlyMap<string, readonly string[]> | undefined;
 
   constructor(cluster: Cluster, point: OpenPoint) {
     this.#cluster = cluster;
     this.#point = point;
   }
 
-  /** The owners of an object, with their uids here. @throws KubeError */
+  /** Returns an object's owners with their uids in the target. @throws KubeError */
   async of(object: KubeObject, signal: AbortSignal): Promise<readonly ResolvedOwner[]> {
     const owners = object.metadata.ownerReferences ?? [];
     return Promise.all(
@@ -32,18 +31,18 @@ export class Owners {
     );
   }
 
-  /** An object is in the target under this uid now. */
+  /** Records the uid that an object has in the target. */
   learn(object: KubeObject): void {
     this.#uids.set(objectKey(object), Promise.resolve(object.metadata.uid));
   }
 
-  /** Keys of the objects that the order of the point puts before this owner of theirs. */
+  /** Returns the keys of this owner's dependents that precede it in the restore order. */
   ownedBefore(key: string): readonly string[] {
-    this.#belated ??= belatedOwners(this.#point);
-    return this.#belated.get(key) ?? [];
+    this.#earlyDependents ??= earlyDependentsByOwner(this.#point);
+    return this.#earlyDependents.get(key) ?? [];
   }
 
-  /** Whether the owner is still to come, by the order of the point. */
+  /** Whether the owner comes after the object in the restore order. */
   isStillToCome(owned: KubeObject, owner: OwnerReference): boolean {
     const key = objectKey(owned);
     return ownerKeys(owned, owner).some((candidate) => this.ownedBefore(candidate).includes(key));
@@ -59,20 +58,20 @@ export class Owners {
     const key =
       type.namespaced && namespace !== undefined ? { namespace, name: owner.name } : { name: owner.name };
     const id = refKey({ group: type.group, kind: type.kind, ...key });
-    const known = this.#uids.get(id);
-    const uid = known === undefined ? undefined : await known;
-    // One that was not there may have come since.
-    return uid ?? this.#ask(id, type, key, signal);
+    const cached = this.#uids.get(id);
+    const uid = cached === undefined ? undefined : await cached;
+    // An owner that was missing earlier may exist by now.
+    return uid ?? this.#fetchUid(id, type, key, signal);
   }
 
-  #ask(id: string, type: ResourceType, key: Key, signal: AbortSignal): Promise<string | undefined> {
-    const asked = this.#cluster.get(type, key, signal).then((found) =>
-      // An owner on its way out would take what it owns with it.
+  #fetchUid(id: string, type: ResourceType, key: Key, signal: AbortSignal): Promise<string | undefined> {
+    const pending = this.#cluster.get(type, key, signal).then((found) =>
+      // Ignore a terminating owner, because its dependents would be garbage-collected with it.
       found?.metadata.deletionTimestamp === undefined ? found?.metadata.uid : undefined,
     );
-    this.#uids.set(id, asked);
-    asked.catch(() => this.#uids.delete(id));
-    return asked;
+    this.#uids.set(id, pending);
+    pending.catch(() => this.#uids.delete(id));
+    return pending;
   }
 }
 
@@ -83,16 +82,16 @@ function ownerKeys(object: KubeObject, { apiVersion, kind, name }: OwnerReferenc
   return namespace === undefined ? [refKey(ref)] : [refKey({ ...ref, namespace }), refKey(ref)];
 }
 
-function belatedOwners(point: OpenPoint): ReadonlyMap<string, readonly string[]> {
+function earlyDependentsByOwner(point: OpenPoint): ReadonlyMap<string, readonly string[]> {
   const order = point.manifest.units.flatMap(({ objects }) => objects);
   const position = new Map(order.map((key, index) => [key, index]));
-  const belated = new Map<string, string[]>();
+  const dependents = new Map<string, string[]>();
   for (const [index, key] of order.entries()) {
     const object = point.object(key);
     for (const owner of object?.metadata.ownerReferences ?? []) {
       const later = object && ownerKeys(object, owner).find((id) => (position.get(id) ?? -1) > index);
-      if (later !== undefined) belated.set(later, [...(belated.get(later) ?? []), key]);
+      if (later !== undefined) dependents.set(later, [...(dependents.get(later) ?? []), key]);
     }
   }
-  return belated;
+  return dependents;
 }

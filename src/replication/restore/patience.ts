@@ -1,19 +1,20 @@
+/** Measures how long a restore has waited for operators in the target. */
 import { between, type Clock, type Millis, type Tick } from '../../domain/time.ts';
 
-/** How long custom resources have been in the target, as far as this process has seen. */
+/** Tracks how long custom resources have existed in the target, as observed by this process. */
 export interface Patience {
-  /** Begins to count, once. */
+  /** Starts the timer for a key, unless it is already running. */
   begin(key: string): void;
-  /** What has passed since; none when it begins only now. */
+  /** Returns the elapsed time. Starts the timer if necessary. */
   passed(key: string): Millis;
 }
 
 export function patience(clock: Pick<Clock, 'tick'>): Patience {
-  const seen = new Map<string, Tick>();
+  const startedAt = new Map<string, Tick>();
   const since = (key: string): Tick => {
-    const known = seen.get(key) ?? clock.tick();
-    seen.set(key, known);
-    return known;
+    const start = startedAt.get(key) ?? clock.tick();
+    startedAt.set(key, start);
+    return start;
   };
   return {
     begin: (key) => void since(key),

@@ -1,8 +1,7 @@
 /**
- * This file gives a namespace that exists already the labels and annotations that it lacks, so
- * that what is restored into it gets its sidecars and rules. It does so only while nothing of
- * others runs there: for them it would be a change. Values that differ are somebody's
- * decision, and stay.
+ * Adds the source's missing labels and annotations to an existing namespace, so that restored workloads get their
+ * sidecars and policies. Nothing is added if other applications run there, because it would affect them too. Values
+ * that differ are assumed to be deliberate and are kept.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
@@ -14,16 +13,16 @@ import type { DecisionContext } from './decide-in.ts';
 
 export interface Place {
   readonly existing: KubeObject;
-  /** The note tells people how it is not as in the source. */
+  /** Describes how the namespace differs from the source's. */
   readonly note?: string;
 }
 
-const NAMED = 5;
+const MAX_LISTED_KEYS = 5;
 
 /**
  * @param captured the namespace in the point
- * @param existing not ours
- * @param dryRun only says what would be
+ * @param existing a namespace that Antipode does not own
+ * @param dryRun reports the result without writing
  * @throws KubeError
  */
 export async function completePlace(
@@ -35,30 +34,34 @@ export async function completePlace(
 ): Promise<Place> {
   const { lacking, differing } = placeDifference(captured, existing);
   const names = namesOf(lacking);
-  const stays = differing.length === 0 ? [] : [`has other values for ${firstFew(differing, NAMED)}`];
-  if (names.length === 0) return placeOf(existing, stays);
+  const differenceNotes =
+    differing.length === 0 ? [] : [`has different values for ${firstFew(differing, MAX_LISTED_KEYS)}`];
+  if (names.length === 0) return withNotes(existing, differenceNotes);
   if (await isUsedByOthers(context.cluster, existing.metadata.name, context.scenario, signal))
-    return placeOf(existing, [
-      `is without ${firstFew(names, NAMED)}, which the source's has: others run in it, so nothing was added`,
-      ...stays,
+    return withNotes(existing, [
+      `lacks the source's ${firstFew(names, MAX_LISTED_KEYS)}: nothing was added because other applications run in it`,
+      ...differenceNotes,
     ]);
   const { apiVersion, kind, metadata } = existing;
   const { name, uid } = metadata;
   const wanted = { apiVersion, kind, metadata: { name, ...(uid === undefined ? {} : { uid }), ...lacking } };
   try {
     const options = { fieldManager: FIELD_MANAGER, dryRun };
-    return placeOf(await context.cluster.apply(wanted, options, signal), stays);
+    return withNotes(await context.cluster.apply(wanted, options, signal), differenceNotes);
   } catch (error) {
-    if (signal.aborted || !(error instanceof KubeError) || !IS_REFUSED.has(error.code)) throw error;
-    return placeOf(existing, [`is without ${firstFew(names, NAMED)}: ${error.message}`, ...stays]);
+    if (signal.aborted || !(error instanceof KubeError) || !TOLERATED_ERRORS.has(error.code)) throw error;
+    return withNotes(existing, [
+      `lacks ${firstFew(names, MAX_LISTED_KEYS)}: ${error.message}`,
+      ...differenceNotes,
+    ]);
   }
 }
 
-/** Somebody wrote them at this moment, or we may not: what was there is used as it is. */
-const IS_REFUSED: ReadonlySet<KubeError['code']> = new Set(['Conflict', 'Forbidden', 'Invalid']);
+/** After a concurrent write or a rejection, the namespace is used unchanged. */
+const TOLERATED_ERRORS: ReadonlySet<KubeError['code']> = new Set(['Conflict', 'Forbidden', 'Invalid']);
 
-function placeOf(existing: KubeObject, notes: readonly string[]): Place {
+function withNotes(existing: KubeObject, notes: readonly string[]): Place {
   if (notes.length === 0) return { existing };
   const { name } = existing.metadata;
-  return { existing, note: `namespace ${name} was there already and ${notes.join('; it ')}` };
+  return { existing, note: `namespace ${name} already existed and ${notes.join('; it ')}` };
 }

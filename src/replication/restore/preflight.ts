@@ -1,7 +1,6 @@
 /**
- * This file looks for everything that would stop a recovery half-way, before it starts. It
- * only reads. Objects are found by listing kind by kind, since asking for each would take a
- * request per object, and not at all in a namespace that is still to be made.
+ * A read-only check for anything that would stop a recovery partway. It lists each kind instead of getting each object,
+ * and skips namespaces that do not exist yet.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
@@ -13,7 +12,7 @@ import { decideIn } from './decide-in.ts';
 import { beingDeleted, foreign, type Obstacle, obstacleOf } from './obstacles.ts';
 import type { Target } from './target.ts';
 
-/** So many requests are under way at once. */
+/** The maximum number of concurrent requests. */
 const PARALLEL = 8;
 
 interface Entry {
@@ -21,7 +20,7 @@ interface Entry {
   readonly object: KubeObject;
 }
 
-/** A group has the captured objects of one kind and namespace: one list answers for all of them. */
+/** The captured objects of one kind and namespace. One list request covers all of them. */
 interface Group {
   readonly first: Entry;
   readonly entries: readonly Entry[];
@@ -32,14 +31,11 @@ interface Inspection {
   readonly target: Target;
   readonly point: OpenPoint;
   readonly scenario: ScenarioIdentity;
-  /** By name, as the target has them: each is asked for once. */
+  /** Caches the target's namespaces by name. */
   readonly namespaces: Map<string, Promise<KubeObject | undefined>>;
 }
 
-/**
- * See Engine.preflight; the result is in the order of the point's objects. It never throws for
- * what the target answers.
- */
+/** See Engine.preflight. Results follow the point's object order. Errors from the target are returned, not thrown. */
 export async function preflight(
   point: OpenPoint,
   scenario: ScenarioIdentity,
@@ -47,13 +43,13 @@ export async function preflight(
   signal: AbortSignal,
 ): Promise<readonly Obstacle[]> {
   const inspection: Inspection = { target, point, scenario, namespaces: new Map() };
-  const found = await inParallel(groupsOf(point), PARALLEL, async (group) => {
+  const found = await inParallel(groupsOf(point), PARALLEL, async (group): Promise<readonly Obstacle[]> => {
     try {
       return await inspect(group, inspection, signal);
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError)) throw error;
-      const obstacle = obstacleOf(group.first.key, error);
-      return [obstacle.kind === 'blocked' ? { ...obstacle, isUnseen: true } : obstacle];
+      const blocker = obstacleOf(group.first.key, error);
+      return [blocker.kind === 'blocked' ? { ...blocker, isUnseen: true } : blocker];
     }
   });
   const position = new Map(point.manifest.objects.map(({ key }, index) => [key, index]));
@@ -83,36 +79,36 @@ async function inspect(
   { target, point, scenario, namespaces }: Inspection,
   signal: AbortSignal,
 ): Promise<readonly Obstacle[]> {
-  // What the definition will bring, nobody can have used before.
+  // If the CRD is part of the point and not installed yet, no conflicting object can exist.
   const served = await target.serves(first.key, first.object, signal);
   if (served.kind === 'obstacle') return target.defines(first.object) ? [] : [served.obstacle];
   if (namespace !== undefined) {
-    const asked = namespaces.get(namespace) ?? target.namespace(namespace, signal);
-    namespaces.set(namespace, asked);
-    const found = await asked;
+    const pending = namespaces.get(namespace) ?? target.namespace(namespace, signal);
+    namespaces.set(namespace, pending);
+    const found = await pending;
     if (found === undefined && point.object(`Namespace/${namespace}`) !== undefined) {
       target.presence.noneLike(first.key);
       return [];
     }
-    const obstacle = target.namespaceObstacle(first.key, namespace, found);
-    if (obstacle !== undefined) return [obstacle];
+    const blocker = target.namespaceObstacle(first.key, namespace, found);
+    if (blocker !== undefined) return [blocker];
   }
   const existing = await existingOf({ first, entries, namespace }, served.type, target, signal);
   const { cluster } = target;
-  const obstacles = await inParallel(entries, PARALLEL, async ({ key, object }) => {
+  const blockers = await inParallel(entries, PARALLEL, async ({ key, object }) => {
     const found = { captured: object, existing: existing.get(object.metadata.name), type: served.type };
     const decision = await decideIn({ cluster, point, scenario }, key, found, signal);
     if (decision.kind === 'foreign') return [foreign(key, cluster.name, decision)];
     if (decision.kind === 'being-deleted')
-      return [beingDeleted(key, 'an object of this name', decision.existing, cluster.name)];
+      return [beingDeleted(key, 'an object with this name', decision.existing, cluster.name)];
     return [];
   });
-  return obstacles.flat();
+  return blockers.flat();
 }
 
 /**
- * Finds the existing objects by name. Cluster-scoped kinds may have very many that do not
- * concern us: those are asked for one by one.
+ * Returns the existing objects by name. Cluster-scoped kinds can have very many unrelated objects, so those are
+ * fetched individually.
  */
 async function existingOf(
   { first, entries, namespace }: Group,

@@ -8,13 +8,13 @@ const shop = { namespace: 'dr', name: 'shop' };
 const annotated = (bytes: number) =>
   anObject('ConfigMap', 'shop/a', { metadata: { annotations: { a: 'x'.repeat(bytes - 1) } } });
 
-test('what is written says whose it is and from which point', () => {
+test('a prepared object records its scenario and recovery point', () => {
   const { object } = prepare(annotated(10), [], shop, manifestOf());
   expect(object.metadata.labels?.[SCENARIO_LABEL]).toBe('dr.shop');
   expect(object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION]).toBe('point-1');
 });
 
-test('an object whose annotations leave no room for the point is written without it, and is ours all the same', () => {
+test('an object with no room for the point annotation is written without it, and is still owned', () => {
   const limit = 256 * 1024;
   const { object } = prepare(annotated(limit), [], shop, manifestOf());
   expect(Object.keys(object.metadata.annotations ?? {})).toEqual(['a']);
@@ -24,7 +24,7 @@ test('an object whose annotations leave no room for the point is written without
   expect(Object.keys(fitting.metadata.annotations ?? {})).toEqual(['a', RECOVERY_POINT_ANNOTATION]);
 });
 
-test('what was noted of the data of a claim stays on it, and nothing else of what is there', () => {
+test('a PVC keeps its data annotations, and no other annotations of the existing object', () => {
   const notes = { 'antipode.dev/data-of': 'velero/p', 'antipode.dev/data-not-moved': 'no route' };
   const existing = anObject('PersistentVolumeClaim', 'shop/a', {
     metadata: { annotations: { ...notes, b: '1' } },

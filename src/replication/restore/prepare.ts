@@ -1,6 +1,6 @@
 /**
- * An object as it is written into the target: its normal form, marked as ours,
- * its owners named by the uids they have there.
+ * Prepares an object for writing to the target: normalises it, adds Antipode's ownership label, and rewrites its owner
+ * references to the uids in the target.
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
@@ -17,7 +17,7 @@ export interface ResolvedOwner {
 
 export interface Prepared {
   readonly object: KubeObject;
-  /** Owners the target does not have: the object is written without them. */
+  /** Owners that do not exist in the target. The object is written without them. */
   readonly lostOwners: readonly OwnerReference[];
 }
 
@@ -48,7 +48,7 @@ export function prepare(
   return { object, lostOwners };
 }
 
-/** What was noted of the data of a claim stays on it: nothing else in the target may tell any more. */
+/** Preserves a PVC's data annotations, which may be the only remaining record of its data in the target. */
 export function withDataNotes(object: KubeObject, existing: KubeObject): KubeObject {
   const noted = existing.metadata.annotations ?? {};
   const notes = Object.fromEntries(
@@ -61,10 +61,10 @@ export function withDataNotes(object: KubeObject, existing: KubeObject): KubeObj
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** Of all keys and values of an object's annotations, set by Kubernetes (apimachinery, TotalAnnotationSizeLimitB). */
+/** The Kubernetes limit on the total size of an object's annotations (apimachinery, TotalAnnotationSizeLimitB). */
 const ANNOTATIONS_LIMIT_BYTES = 256 * 1024;
 
-/** An object whose own annotations leave no room goes without ours: what makes it ours is the label. */
+/** Adds an annotation unless that would exceed the limit. Ownership depends only on the label, so this is safe. */
 export function annotatedWith(
   before: Readonly<Record<string, string>> | undefined,
   name: string,

@@ -1,16 +1,15 @@
 /**
- * What a target certainly had not, a moment ago: so that an empty recovery
- * cluster is asked by a few lists instead of once for each object. A name that
- * is not known to be absent is looked at; one that has appeared since is no
- * danger, because what is absent is only ever created.
+ * Caches which objects were recently absent from the target, so that an empty recovery cluster needs a few lists
+ * instead of one lookup per object. Any name not known to be absent is looked up. Stale entries are safe, because an
+ * object believed to be absent is only ever created, never overwritten.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { isStandby } from '../../domain/standby/mark.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 
-/** With fewer objects of a kind and namespace in the point, asking for each is as cheap. */
-const WORTH_A_LIST = 4;
+/** With fewer objects of one kind and namespace, individual lookups are as cheap as a list. */
+const MIN_OBJECTS_TO_LIST = 4;
 
 export class Presence {
   readonly #cluster: Cluster;
@@ -30,15 +29,15 @@ export class Presence {
    */
   async isAbsent(key: string, type: ResourceType, object: KubeObject, signal: AbortSignal): Promise<boolean> {
     const { name, namespace } = object.metadata;
-    // Of cluster-wide kinds there may be very many that do not concern us.
+    // Cluster-scoped kinds can have very many unrelated objects, so they are never listed.
     if (namespace === undefined) return false;
     const group = groupOfKey(key);
-    if (!this.#names.has(group) && this.#size(group) < WORTH_A_LIST) return false;
-    const known = this.#names.get(group) ?? this.#ask(group, type, namespace, signal);
+    if (!this.#names.has(group) && this.#size(group) < MIN_OBJECTS_TO_LIST) return false;
+    const known = this.#names.get(group) ?? this.#listNames(group, type, namespace, signal);
     return !(await known).has(name);
   }
 
-  /** All objects of a kind and namespace, read now. @throws KubeError */
+  /** Lists all objects of a kind and namespace, bypassing the cache. @throws KubeError */
   async list(
     key: string,
     type: ResourceType,
@@ -46,18 +45,18 @@ export class Presence {
     signal: AbortSignal,
   ): Promise<readonly KubeObject[]> {
     const { items } = await this.#cluster.list(type, { namespace }, signal);
-    this.#names.set(groupOfKey(key), Promise.resolve(this.#take(items)));
+    this.#names.set(groupOfKey(key), Promise.resolve(this.#record(items)));
     return items;
   }
 
-  /** The namespace of this refKey is not there, and so nothing of its kind in it. */
+  /** Records that the namespace of this refKey does not exist, so it has no objects of that kind. */
   noneLike(key: string): void {
     this.#names.set(groupOfKey(key), Promise.resolve(new Set()));
   }
 
   /**
-   * The object as it was listed, once, when it is held in standby: it has to be written in any case,
-   * so nothing is lost when it has changed since, and nobody has to ask for it.
+   * Returns the listed copy of a standby object, once. The object must be written in any case, so a stale copy is
+   * harmless and saves a lookup.
    */
   takeStandby(key: string): KubeObject | undefined {
     const found = this.#standby.get(key);
@@ -65,25 +64,25 @@ export class Presence {
     return found;
   }
 
-  /** It was written or found: it is not absent any more. */
+  /** Records that an object was written or found. */
   async appeared(key: string, name: string): Promise<void> {
     (await this.#names.get(groupOfKey(key)))?.add(name);
   }
 
-  #ask(
+  #listNames(
     group: string,
     type: ResourceType,
     namespace: string,
     signal: AbortSignal,
   ): Promise<ReadonlySet<string>> {
-    const asked = this.#cluster.list(type, { namespace }, signal).then(({ items }) => this.#take(items));
-    this.#names.set(group, asked);
-    // Who asks next asks again.
-    asked.catch(() => this.#names.delete(group));
-    return asked;
+    const pending = this.#cluster.list(type, { namespace }, signal).then(({ items }) => this.#record(items));
+    this.#names.set(group, pending);
+    // Do not cache failures.
+    pending.catch(() => this.#names.delete(group));
+    return pending;
   }
 
-  #take(items: readonly KubeObject[]): Set<string> {
+  #record(items: readonly KubeObject[]): Set<string> {
     for (const item of items) if (isStandby(item)) this.#standby.set(objectKey(item), item);
     return new Set(items.map(({ metadata }) => metadata.name));
   }
@@ -94,7 +93,7 @@ export class Presence {
   }
 }
 
-/** Kind and namespace of a refKey. */
+/** Returns the kind and namespace part of a refKey. */
 const groupOfKey = (key: string): string => key.slice(0, key.lastIndexOf('/'));
 
 function sizesOf(point: OpenPoint): ReadonlyMap<string, number> {

@@ -17,10 +17,10 @@ const shop = { namespace: 'dr', name: 'shop', uid: 'u' };
 const point: OpenPoint = { digest: '', manifest: manifestOf({ units: [] }), object: () => undefined };
 
 interface World {
-  /** What the dry-run of the creation throws; default: that the name is taken. */
+  /** The error from the dry-run create. Defaults to AlreadyExists. */
   readonly refusal?: KubeError;
   readonly claims?: readonly KubeObject[];
-  /** What is left after the deletion. */
+  /** The object that remains after the delete. */
   readonly left?: KubeObject;
 }
 
@@ -68,23 +68,23 @@ async function settle(
 const deployment = (app: string) =>
   anObject('Deployment', 'shop/web', { spec: { selector: { matchLabels: { app } } } });
 
-describe('an object of ours that cannot be changed into the captured one', () => {
-  test('is reported with the field and the remedy, and stays', async () => {
+describe('an owned object that differs in immutable fields', () => {
+  test('is reported with the field and the remedy, and is not deleted', async () => {
     const { outcome, removed } = await settle(deployment('new'), 'Report');
     expect(outcome).toMatchObject({
       kind: 'refused',
-      message: expect.stringMatching(/spec\.selector.*cannot be changed.*spec\.replication\.conflicts/),
+      message: expect.stringMatching(/immutable fields.*spec\.selector.*spec\.replication\.conflicts/),
     });
     expect(removed).toEqual([]);
   });
 
-  test('is deleted under its uid, with the Pods that the new one would not adopt', async () => {
+  test('is deleted by uid, along with the Pods that the replacement would not adopt', async () => {
     const { outcome, removed } = await settle(deployment('new'), 'Recreate');
     expect(outcome).toBe('gone');
     expect(removed).toEqual([{ uid: 'u1', propagation: 'Background' }]);
   });
 
-  test('leaves what it has made to the new one when that adopts it', async () => {
+  test('orphans its dependents if the replacement will adopt them', async () => {
     const { removed } = await settle(deployment('old'), 'Recreate');
     expect(removed).toEqual([{ uid: 'u1', propagation: 'Orphan' }]);
   });
@@ -100,14 +100,14 @@ describe('an object of ours that cannot be changed into the captured one', () =>
     });
   });
 
-  test('stays when the target would not take the new one', async () => {
+  test('is kept if the target would reject the replacement', async () => {
     const refusal = new KubeError('Forbidden', 'denied', { cluster: 'eu-north', denial: 'quota' });
     const { outcome, removed } = await settle(deployment('new'), 'Recreate', { refusal });
     expect(outcome).toMatchObject({ kind: 'blocked', message: expect.stringContaining('ResourceQuota') });
     expect(removed).toEqual([]);
   });
 
-  test('stays when a claim would be deleted with it', async () => {
+  test('is kept if a PVC would be deleted with it', async () => {
     const owner = { apiVersion: 'apps/v1', kind: 'StatefulSet', name: 'web', uid: 'u1' };
     const claims = [
       anObject('PersistentVolumeClaim', 'shop/data-web-0', { metadata: { ownerReferences: [owner] } }),

@@ -1,8 +1,7 @@
 /**
- * This file deals with an object of ours that the API does not let us change into the captured
- * one. It is reported, or, where the user has said so, deleted to be made anew. It is only
- * deleted when the target would take the new one, and never when data would go with it.
- * Nothing waits here: while it is not gone, the caller tries again.
+ * Handles an owned object that differs from the captured one in immutable fields. It is reported or, with
+ * `conflicts: Recreate`, deleted and recreated. It is deleted only if the target would accept the replacement, and
+ * never if data would be lost. Nothing here waits: the caller retries until the object is gone.
  */
 import { isDeepStrictEqual } from 'node:util';
 import { at } from '../../api/fields.ts';
@@ -18,16 +17,16 @@ import type { DesiredObject, Replay } from './replay.ts';
 export interface Unchangeable {
   readonly replay: Replay;
   readonly desired: DesiredObject;
-  /** The object is ours. */
+  /** The existing object, which Antipode owns. */
   readonly existing: KubeObject;
-  /** The object would be made anew like this. */
+  /** The replacement. */
   readonly object: KubeObject;
-  /** These fields cannot be changed. */
+  /** The immutable fields that differ. */
   readonly fields: readonly string[];
 }
 
-/** With these, data or what others have made would be lost. */
-const NEVER: ReadonlySet<string> = new Set([
+/** Deleting these kinds would destroy data or other users' objects. */
+const NEVER_RECREATED: ReadonlySet<string> = new Set([
   'CustomResourceDefinition.apiextensions.k8s.io',
   'Namespace',
   'PersistentVolume',
@@ -38,35 +37,34 @@ const NEVER: ReadonlySet<string> = new Set([
   'VolumeSnapshotContent.snapshot.storage.k8s.io',
 ]);
 
-/** @returns `gone` when the name is free now. @throws KubeError */
+/** @returns `gone` if the old object has been deleted. @throws KubeError */
 export async function makeWay(conflict: Unchangeable, signal: AbortSignal): Promise<ApplyOutcome | 'gone'> {
   const { replay, desired, existing, fields } = conflict;
   const { cluster } = replay.target;
   const { key } = desired;
   const reported = (remedy: string): ApplyOutcome => unchangeable(key, fields, cluster.name, remedy);
-  if (NEVER.has(kindOf(existing)))
+  if (NEVER_RECREATED.has(kindOf(existing)))
     return reported(
-      `${existing.kind}s are never deleted to be made anew, because what they hold would be lost: make it alike there, or exclude it`,
+      `${existing.kind}s are never deleted and recreated, because their contents would be lost: change the existing one to match, or exclude it`,
     );
   if (replay.options.conflicts === 'Report')
     return reported(
-      'delete it there, or set spec.replication.conflicts to Recreate to have it deleted and made anew',
+      'delete it there, or set spec.replication.conflicts to Recreate to have it deleted and recreated',
     );
   const propagation = propagationOf(existing, desired.captured);
-  const claim = propagation === 'Background' ? await claimOwnedBy(cluster, existing, signal) : undefined;
-  if (claim !== undefined)
+  const pvc = propagation === 'Background' ? await pvcOwnedBy(cluster, existing, signal) : undefined;
+  if (pvc !== undefined)
     return reported(
-      `it is not deleted, because the claim ${claim} would be deleted with it: save the data, then delete it there`,
+      `it is not deleted, because the PVC ${pvc} would be deleted with it: back up the data, then delete it there`,
     );
-  const refusal = await refusalOfNew(conflict, signal);
+  const refusal = await dryRunReplacement(conflict, signal);
   if (refusal !== undefined) return refusal;
   return deleteExisting(conflict, propagation, signal);
 }
 
 /**
- * What the old one has made stays where the new one will adopt it. What it would
- * not adopt, such as Pods that another selector is for, would run on beside the
- * new ones, with nobody to end them.
+ * Orphans the old object's dependents if the replacement will adopt them. With a different selector they are deleted,
+ * because its Pods would otherwise keep running unmanaged beside the new ones.
  */
 function propagationOf(existing: KubeObject, captured: KubeObject): Propagation {
   const selector = (object: KubeObject): unknown => at(object, 'spec', 'selector');
@@ -74,11 +72,10 @@ function propagationOf(existing: KubeObject, captured: KubeObject): Propagation 
 }
 
 /**
- * Returns the name of one claim; a StatefulSet owns its claims when its retention policy says
- * so.
+ * Returns the name of one PVC that the object owns. A StatefulSet can own PVCs, depending on its retention policy.
  * @throws KubeError
  */
-async function claimOwnedBy(
+async function pvcOwnedBy(
   cluster: Cluster,
   { metadata: { namespace, uid } }: KubeObject,
   signal: AbortSignal,
@@ -91,10 +88,10 @@ async function claimOwnedBy(
 }
 
 /**
- * Tries the creation by dry-run: everything is checked before the API server notices that the
- * name is taken, so AlreadyExists means that it would be accepted.
+ * Dry-runs the create. The API server runs all other checks before it detects the name conflict, so AlreadyExists
+ * means that the replacement would be accepted.
  */
-async function refusalOfNew(
+async function dryRunReplacement(
   { replay, desired, object }: Unchangeable,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {
@@ -117,16 +114,18 @@ async function deleteExisting(
   const { key, type } = desired;
   const { uid } = existing.metadata;
   if (uid === undefined) throw new KubeError('Malformed', `${key} has no uid`, { cluster: cluster.name });
-  const what = fields.join(', ');
+  const fieldList = fields.join(', ');
   replay.log.warn(
     { object: key, cluster: cluster.name, fields, propagation },
-    'deleting an object that cannot be changed, to make it anew',
+    'deleting an object to recreate it, because immutable fields differ',
   );
   replay.recreating.set(
     key,
-    `was deleted in ${cluster.name} and made anew, because ${what} cannot be changed`,
+    `was deleted and recreated in ${cluster.name}, because ${fieldList} cannot be changed`,
   );
   await cluster.remove(type, existing.metadata, signal, { uid, propagation });
-  const left = await cluster.get(type, existing.metadata, signal);
-  return left === undefined || left.metadata.uid !== uid ? 'gone' : makingWay(key, left, cluster.name);
+  const remaining = await cluster.get(type, existing.metadata, signal);
+  return remaining === undefined || remaining.metadata.uid !== uid
+    ? 'gone'
+    : makingWay(key, remaining, cluster.name);
 }

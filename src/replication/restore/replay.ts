@@ -1,4 +1,4 @@
-/** All who write objects into a target are given these: what is replayed, where and how. */
+/** The context shared by all code that writes objects to a target. */
 import type { KubeObject } from '../../api/object.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
@@ -8,22 +8,24 @@ import type { ScenarioIdentity } from '../scenario.ts';
 import type { PlacedClaims } from '../volumes/place/placed-claims.ts';
 import type { Session } from './sessions.ts';
 
-/** A replay is one restore of one point. */
-export interface Replay extends Pick<Session, 'target' | 'recreating'>, Partial<Pick<Session, 'patience'>> {
+/** The context of one restore of one point. */
+export interface Replay
+  extends Pick<Session, 'target' | 'recreating'>,
+    Partial<Pick<Session, 'operatorTimers'>> {
   readonly point: OpenPoint;
   readonly scenario: ScenarioIdentity;
   readonly options: RestoreOptions;
   readonly log: Log;
-  /** They say which data and which volumes claims get. Default: claims are written as they were captured. */
+  /** Assigns data and volumes to PVCs. If absent, PVCs are written as captured. */
   readonly volumes?: PlacedClaims;
 }
 
-/** This object is to be in the target. */
+/** An object that should exist in the target. */
 export interface DesiredObject {
   readonly key: string;
-  /** It is in the version that the target takes. */
+  /** The captured object, in the apiVersion that the target serves. */
   readonly captured: KubeObject;
   readonly type: ResourceType;
-  /** The point has it in this apiVersion. */
+  /** The apiVersion in the point. */
   readonly capturedAs: string;
 }

@@ -1,4 +1,4 @@
-/** What an object that is not applied means for the others of the same restore. */
+/** Tests how one rejected object affects the others in the same restore. */
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
@@ -15,7 +15,7 @@ import { sessions } from './sessions.ts';
 const scenario = { namespace: 'dr', name: 'shop', uid: 'u' };
 const secret = (name: string) => anObject('Secret', `shop/${name}`);
 
-/** Restores the objects as one unit, into a cluster that answers so for some of them. */
+/** Restores the objects as one unit into a cluster that returns the given errors for some of them. */
 async function restore(objects: readonly KubeObject[], refusals: Readonly<Record<string, KubeErrorCode>>) {
   const { cluster, objects: made } = memoryCluster('eu-north', {
     '': ['Namespace', 'Secret', 'ConfigMap'],
@@ -52,7 +52,7 @@ async function restore(objects: readonly KubeObject[], refusals: Readonly<Record
 }
 
 describe('an object that the target refuses', () => {
-  test('keeps from being restored what comes after it in its unit, and nothing else', async () => {
+  test('blocks only the later objects in its unit', async () => {
     const objects = [secret('a'), secret('b'), aWorkload('Deployment', 'shop/web'), secret('c')];
 
     const { outcomes, made } = await restore(objects, { a: 'Invalid' });
@@ -61,7 +61,7 @@ describe('an object that the target refuses', () => {
     expect(made).toEqual(['Secret/shop/b', 'Secret/shop/c']);
   });
 
-  test('is one of hundreds that have nothing to do with each other: all others are restored', async () => {
+  test('does not block hundreds of unrelated objects', async () => {
     const objects = Array.from({ length: 200 }, (_, index) => secret(`s${index}`));
 
     const { outcomes, made } = await restore(objects, { s3: 'Forbidden', s77: 'Invalid' });
@@ -70,7 +70,7 @@ describe('an object that the target refuses', () => {
     expect(made).toHaveLength(198);
   });
 
-  test('stops all that has not begun when it is the cluster that does not answer', async () => {
+  test('stops all remaining objects if the cluster itself is not responding', async () => {
     const objects = Array.from({ length: 200 }, (_, index) => secret(`s${index}`));
 
     const { made } = await restore(objects, { s3: 'Unreachable' });

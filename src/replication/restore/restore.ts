@@ -1,8 +1,6 @@
 /**
- * Puts objects of a point into the target, many at a time, each only once it is
- * clear whose the object under its name is: see object.ts. Which must wait for
- * which is in object-order.ts, how many requests a cluster
- * gets at once in cluster-limits.ts.
+ * Restores a point's objects concurrently. object.ts checks ownership and writes each object, objects/object-order.ts
+ * orders them, and cluster-limits.ts limits the requests per cluster.
  */
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
@@ -12,35 +10,35 @@ import { OBJECT_REFUSALS, restoreObject } from './object.ts';
 import { type Obstacle, obstacleOf } from './obstacles.ts';
 import type { Replay } from './replay.ts';
 
-/** Objects of one call in work: enough to use up any limit of a cluster, few enough to stop soon. */
-const IN_WORK = 64;
+/** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
+const MAX_IN_PROGRESS = 64;
 
-/** See Engine.restore. Never throws for what the target answers: that is in the outcomes. */
+/** See Engine.restore. Errors from the target are returned as outcomes, not thrown. */
 export async function restoreObjects(
   replay: Replay,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[]> {
   const waits = waitsFor(keys, replay.point, (key) => replay.target.unitOf(key));
-  const begun = new Map<string, Promise<ApplyOutcome | undefined>>();
+  const started = new Map<string, Promise<ApplyOutcome | undefined>>();
   let isStopped = false;
   const restore = async (key: string): Promise<ApplyOutcome | undefined> => {
-    const before = await Promise.all((waits.get(key) ?? []).flatMap((other) => begun.get(other) ?? []));
+    const before = await Promise.all((waits.get(key) ?? []).flatMap((other) => started.get(other) ?? []));
     signal.throwIfAborted();
     if (isStopped || before.some((outcome) => outcome?.kind !== 'applied')) return undefined;
     try {
       return await restoreOne(replay, key, signal);
     } catch (error) {
-      // An abort is the caller's doing, not an answer of the target.
+      // An abort comes from the caller, so it is not an outcome.
       if (signal.aborted || !(error instanceof KubeError)) throw error;
       isStopped ||= !OBJECT_REFUSALS.has(error.code);
       return obstacleOf(key, error);
     }
   };
-  // What a key waits for stands before it, so it is begun before it, and nobody waits for a place.
-  const outcomes = await inParallel(keys, IN_WORK, (key) => {
+  // Prerequisites come earlier in `keys` and start first, so waiting for them cannot deadlock.
+  const outcomes = await inParallel(keys, MAX_IN_PROGRESS, (key) => {
     const outcome = restore(key);
-    begun.set(key, outcome);
+    started.set(key, outcome);
     return outcome;
   });
   return outcomes.filter((outcome) => outcome !== undefined);
@@ -53,11 +51,11 @@ async function restoreOne(replay: Replay, key: string, signal: AbortSignal): Pro
     return { kind: 'refused', key, message: `${key} is not part of ${replay.point.manifest.name}` };
   const outcome = await restoreObject(replay, key, captured, signal);
   if (outcome.kind !== 'applied') return outcome;
-  replay.patience?.begin(key);
+  replay.operatorTimers?.begin(key);
   return adoptEarlier(replay, key, outcome, signal);
 }
 
-/** Writes ownership into objects that had to go before this owner of theirs. @throws KubeError */
+/** Adds owner references to the objects that had to be restored before this owner. @throws KubeError */
 async function adoptEarlier(
   replay: Replay,
   key: string,
@@ -65,17 +63,16 @@ async function adoptEarlier(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   for (const owned of replay.target.owners.ownedBefore(key)) {
-    const obstacle = await adopt(replay, owned, signal);
-    // It is the owner that is not as it should be yet; the message names what it owns.
-    if (obstacle !== undefined) return { ...obstacle, key };
+    const blocker = await adopt(replay, owned, signal);
+    // Attribute the outcome to the owner, which is not complete yet. The message names the dependent.
+    if (blocker !== undefined) return { ...blocker, key };
   }
   return owner;
 }
 
 /**
- * Its own turn is over. Should it be gone, it went with an owner that was deleted
- * to be made anew, perhaps by an operator that was killed then, and nobody else
- * would make it again. One that is not ours was the business of its turn.
+ * Restores an already processed dependent again. It may have been deleted along with a recreated owner, perhaps just
+ * before the operator was killed, and nothing else would recreate it. A foreign dependent has already been reported.
  * @throws KubeError
  */
 async function adopt(replay: Replay, key: string, signal: AbortSignal): Promise<Obstacle | undefined> {

@@ -1,9 +1,7 @@
 /**
- * Under which version a target takes an object. One captured in a version that
- * the target's definition still knows but does not serve any more is written in
- * one that it serves, when its versions differ in nothing but their name
- * (conversion strategy `None`, where the API server converts by exchanging
- * `apiVersion`). Any other version would be a guess, and is refused with words.
+ * Chooses the apiVersion in which to write an object. If the target's CRD lists the captured version but no longer
+ * serves it, a served version is used, provided that the conversion strategy is `None` (the API server then converts
+ * by changing only `apiVersion`). Any other substitution would be a guess, so it is refused with an explanation.
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
@@ -12,7 +10,7 @@ import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 
 export type ServedType =
   | { readonly kind: 'served'; readonly type: ResourceType; readonly apiVersion: string }
-  /** Only in another version, which cannot stand in for the captured one. */
+  /** The kind is served only in a version that cannot replace the captured one. */
   | { readonly kind: 'otherwise'; readonly apiVersion: string }
   | { readonly kind: 'not-at-all' };
 
@@ -40,13 +38,11 @@ async function differsByNameOnly(
   { group, resource }: ResourceType,
   signal: AbortSignal,
 ): Promise<boolean> {
-  const definitions = { group: 'apiextensions.k8s.io', kind: 'CustomResourceDefinition' };
-  const type = await cluster.typeFor(definitions, signal);
-  const definition = type && (await cluster.get(type, { name: `${resource}.${group}` }, signal));
-  if (definition === undefined) return false;
+  const crdKind = { group: 'apiextensions.k8s.io', kind: 'CustomResourceDefinition' };
+  const type = await cluster.typeFor(crdKind, signal);
+  const crd = type && (await cluster.get(type, { name: `${resource}.${group}` }, signal));
+  if (crd === undefined) return false;
   const version = apiVersion.slice(group.length + 1);
-  const isKnown = arrayAt(definition, 'spec', 'versions').some(
-    (candidate) => textAt(candidate, 'name') === version,
-  );
-  return isKnown && (textAt(definition, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';
+  const isKnown = arrayAt(crd, 'spec', 'versions').some((candidate) => textAt(candidate, 'name') === version);
+  return isKnown && (textAt(crd, 'spec', 'conversion', 'strategy') ?? 'None') === 'None';
 }

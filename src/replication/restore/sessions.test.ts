@@ -54,7 +54,7 @@ function counting(present: readonly KubeObject[]) {
 
 const many = ['a', 'b', 'c', 'd', 'e'].map(configMap);
 
-test('many objects of a kind and namespace are looked for by one list, however many ask', async () => {
+test('one list covers many objects of a kind and namespace, for any number of callers', async () => {
   const { cluster, state, known } = counting([configMap('a')]);
   const point = pointOf(...many);
   const absent = await Promise.all(
@@ -66,7 +66,7 @@ test('many objects of a kind and namespace are looked for by one list, however m
   expect(state.lists).toBe(1);
 });
 
-test('what was written since is not taken for absent', async () => {
+test('an object written since the list is not treated as absent', async () => {
   const { cluster, known } = counting([]);
   const { presence } = known.of(pointOf(...many), cluster).target;
   const b = configMap('b');
@@ -75,7 +75,7 @@ test('what was written since is not taken for absent', async () => {
   expect(await presence.isAbsent('ConfigMap/shop/b', configMaps, b, signal)).toBe(false);
 });
 
-test('what is known of a target is forgotten after a while, and never shared between points', async () => {
+test('cached target state expires, and is never shared between points', async () => {
   const { cluster, state, known } = counting([]);
   const [point, other] = [pointOf(...many), pointOf(...many)];
   const { target } = known.of(point, cluster);
@@ -85,7 +85,7 @@ test('what is known of a target is forgotten after a while, and never shared bet
   expect(known.of(point, cluster).target).not.toBe(target);
 });
 
-test('an owner is asked for once, and known under a new uid once it was made anew', async () => {
+test('an owner is looked up once, and gets its new uid after it is recreated', async () => {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'parent', uid: 'source' };
   const child = anObject('ConfigMap', 'shop/child', { metadata: { ownerReferences: [owner] } });
   const parent = anObject('ConfigMap', 'shop/parent', { metadata: { uid: 'first' } });
@@ -98,7 +98,7 @@ test('an owner is asked for once, and known under a new uid once it was made ane
   expect((await owners.of(child, signal))[0]?.uid).toBe('second');
 });
 
-test('an object whose owner comes after it is known to be owned later', () => {
+test('an object that precedes its owner is tracked for later adoption', () => {
   const owner = { apiVersion: 'v1', kind: 'ConfigMap', name: 'parent', uid: 'source' };
   const child = anObject('ConfigMap', 'shop/child', { metadata: { ownerReferences: [owner] } });
   const parent = configMap('parent');
@@ -110,7 +110,7 @@ test('an object whose owner comes after it is known to be owned later', () => {
   expect(usual.ownedBefore('ConfigMap/shop/parent')).toEqual([]);
 });
 
-test('what claims are filled from is looked for once for all units of a point, and anew when that failed', async () => {
+test('PVC data sources are looked up once for all units of a point, and again after a failure', async () => {
   const region = memoryCluster('eu-north', SERVED);
   const known = sessions({ tick: () => tick(0) });
   const volume = {

@@ -1,8 +1,7 @@
 /**
- * What restores of one point into one cluster share, so that the hundreds of
- * units of an execution do not each ask the same again. Kept in memory only:
- * losing it costs requests. It is forgotten while it is still fresh, because
- * namespaces, kinds and owners may go while an execution waits.
+ * In-memory state shared by all restores of one point into one cluster, so that the hundreds of units in an execution
+ * do not repeat the same requests. Losing it costs only requests. It expires quickly, because namespaces, kinds and
+ * owners can disappear while an execution waits.
  */
 import { between, type Clock, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
@@ -15,11 +14,11 @@ import { Target } from './target.ts';
 
 export interface Session {
   readonly target: Target;
-  /** By key, why an object was deleted to be made anew: to be said once it is. */
+  /** Why each object was deleted for recreation, by key. It is reported once the object has been recreated. */
   readonly recreating: Map<string, string>;
-  /** With the operators of the target. */
-  readonly patience: Patience;
-  /** What claims are filled from. */
+  /** Times the wait for operators in the target. */
+  readonly operatorTimers: Patience;
+  /** Returns the data sources for PVCs. */
   claims(maker: Maker): ClaimData;
   readonly lists: SharedLists;
 }
@@ -28,35 +27,35 @@ export interface Sessions {
   of(point: OpenPoint, cluster: Cluster): Session;
 }
 
-/** Long enough for the bursts of an execution, short enough for what changes by people's hands. */
-const FRESH = seconds(30);
+/** Long enough to cover an execution's bursts of requests, and short enough to notice manual changes. */
+const SESSION_TTL = seconds(30);
 
-interface Kept extends Session {
+interface CachedSession extends Session {
   readonly since: Tick;
 }
 
 export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
-  const points = new WeakMap<OpenPoint, WeakMap<Cluster, Kept>>();
+  const points = new WeakMap<OpenPoint, WeakMap<Cluster, CachedSession>>();
   return {
     of: (point, cluster) => {
-      const clusters = points.get(point) ?? new WeakMap<Cluster, Kept>();
+      const clusters = points.get(point) ?? new WeakMap<Cluster, CachedSession>();
       points.set(point, clusters);
-      const known = clusters.get(cluster);
+      const cached = clusters.get(cluster);
       const now = clock.tick();
-      if (known !== undefined && between(known.since, now) < FRESH) return known;
-      const recreating = known?.recreating ?? new Map<string, string>();
-      const waited = known?.patience ?? patience(clock);
-      const made = new Map<string, ClaimData>();
+      if (cached !== undefined && between(cached.since, now) < SESSION_TTL) return cached;
+      const recreating = cached?.recreating ?? new Map<string, string>();
+      const timers = cached?.operatorTimers ?? patience(clock);
+      const dataByMaker = new Map<string, ClaimData>();
       const claims = (maker: Maker): ClaimData => {
         const id = JSON.stringify(maker);
-        const data = made.get(id) ?? claimData(point.manifest, maker, cluster);
-        made.set(id, data);
+        const data = dataByMaker.get(id) ?? claimData(point.manifest, maker, cluster);
+        dataByMaker.set(id, data);
         return data;
       };
       const [target, lists] = [new Target(cluster, point), sharedLists(cluster, clock)];
-      const kept = { target, recreating, patience: waited, claims, lists, since: now };
-      clusters.set(cluster, kept);
-      return kept;
+      const session = { target, recreating, operatorTimers: timers, claims, lists, since: now };
+      clusters.set(cluster, session);
+      return session;
     },
   };
 }

@@ -1,8 +1,6 @@
 /**
- * The target cluster as restores and a preflight see it: which kinds it serves
- * and in which version, which namespaces it has, and what is asked only once
- * for many objects. What it knows was true a moment ago; how long it may be
- * relied on is decided in sessions.ts.
+ * The target cluster as seen by restores and preflights: its served kinds and versions, its namespaces, and lookups
+ * that many objects share. Results are cached, and sessions.ts decides for how long.
  */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
@@ -24,7 +22,7 @@ import { Presence } from './presence.ts';
 import { type ServedType, servedType } from './served-type.ts';
 
 export type Served =
-  /** `apiVersion`: to write it in; another one than captured where that changes nothing else. */
+  /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */
   | { readonly kind: 'served'; readonly type: ResourceType; readonly apiVersion: string }
   | { readonly kind: 'obstacle'; readonly obstacle: Obstacle };
 
@@ -61,17 +59,17 @@ export class Target {
     return this.#units.get(key);
   }
 
-  /** Whether the target has a definition of a custom kind that no recovery has put there. @throws KubeError */
+  /** Whether the target has a CRD for this kind that no recovery installed. @throws KubeError */
   hasOwnDefinition({ resource, group }: ResourceType, signal: AbortSignal): Promise<boolean> {
     const name = `${resource}.${group}`;
-    const known = this.#definitions.get(name);
-    if (known !== undefined) return known;
-    const asked = this.#definition(name, signal).then(
+    const cached = this.#definitions.get(name);
+    if (cached !== undefined) return cached;
+    const pending = this.#definition(name, signal).then(
       (found) => found !== undefined && found.metadata.labels?.[SCENARIO_LABEL] === undefined,
     );
-    this.#definitions.set(name, asked);
-    asked.catch(() => this.#definitions.delete(name));
-    return asked;
+    this.#definitions.set(name, pending);
+    pending.catch(() => this.#definitions.delete(name));
+    return pending;
   }
 
   async #definition(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
@@ -80,7 +78,7 @@ export class Target {
     return type && this.cluster.get(type, { name }, signal);
   }
 
-  /** Whether the definition of the object's kind is part of the point. */
+  /** Whether the point contains the CRD for the object's kind. */
   defines(object: KubeObject): boolean {
     this.#defined ??= definitionsIn(
       this.#point.manifest.objects.map(({ key }) => key),
@@ -89,13 +87,13 @@ export class Target {
     return this.#defined.has(kindOf(object));
   }
 
-  /** Asked anew each time. @throws KubeError */
+  /** Not cached. @throws KubeError */
   async namespace(name: string, signal: AbortSignal): Promise<KubeObject | undefined> {
     const type = await this.cluster.typeFor({ apiVersion: 'v1', kind: 'Namespace' }, signal);
     return type && this.cluster.get(type, { name }, signal);
   }
 
-  /** Why nothing can be put into a namespace as it was found, undefined when something can. */
+  /** Returns why nothing can be created in a namespace, or undefined if it is usable. */
   namespaceObstacle(key: string, namespace: string, found: KubeObject | undefined): Obstacle | undefined {
     if (found === undefined) return namespaceMissing(key, namespace, this.cluster.name);
     return isTerminating(found)
@@ -116,17 +114,17 @@ export class Target {
       : notServed(key, what, name);
   }
 
-  /** A kind that is not served makes the client look at all kinds anew: many at once look together. */
+  /** Concurrent callers share one lookup, because each unserved kind makes the client repeat API discovery. */
   #typeOf(object: KubeObject, signal: AbortSignal): Promise<ServedType> {
     const id = `${object.apiVersion} ${object.kind}`;
-    const known = this.#types.get(id);
-    if (known !== undefined) return known;
-    const asked = servedType(this.cluster, object, signal);
-    this.#types.set(id, asked);
+    const cached = this.#types.get(id);
+    if (cached !== undefined) return cached;
+    const pending = servedType(this.cluster, object, signal);
+    this.#types.set(id, pending);
     const forget = (): boolean => this.#types.delete(id);
-    // What is not served now may be in a moment.
-    asked.then(({ kind }) => kind === 'served' || forget(), forget);
-    return asked;
+    // Do not cache an unserved kind, because it may be served shortly.
+    pending.then(({ kind }) => kind === 'served' || forget(), forget);
+    return pending;
   }
 }
 

@@ -1,11 +1,10 @@
 /**
- * An object is written into the target in three ways.
+ * The three ways to write an object to the target: create, update and complement.
  *
- * What is absent is created by POST, not by server-side apply: apply has no create-only form,
- * so it would merge into an object that somebody made since we looked, and take it over
- * without a word. A POST answers AlreadyExists, and the object is decided about anew. What is
- * ours already is applied by force, bound to the uid that was decided about, so that a
- * namesake created in between is refused.
+ * A missing object is created by POST, not by server-side apply. Apply has no create-only mode, so it would silently
+ * take over an object that was created since the lookup. A POST returns AlreadyExists instead, and ownership is
+ * decided again. An owned object is force-applied with its uid as a precondition, so that a replacement with the same
+ * name is rejected.
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
@@ -23,22 +22,22 @@ import { makeWay } from './recreate.ts';
 import type { DesiredObject, Replay } from './replay.ts';
 import type { Target } from './target.ts';
 
-/** @throws KubeError, code AlreadyExists when it has appeared since it was looked for */
+/** @throws KubeError with code AlreadyExists if the object has appeared since the lookup */
 export async function create(
   replay: Replay,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const given = await prepared(replay, desired, undefined, signal);
-  const missing = await given.provide?.(signal);
+  const plan = await prepared(replay, desired, undefined, signal);
+  const missing = await plan.provide?.(signal);
   if (missing !== undefined) return notProvided(desired.key, missing);
-  const created = await withFreePorts(given.object, (object) => replay.target.cluster.create(object, signal));
-  const outcome = await applied(replay, desired, created, given);
+  const created = await withFreePorts(plan.object, (object) => replay.target.cluster.create(object, signal));
+  const outcome = await applied(replay, desired, created, plan);
   replay.recreating.delete(desired.key);
   return outcome;
 }
 
-/** Writes what is desired otherwise than before, and leaves alone what is not. @param existing ours. @throws KubeError */
+/** Updates an owned object, but only if its desired state has changed. @throws KubeError */
 export async function update(
   replay: Replay,
   desired: DesiredObject,
@@ -46,25 +45,25 @@ export async function update(
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
   const { cluster } = replay.target;
-  const given = await prepared(replay, desired, existing, signal);
-  const missing = await given.provide?.(signal);
+  const plan = await prepared(replay, desired, existing, signal);
+  const missing = await plan.provide?.(signal);
   if (missing !== undefined) return notProvided(desired.key, missing);
-  if (isAsDesired(existing, given.object)) {
-    const owned = await withOwners(replay.target, desired.type, existing, given.object, signal);
-    return applied(replay, desired, owned, given);
+  if (isAsDesired(existing, plan.object)) {
+    const owned = await withOwners(replay.target, desired.type, existing, plan.object, signal);
+    return applied(replay, desired, owned, plan);
   }
   await ownByApply(replay.target, desired.type, existing, signal, desired.captured);
-  const object = withDataNotes(asScaled(given.object, existing), existing);
+  const object = withDataNotes(asScaled(plan.object, existing), existing);
   try {
     const options = { fieldManager: FIELD_MANAGER, force: true };
-    const changed = await withFreePorts(boundTo(object, existing), (one) =>
-      cluster.apply(one, options, signal),
+    const changed = await withFreePorts(boundTo(object, existing), (candidate) =>
+      cluster.apply(candidate, options, signal),
     );
-    return applied(replay, desired, changed, given);
+    return applied(replay, desired, changed, plan);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
     const fields = error.unchangeable;
-    const outcome = await makeWay({ replay, desired, existing, object: given.object, fields }, signal);
+    const outcome = await makeWay({ replay, desired, existing, object: plan.object, fields }, signal);
     return outcome === 'gone' ? create(replay, desired, signal) : outcome;
   }
 }
@@ -76,16 +75,16 @@ async function prepared(
   signal: AbortSignal,
 ): Promise<Prepared & Partial<PlacedClaim>> {
   const owners = await target.owners.of(captured, signal);
-  const given = prepare(captured, owners, scenario, point.manifest);
-  const placed = await volumes?.placed(key, given.object, existing, signal);
-  return { ...given, ...placed, object: withDesiredDigest(placed?.object ?? given.object) };
+  const plan = prepare(captured, owners, scenario, point.manifest);
+  const placed = await volumes?.placed(key, plan.object, existing, signal);
+  return { ...plan, ...placed, object: withDesiredDigest(placed?.object ?? plan.object) };
 }
 
 /**
- * The server notes the fields of a POST under another kind of manager than those of an
- * apply, and at the end of a recovery they were given to their owners in the source.
- * Left so, a field that a newer point no longer has would stay.
- * @param captured what is to be written, when it is another than before
+ * Makes Antipode the apply manager of the fields that it wrote. The server records a POST as an Update operation, and
+ * a finished recovery transfers fields to their source managers. In either case an apply would not remove fields that
+ * a newer point no longer has.
+ * @param captured the object about to be written, if it has changed
  * @throws KubeError
  */
 export async function ownByApply(
@@ -103,8 +102,8 @@ export async function ownByApply(
 }
 
 /**
- * Puts the object under its owners, which may have been made anew.
- * @returns it as it is then.
+ * Updates the owner references, because the owners may have been recreated.
+ * @returns the updated object
  * @throws KubeError
  */
 async function withOwners(
@@ -124,7 +123,7 @@ async function withOwners(
   return cluster.mergePatch(type, existing.metadata, patch, signal);
 }
 
-/** Adds what the source's had, without marking it ours: the target would have it without us. @throws KubeError */
+/** Adds the source's fields to a cluster-created object, without taking ownership of it. @throws KubeError */
 export async function complement(
   replay: Replay,
   desired: DesiredObject,
@@ -139,7 +138,11 @@ export async function complement(
     return await applied(replay, desired, changed, { lostOwners: [] });
   } catch (error) {
     if (!(error instanceof KubeError && error.code === 'Conflict')) throw error;
-    return { kind: 'applied', object: existing, note: `is used as it is there: ${error.message}` };
+    return {
+      kind: 'applied',
+      object: existing,
+      note: `already exists and is used unchanged: ${error.message}`,
+    };
   }
 }
 
@@ -148,7 +151,7 @@ function boundTo(object: KubeObject, existing: KubeObject): KubeObject {
   return uid === undefined ? object : { ...object, metadata: { ...object.metadata, uid } };
 }
 
-/** Returns the outcome for an object that is in the target now, with what people should know of it. */
+/** Builds the outcome for an object that is now in the target, with any notes for the report. */
 async function applied(
   { target, recreating }: Replay,
   { key, captured, capturedAs }: DesiredObject,
@@ -163,7 +166,7 @@ async function applied(
     missing.length === 0 ? undefined : withoutOwners(object, missing),
     captured.apiVersion === capturedAs
       ? undefined
-      : `was captured as ${capturedAs} and written as ${captured.apiVersion}, which is what ${target.cluster.name} serves`,
+      : `was captured as ${capturedAs} and written as ${captured.apiVersion}, the version that ${target.cluster.name} serves`,
     nodePortNote(captured, object),
     addressNote(captured),
     note,

@@ -22,7 +22,7 @@ const authority: KubeObject = {
 const fail = (code: KubeErrorCode) => Promise.reject(new KubeError(code, code, { cluster: 'eu-west' }));
 const source = (calls: Partial<Cluster>) => partialCluster('eu-west', { raw: async () => 'ok', ...calls });
 
-test('what may be listed and not got is read all the same', async () => {
+test('an object is read by list if get is forbidden', async () => {
   const asked: unknown[] = [];
   const cluster = source({
     get: () => fail('Forbidden'),
@@ -35,7 +35,7 @@ test('what may be listed and not got is read all the same', async () => {
   expect(asked).toEqual(['metadata.name=authority']);
 });
 
-test('what may neither be got nor listed is refused with the right to get it', async () => {
+test('if both get and list are forbidden, the get error is reported', async () => {
   const cluster = source({
     get: () => Promise.reject(new KubeError('Forbidden', 'cannot get', { cluster: 'eu-west' })),
     list: () => fail('Forbidden'),
@@ -43,15 +43,15 @@ test('what may neither be got nor listed is refused with the right to get it', a
   await expect(getFrom(cluster, issuers, { name: 'authority' }, signal)).rejects.toThrow('cannot get');
 });
 
-test('a server that is starting is not believed when it refuses', async () => {
+test('a denial from a server that is still starting is not trusted', async () => {
   const cluster = source({ list: () => fail('Forbidden'), raw: () => fail('Unavailable') });
   await expect(listFrom(cluster, issuers, undefined, signal)).rejects.toMatchObject({
     code: 'Unavailable',
-    message: expect.stringContaining('is starting'),
+    message: expect.stringContaining('is still starting'),
   });
 });
 
-test('a server that has just become ready is asked once more', async () => {
+test('a denied request is retried once when the server has just become ready', async () => {
   let isReady = false;
   const cluster = source({
     list: () => (isReady ? Promise.resolve({ items: [authority], resourceVersion: '1' }) : fail('Forbidden')),

@@ -1,6 +1,6 @@
 /**
- * Questions to the API server of a source. What it refuses is asked once more when
- * it is known to be ready (started.ts), and an account may often list what it may not get.
+ * Reads directly from a source's API server. A forbidden request is retried once after a readiness check. A forbidden
+ * get falls back to a list, because RBAC often allows list without get.
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster, ObjectList, ResourceType } from '../../kube/cluster.ts';
@@ -9,7 +9,7 @@ import type { Key } from '../../kube/reconciler.ts';
 import { asKept, kindsOf, listOptions, type SourceReader } from './reader.ts';
 import { checkStarted } from './started.ts';
 
-/** Asks the API for everything. @throws KubeError */
+/** Returns a reader that sends every read to the API server. @throws KubeError */
 export async function directReader(source: Cluster, signal: AbortSignal): Promise<SourceReader> {
   return {
     kinds: await kindsOf(source, signal),
@@ -21,24 +21,29 @@ export async function directReader(source: Cluster, signal: AbortSignal): Promis
 export const isDenied = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.code === 'Forbidden';
 
-/** @throws KubeError 'Forbidden' only when a server that is ready refuses it */
-async function sure<T>(cluster: Cluster, ask: () => Promise<T>, signal: AbortSignal): Promise<T> {
+/** @throws KubeError 'Forbidden' only if a ready server denies the request */
+async function retryIfDenied<T>(
+  cluster: Cluster,
+  request: () => Promise<T>,
+  signal: AbortSignal,
+): Promise<T> {
   try {
-    return await ask();
+    return await request();
   } catch (error) {
     if (!isDenied(error)) throw error;
     await checkStarted(cluster, signal);
-    return ask();
+    return request();
   }
 }
 
-/** Everything of a kind in a namespace, or everywhere without one. @throws KubeError */
+/** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
 export const listFrom = (
   cluster: Cluster,
   type: ResourceType,
   namespace: string | undefined,
   signal: AbortSignal,
-): Promise<ObjectList> => sure(cluster, () => cluster.list(type, listOptions(namespace), signal), signal);
+): Promise<ObjectList> =>
+  retryIfDenied(cluster, () => cluster.list(type, listOptions(namespace), signal), signal);
 
 /** @returns undefined when there is none. @throws KubeError */
 export const getFrom = (
@@ -46,7 +51,8 @@ export const getFrom = (
   type: ResourceType,
   key: Key,
   signal: AbortSignal,
-): Promise<KubeObject | undefined> => sure(cluster, () => getOrList(cluster, type, key, signal), signal);
+): Promise<KubeObject | undefined> =>
+  retryIfDenied(cluster, () => getOrList(cluster, type, key, signal), signal);
 
 async function getOrList(
   cluster: Cluster,
@@ -61,7 +67,7 @@ async function getOrList(
     if (!isDenied(error)) throw error;
     const options = { ...listOptions(key.namespace), fieldSelector: `metadata.name=${key.name}` };
     const { items } = await cluster.list(type, options, signal).catch((second: unknown) => {
-      // What is to be given is the right to read it; some servers do not select by name.
+      // Report the original error, since get is the permission to grant. Some servers cannot select by name.
       throw second instanceof KubeError && second.retry === 'never' ? error : second;
     });
     return items[0];

@@ -22,20 +22,20 @@ const resources = { namespaces: ['shop'] };
 const check = (known: ResourceType | undefined, keys = captured, excluded: object = {}) =>
   refuseToForget(kinds(known), keys, { ...resources, ...excluded }, 'eu-west');
 
-test('a kind that was captured and cannot be seen any more is named, with the remedy', () => {
+test('a captured kind that can no longer be discovered is reported with the remedy', () => {
   expect(() => check(undefined)).toThrow(/Widget\.shop\.test.*does not answer.*excludeKinds: \[Widget/s);
 });
 
-test('a kind that another version of the API still serves is not missed', () => {
+test('a kind that another API version still serves is not reported', () => {
   expect(() => check(widgets)).not.toThrow();
 });
 
-test('nothing is missed when nothing of it was ever captured, or the user leaves it out', () => {
+test('a kind that was never captured, or is excluded, does not fail the capture', () => {
   expect(() => check(undefined, ['Secret/shop/db'])).not.toThrow();
   expect(() => check(undefined, captured, { excludeKinds: ['Widget.shop.test'] })).not.toThrow();
   expect(() => check(undefined, captured, { exclude: ['Widget.shop.test/shop/gadget'] })).not.toThrow();
 });
 
-test('an API of which nothing was captured is told of', () => {
+test('a failed API from which nothing was captured produces a warning', () => {
   expect(failedApiWarnings(kinds(undefined))).toEqual([expect.stringContaining('shop.test/v1')]);
 });

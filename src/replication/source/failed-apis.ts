@@ -1,7 +1,6 @@
 /**
- * APIs that the source is known to have and that nobody can see now, usually
- * because the server behind an APIService is down. A kind of theirs that was
- * captured before must not vanish from the copy as if it had been deleted.
+ * Handles source APIs that are registered but cannot be discovered, usually because the server behind an APIService is
+ * down. Their previously captured objects must not disappear from the next point as if they had been deleted.
  */
 import { parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
@@ -11,8 +10,8 @@ import { KubeError } from '../../kube/errors.ts';
 import type { Kinds } from './reader.ts';
 
 /**
- * @param captured refKeys of what an earlier point holds
- * @throws KubeError naming the kinds of it that cannot be seen, and what to do
+ * @param captured the refKeys in an earlier point
+ * @throws KubeError if any of their kinds cannot be discovered now
  */
 export function refuseToForget(
   { failed, lookup }: Kinds,
@@ -35,15 +34,15 @@ export function refuseToForget(
   throw new KubeError(
     'Unavailable',
     `${cluster}: cannot list ${kinds.join(', ')}: the API is registered but cannot be discovered (${first[1]}). ` +
-      `Nothing was captured, so that what was copied of it before is not missing: repair the server of its ` +
-      `APIService, or leave it out with resources.excludeKinds: [${kinds.join(', ')}]`,
+      `Nothing was captured, because the recovery point would lack previously replicated objects. Repair the server ` +
+      `behind the APIService, or exclude the kinds with resources.excludeKinds: [${kinds.join(', ')}]`,
     { cluster },
   );
 }
 
-/** What is to be said of APIs of which nothing was ever captured. */
+/** Returns warnings for failed APIs from which nothing was captured before. */
 export function failedApiWarnings({ failed }: Kinds): readonly string[] {
   return [...new Set(failed.map(({ group, version, message }) => `${group}/${version}: ${message}`))]
     .toSorted()
-    .map((api) => `an API could not be discovered, and whatever is kept in it is not in the copy: ${api}`);
+    .map((api) => `an API could not be discovered, so its objects are not in the recovery point: ${api}`);
 }

@@ -1,7 +1,6 @@
 /**
- * One kind of a mirror: a live cache of those of its objects that some scenario
- * asks for, and how far it has been seen to be true. Apart from mirror.ts, which
- * decides what is kept and when.
+ * The mirror of one kind: a watch-based cache of the objects that scenarios read, and how recently it is known to have
+ * been current. mirror.ts decides which kinds are mirrored.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { grouped } from '../../domain/graph/grouped.ts';
@@ -11,14 +10,14 @@ import type { Key } from '../../kube/reconciler.ts';
 import { isOfOneHistory, type Mark, provenAt } from './mirror-marks.ts';
 import { asKept, type SeenList } from './reader.ts';
 
-/** What of a kind is kept: namespaces of a namespaced one; names, or everything, of a cluster-scoped one. */
+/** The cached part of a kind: namespaces for a namespaced kind; names, or everything, for a cluster-scoped one. */
 export interface Coverage {
   readonly namespaces: ReadonlySet<string>;
   readonly names: ReadonlySet<string>;
   readonly everything: boolean;
 }
 
-/** A part of a kind that is read at once: a namespace, one cluster-scoped object, or the whole kind. */
+/** The scope of one read: a namespace, a single object, or the whole kind. */
 export interface Part {
   readonly type: ResourceType;
   readonly namespace: string | undefined;
@@ -30,11 +29,11 @@ export interface MirroredKind {
   readonly type: ResourceType;
   readonly coverage: Coverage;
   readonly informer: Informer;
-  /** The last mark before it was started. */
+  /** The last mark before the watch started. */
   readonly startedAfter: Mark;
-  /** Whether its versions can be compared with marks; undefined until a mark was made after its first list. */
+  /** Whether its resource versions are comparable with marks; undefined until a mark follows its first list. */
   comparable: boolean | undefined;
-  /** By namespace: when a list of the API was found to be the same, and the content that was compared. */
+  /** By namespace: when an API list last matched the cache, and the cache content at that time. */
   readonly checks: Map<string, { readonly at: Tick; readonly content: readonly KubeObject[] }>;
   stop(): void;
 }
@@ -57,18 +56,18 @@ export function startKind(
     startedAfter,
     comparable: undefined,
     checks: new Map(),
-    stop: () => stop.abort(new Error('nobody asks for this kind any more')),
+    stop: () => stop.abort(new Error('no scenario reads this kind any more')),
   };
 }
 
-/** Whether it has, or will have, everything of `wanted`. */
+/** Whether `has` includes all of `wanted`. */
 export function coversAll(has: Coverage, wanted: Coverage): boolean {
   const names = has.everything || (!wanted.everything && isSubset(wanted.names, has.names));
   return names && isSubset(wanted.namespaces, has.namespaces);
 }
 
 function isSubset(part: ReadonlySet<string>, whole: ReadonlySet<string>): boolean {
-  return [...part].every((one) => whole.has(one));
+  return [...part].every((member) => whole.has(member));
 }
 
 export function covers({ everything, names, namespaces }: Coverage, { namespace, name }: Part): boolean {
@@ -76,13 +75,13 @@ export function covers({ everything, names, namespaces }: Coverage, { namespace,
   return everything || (name !== undefined && names.has(name));
 }
 
-/** Compares its versions with a mark that was made after it was at `position`. */
+/** Checks that the kind's versions are comparable with a mark taken after the watch reached `position`. */
 export function checkHistory(kind: MirroredKind, position: string | undefined, mark: Mark): void {
   if (position === undefined || kind.comparable === false) return;
   kind.comparable = isOfOneHistory(kind.startedAfter, position, mark);
 }
 
-/** The latest moment as of which what is cached of a namespace (or of the whole kind) was true; undefined when none is known. */
+/** Returns the latest time at which the cache of a namespace, or of the whole kind, is known to have been current. */
 export function trueAt(
   { informer, comparable, checks }: MirroredKind,
   marks: readonly Mark[],
@@ -90,15 +89,15 @@ export function trueAt(
 ): Tick | undefined {
   const position = informer.position();
   if (position === undefined) return undefined;
-  const heard = comparable === true ? provenAt(marks, position) : undefined;
+  const fromWatch = comparable === true ? provenAt(marks, position) : undefined;
   const last = checks.get(namespace ?? '');
-  // Whatever was heard since may be of before the check: then the check proves nothing of what is cached now.
-  const checked = last?.content === informer.list() ? last.at : undefined;
-  if (heard === undefined || checked === undefined) return heard ?? checked;
-  return heard > checked ? heard : checked;
+  // Events received since the check may predate it, so the check counts only while the cache is unchanged.
+  const fromList = last?.content === informer.list() ? last.at : undefined;
+  if (fromWatch === undefined || fromList === undefined) return fromWatch ?? fromList;
+  return fromWatch > fromList ? fromWatch : fromList;
 }
 
-/** What is cached of a namespace, or of the whole kind. */
+/** Returns the cached objects of a namespace, or of the whole kind. */
 export function contentOf(kind: MirroredKind, namespace: string | undefined): readonly KubeObject[] {
   const all = kind.informer.list();
   return namespace === undefined ? all : (byNamespace(all).get(namespace) ?? NOTHING);
@@ -110,21 +109,20 @@ export function objectOf(kind: MirroredKind, key: Key): KubeObject | undefined {
 
 const NOTHING: readonly KubeObject[] = [];
 
-/** By the list that a cache gives out, which is another as soon as anything has changed. */
+/** Keyed by the informer's list, which is a new array after every change. */
 const groups = new WeakMap<readonly KubeObject[], ReadonlyMap<string, readonly KubeObject[]>>();
 
 function byNamespace(all: readonly KubeObject[]): ReadonlyMap<string, readonly KubeObject[]> {
   const known = groups.get(all);
   if (known !== undefined) return known;
-  const made = grouped(all, ({ metadata }) => metadata.namespace ?? '');
-  groups.set(all, made);
-  return made;
+  const grouping = grouped(all, ({ metadata }) => metadata.namespace ?? '');
+  groups.set(all, grouping);
+  return grouping;
 }
 
 /**
- * Takes in a list of the API that was asked for at `before`: when the cache has
- * the same, it was true then.
- * @returns the list, its objects being those of the cache where they are the same, so that nothing is held twice
+ * Compares the cache with an API list requested at `before`. If they match, the cache was current at that time.
+ * @returns the list, sharing unchanged objects with the cache to save memory
  */
 export function check(
   kind: MirroredKind,
@@ -143,7 +141,7 @@ export function check(
   return { ...listed, items };
 }
 
-/** Whether two readings of one part of a source hold the same versions of the same objects. */
+/** Whether two reads contain the same objects at the same resource versions. */
 export function areSame(a: readonly KubeObject[], b: readonly KubeObject[]): boolean {
   if (a === b) return true;
   if (a.length !== b.length) return false;
@@ -151,11 +149,11 @@ export function areSame(a: readonly KubeObject[], b: readonly KubeObject[]): boo
   return b.every((object) => versions.has(versionOf(object)));
 }
 
-/** A server gives every object a uid and every write of it a version; an object without them is like no other. */
+/** Servers set a uid and a resourceVersion on every object. An object without them equals only itself. */
 function versionOf(object: KubeObject): unknown {
   const { uid, resourceVersion } = object.metadata;
   return uid === undefined || resourceVersion === undefined ? object : `${uid} ${resourceVersion}`;
 }
 
-export const isFresh = (proven: Tick | undefined, now: Tick, freshness: Millis): proven is Tick =>
-  proven !== undefined && between(proven, now) <= freshness;
+export const isFresh = (currentAt: Tick | undefined, now: Tick, freshness: Millis): currentAt is Tick =>
+  currentAt !== undefined && between(currentAt, now) <= freshness;

@@ -1,39 +1,37 @@
 /**
- * What a mirror can prove about how current it is. Pure.
+ * Determines how current a mirror is. Pure.
  *
- * A mark is one small consistent read of the source: at `at`, on our own clock,
- * before the question was sent, nothing newer than `version` had been written.
- * A watch that has come to `version` or beyond has therefore delivered all that
- * was written before `at`. Nothing else is proof: a watch that is silent, an
- * open connection, even an event of long ago that arrives late, say nothing of
- * the present; and an API server that has lost its etcd cannot answer a mark.
+ * A mark is one small consistent read of the source. It shows that nothing newer than `version` had been written at
+ * `at`, a time on our own clock just before the request. A watch that has reached `version` has therefore delivered
+ * everything written before `at`. Nothing else shows freshness: a quiet watch, an open connection or a late event says
+ * nothing about the present. An API server that has lost its etcd cannot answer a mark.
  *
  *     mark (at, 310)          bookmark 314                now
  *         |----------------------->|------------------------|
- *         '-- all that was written before `at` has been heard: proven as of `at`
+ *         '-- everything written before `at` has been received: current as of `at`
  */
 import type { Tick } from '../../domain/time.ts';
 import { compareVersions } from '../../kube/resource-version.ts';
 
 export interface Mark {
   readonly at: Tick;
-  /** resourceVersion of the source then. */
+  /** The source's resourceVersion at that time. */
   readonly version: string;
 }
 
-/** Marks kept: at ten seconds apart, more than twenty minutes. Watches are heard about every minute. */
-const KEPT = 128;
+/** At ten-second intervals this covers more than twenty minutes. Watches get a bookmark about every minute. */
+const MAX_MARKS = 128;
 
 /**
  * @param marks oldest first
- * @returns undefined when the versions of the source went back: its etcd was replaced or restored, and
- *   whatever was heard before is of another history
+ * @returns undefined if the source's resource version decreased. Its etcd was then replaced or restored, and all
+ *   cached data is invalid.
  */
 export function withMark(marks: readonly Mark[], next: Mark): readonly Mark[] | undefined {
   const last = marks.at(-1);
   const order = last === undefined ? 0 : compareVersions(last.version, next.version);
   if (order === undefined || order > 0) return undefined;
-  return [...marks, next].slice(-KEPT);
+  return [...marks, next].slice(-MAX_MARKS);
 }
 
 /**
@@ -45,11 +43,10 @@ export function provenAt(marks: readonly Mark[], position: string): Tick | undef
 }
 
 /**
- * Whether the versions of a kind are of the history that marks are of. Kinds
- * that another server keeps, or an etcd of their own, have versions that cannot
- * be compared; that shows when they do not lie between two marks.
- * @param before a mark made before the kind was first listed
- * @param position where the kind was before the mark `after` was made
+ * Whether a kind's resource versions come from the same sequence as the marks. Kinds on an aggregated server or a
+ * separate etcd have unrelated versions, which shows when they do not fall between two marks.
+ * @param before a mark taken before the kind was first listed
+ * @param position the kind's version before the mark `after` was taken
  */
 export function isOfOneHistory(before: Mark, position: string, after: Mark): boolean {
   return isAtMost(before.version, position) && isAtMost(position, after.version);

@@ -1,4 +1,4 @@
-/** A mirror whose watches are told what to have heard: what it may call current, and what it must ask for. */
+/** Tests, with scripted watches, when a mirror may answer from its cache and when it must query the API. */
 import { describe, expect, test } from 'vitest';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../test/support/region.ts';
@@ -27,7 +27,7 @@ const secret = (name: string, resourceVersion: string, namespace = 'shop'): Kube
   metadata: { name, namespace, uid: name, resourceVersion },
 });
 
-/** A source at a version, its Secrets, and a watch of them that hears only what it is given. */
+/** A source at a version, with its Secrets and a watch that receives only the events that the test sends. */
 function source() {
   const clock = manualClock();
   const state = {
@@ -75,7 +75,7 @@ function source() {
   const hear = (position: string | undefined): void => {
     state.heard = { position, secrets: position === undefined ? state.heard.secrets : state.secrets };
   };
-  /** What a look sees, as of how many seconds ago, and what it asked for. */
+  /** Returns what a read sees, its age in seconds, and the requests that it sent. */
   const look = async (freshness = seconds(60)) => {
     state.asked.length = 0;
     const began = clock.tick();
@@ -83,7 +83,7 @@ function source() {
     const { items } = await reader.list(secrets, 'shop', signal);
     return { reader, items, age: (began - reader.asOf()) / 1000, asked: [...state.asked] };
   };
-  /** A mirror that is filled and trusted, marked just now. */
+  /** A synced mirror with comparable versions and a fresh mark. */
   const filled = async (): Promise<void> => {
     lease();
     await mirror.tend(signal);
@@ -93,22 +93,22 @@ function source() {
   return { clock, state, mirror, lease, hear, look, filled };
 }
 
-describe('a look', () => {
-  test('asks for a list before anything is watched', async () => {
+describe('a read', () => {
+  test('lists from the API before anything is watched', async () => {
     const { look, state } = source();
     const seen = await look();
     expect(seen).toMatchObject({ age: 0, asked: ['list'] });
     expect(seen.items).toBe(state.secrets);
   });
 
-  test('asks for nothing while the watch is known to have come as far as a young mark', async () => {
+  test('sends no request while the watch has reached a recent mark', async () => {
     const { look, filled, state, clock } = source();
     await filled();
     await clock.advance(seconds(30));
     expect(await look()).toMatchObject({ age: 30, asked: [], items: state.secrets });
   });
 
-  test('asks again when the watch has been silent for longer than allowed, and finds what it missed', async () => {
+  test('lists again when the watch has been quiet for too long, and finds missed changes', async () => {
     const { look, filled, state, clock, mirror } = source();
     await filled();
     state.secrets = [secret('a', '90'), secret('b', '120')];
@@ -120,7 +120,7 @@ describe('a look', () => {
     expect(seen.items.map(({ metadata }) => metadata.resourceVersion)).toEqual(['90', '120']);
   });
 
-  test('takes a list that is the same for proof, for as long as nothing more is heard', async () => {
+  test('treats a matching list as confirming the cache until the next event arrives', async () => {
     const { look, filled, state, clock, mirror, hear } = source();
     await filled();
     state.version = 130;
@@ -129,13 +129,13 @@ describe('a look', () => {
     expect((await look()).asked).toEqual(['list']);
     await clock.advance(seconds(20));
     expect(await look()).toMatchObject({ age: 20, asked: [] });
-    // Something of before the list arrives late: it may belong to an older state.
+    // An event from before the list arrives late, so it may describe an older state.
     state.secrets = [...state.secrets, secret('c', '125')];
     hear('125');
     expect((await look()).asked).toEqual(['list']);
   });
 
-  test('never takes an event that arrives for proof of the present', async () => {
+  test('never treats an incoming event as showing that the cache is current', async () => {
     const { look, filled, state, clock, mirror, hear } = source();
     await filled();
     state.version = 200;
@@ -147,7 +147,7 @@ describe('a look', () => {
     expect(await look()).toMatchObject({ age: 0, asked: [] });
   });
 
-  test('fails when the source is unreachable and what is cached has grown old', async () => {
+  test('fails when the source is unreachable and the cache is stale', async () => {
     const { look, filled, state, clock, mirror } = source();
     await filled();
     state.isUnreachable = true;
@@ -156,14 +156,14 @@ describe('a look', () => {
     await expect(look()).rejects.toThrow('no answer');
   });
 
-  test('asks while the watch is in doubt about where it is', async () => {
+  test('lists from the API while the watch position is unknown', async () => {
     const { look, filled, hear } = source();
     await filled();
     hear(undefined);
     expect((await look()).asked).toEqual(['list']);
   });
 
-  test('asks for everything when nothing may be older than the question', async () => {
+  test('reads everything from the API when the allowed age is zero', async () => {
     const { look, filled, clock } = source();
     await filled();
     await clock.advance(millis(1));
@@ -185,7 +185,7 @@ describe('a kind', () => {
 
   const refusal = new KubeError('Forbidden', 'cannot watch', { cluster: 'eu-west', status: 403 });
 
-  test('that may not be watched is listed each time, and named until it may', async () => {
+  test('that cannot be watched is listed each time, and reported until the watch is allowed', async () => {
     const { look, filled, state, mirror, clock } = source();
     await filled();
     state.refusal = refusal;
@@ -204,7 +204,7 @@ describe('a kind', () => {
     expect(mirror.unwatched()).toEqual([]);
   });
 
-  test('whose definition is gone from the source is not told as a matter of rights', async () => {
+  test('whose CRD was deleted is not reported as a permissions problem', async () => {
     const { filled, state, mirror, clock } = source();
     await filled();
     state.refusal = new KubeError('NotFound', 'cannot list Node', { cluster: 'eu-west', status: 404 });
@@ -214,7 +214,7 @@ describe('a kind', () => {
     expect([mirror.unwatched(), state.stopped]).toEqual([[], 1]);
   });
 
-  test('is not blamed on the account while a server that starts refuses everything', async () => {
+  test('is not reported as forbidden while a starting server denies everything', async () => {
     const { filled, state, mirror, clock } = source();
     await filled();
     state.refusal = refusal;
@@ -228,7 +228,7 @@ describe('a kind', () => {
     expect([mirror.unwatched(), state.stopped]).toEqual([[], 0]);
   });
 
-  test('of another namespace is watched anew with both, the old watch serving until the new one is filled', async () => {
+  test('needed in another namespace gets a wider watch, and the old watch serves until that has synced', async () => {
     const { look, filled, lease, mirror, state, hear } = source();
     await filled();
     lease('mail');
@@ -246,7 +246,7 @@ describe('a kind', () => {
     expect((await look()).asked).toEqual([]);
   });
 
-  test('is let go when nobody reads it any more', async () => {
+  test('stops being watched when no scenario reads it', async () => {
     const { filled, mirror, state, clock } = source();
     await filled();
     await clock.advance(minutes(61));
@@ -255,7 +255,7 @@ describe('a kind', () => {
     expect(mirror.isWanted()).toBe(false);
   });
 
-  test('is read anew when the versions of its source went back', async () => {
+  test('is reloaded when the resource version of the source decreases', async () => {
     const { filled, mirror, state } = source();
     await filled();
     state.version = 50;
@@ -264,7 +264,7 @@ describe('a kind', () => {
   });
 });
 
-describe('what was read before', () => {
+describe('an earlier read', () => {
   test('is the same when every object has its version, in whatever order', async () => {
     const { look, state } = source();
     const { reader } = await look();

@@ -1,8 +1,6 @@
 /**
- * This reader shows a capture the source through the mirror: it takes what is cached where
- * that is proven to be young enough, and asks the API for everything else. It remembers what
- * it was asked, so that the same can be asked again, and knows as of which moment the whole of
- * it was true: the oldest of its parts.
+ * Reads the source through the mirror: from the cache where that is known to be fresh enough, otherwise from the API.
+ * It records every read so that it can be repeated, and tracks the time of the oldest data that it returned.
  */
 import type { KubeObject } from '../../api/object.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
@@ -15,26 +13,26 @@ import type { Mirror } from './mirror.ts';
 import { areSame, check, contentOf, isFresh, objectOf, type Part } from './mirror-kind.ts';
 import { type Kinds, kindsOf, type SeenList, type SourceReader } from './reader.ts';
 
-/** A read says what was asked for, and what was there. */
+/** One read and its result. */
 export interface Read extends Part {
-  /** It is empty when a single object was looked for and is not there. */
+  /** Empty if a single object was requested and does not exist. */
   readonly found: readonly KubeObject[];
 }
 
 export interface MirrorReader extends SourceReader {
-  /** Everything read was true at this moment, or has changed since. */
+  /** Everything that was read is at least as recent as this time. */
   asOf(): Tick;
   /** Returns what was read, each part once. */
   reads(): readonly Read[];
 }
 
 export interface ReaderOptions {
-  /** What is older is asked for anew; with 0 everything is. */
+  /** Older cached data is read from the API instead. Zero bypasses the cache. */
   readonly freshness: Millis;
   readonly clock: Clock;
 }
 
-/** So many requests run at once: as many as for the capture itself. */
+/** The maximum number of concurrent requests, the same as for a capture. */
 const PARALLEL = 8;
 
 /** @throws KubeError */
@@ -43,26 +41,26 @@ export async function mirrorReader(
   options: ReaderOptions,
   signal: AbortSignal,
 ): Promise<MirrorReader> {
-  const begun = options.clock.tick();
+  const startedAt = options.clock.tick();
   const kinds = await kindsOf(mirror.cluster, signal);
-  const looking: Looking = { ...options, mirror, asked: new Map(), reads: new Map(), asOf: begun };
+  const state: ReaderState = { ...options, mirror, requests: new Map(), reads: new Map(), asOf: startedAt };
   return {
     kinds,
     list: (type, namespace, listSignal) =>
-      once(looking, { type, namespace, name: undefined }, () => list(looking, type, namespace, listSignal)),
+      once(state, { type, namespace, name: undefined }, () => list(state, type, namespace, listSignal)),
     get: async (type, key, getSignal) => {
       const part = { type, namespace: key.namespace, name: key.name };
-      const seen = await once(looking, part, () => get(looking, type, key, getSignal));
-      return seen.items[0];
+      const result = await once(state, part, () => get(state, type, key, getSignal));
+      return result.items[0];
     },
-    asOf: () => looking.asOf,
-    reads: () => [...looking.reads.values()],
+    asOf: () => state.asOf,
+    reads: () => [...state.reads.values()],
   };
 }
 
-interface Looking extends ReaderOptions {
+interface ReaderState extends ReaderOptions {
   readonly mirror: Mirror;
-  readonly asked: Map<string, Promise<SeenList>>;
+  readonly requests: Map<string, Promise<SeenList>>;
   readonly reads: Map<string, Read>;
   asOf: Tick;
 }
@@ -70,51 +68,51 @@ interface Looking extends ReaderOptions {
 export const partKey = ({ type, namespace = '', name = '' }: Part): string =>
   `${kindName(type.group, type.kind)} ${namespace} ${name}`;
 
-/** Reads a part the first time it is asked for: one look is of one moment. */
-function once(looking: Looking, part: Part, read: () => Promise<SeenList>): Promise<SeenList> {
+/** Reads each part only once, so that one capture sees a consistent result. */
+function once(state: ReaderState, part: Part, read: () => Promise<SeenList>): Promise<SeenList> {
   const key = partKey(part);
-  const known = looking.asked.get(key);
-  if (known !== undefined) return known;
-  const asked = read().then((seen) => {
-    looking.reads.set(key, { ...part, found: seen.items });
-    return seen;
+  const cached = state.requests.get(key);
+  if (cached !== undefined) return cached;
+  const pending = read().then((result) => {
+    state.reads.set(key, { ...part, found: result.items });
+    return result;
   });
-  looking.asked.set(key, asked);
-  return asked;
+  state.requests.set(key, pending);
+  return pending;
 }
 
 async function list(
-  looking: Looking,
+  state: ReaderState,
   type: ResourceType,
   namespace: string | undefined,
   signal: AbortSignal,
 ): Promise<SeenList> {
-  const { mirror, clock, freshness } = looking;
+  const { mirror, clock, freshness } = state;
   const kind = mirror.kind({ type, namespace, name: undefined });
-  const proven = kind && mirror.trueAt(kind, namespace);
+  const currentAt = kind && mirror.trueAt(kind, namespace);
   const position = kind?.informer.position();
-  if (kind !== undefined && position !== undefined && isFresh(proven, clock.tick(), freshness)) {
-    notLaterThan(looking, proven);
+  if (kind !== undefined && position !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
+    notLaterThan(state, currentAt);
     return { items: contentOf(kind, namespace), resourceVersion: position };
   }
   const before = clock.tick();
   const listed = await listFrom(mirror.cluster, type, namespace, signal);
-  notLaterThan(looking, before);
+  notLaterThan(state, before);
   return kind === undefined ? listed : check(kind, namespace, listed, before);
 }
 
 /** Returns a list of one object or none. */
-async function get(looking: Looking, type: ResourceType, key: Key, signal: AbortSignal): Promise<SeenList> {
-  const { mirror, clock, freshness } = looking;
+async function get(state: ReaderState, type: ResourceType, key: Key, signal: AbortSignal): Promise<SeenList> {
+  const { mirror, clock, freshness } = state;
   const kind = mirror.kind({ type, namespace: key.namespace, name: key.name });
-  const proven = kind && mirror.trueAt(kind, key.namespace);
-  if (kind !== undefined && isFresh(proven, clock.tick(), freshness)) {
-    notLaterThan(looking, proven);
+  const currentAt = kind && mirror.trueAt(kind, key.namespace);
+  if (kind !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
+    notLaterThan(state, currentAt);
     return single(objectOf(kind, key));
   }
   const before = clock.tick();
   const object = await getFrom(mirror.cluster, type, key, signal);
-  notLaterThan(looking, before);
+  notLaterThan(state, before);
   return single(object);
 }
 
@@ -123,11 +121,11 @@ const single = (object: KubeObject | undefined): SeenList => ({
   resourceVersion: '',
 });
 
-function notLaterThan(looking: Looking, moment: Tick): void {
-  if (moment < looking.asOf) looking.asOf = moment;
+function notLaterThan(state: ReaderState, moment: Tick): void {
+  if (moment < state.asOf) state.asOf = moment;
 }
 
-/** Tells whether what was read before is all the same now. @throws KubeError */
+/** Repeats earlier reads and reports whether all results are unchanged. @throws KubeError */
 export async function areUnchanged(
   reads: readonly Read[],
   reader: SourceReader,
@@ -138,13 +136,10 @@ export async function areUnchanged(
     const object = await reader.get(type, namespace === undefined ? { name } : { namespace, name }, signal);
     return areSame(found, object === undefined ? [] : [object]);
   });
-  return same.every((one) => one);
+  return same.every((isSame) => isSame);
 }
 
-/**
- * Returns the kinds a source serves, and does not, as text: another text means that other
- * kinds are to be looked for.
- */
+/** Returns a fingerprint of the source's served and failed APIs. If it changes, different kinds must be read. */
 export function kindsText({ all, failed }: Kinds): string {
   return JSON.stringify([all.map(({ verbs, ...type }) => ({ ...type, verbs: verbs.toSorted() })), failed]);
 }

@@ -1,10 +1,8 @@
 /**
- * A mirror of one source cluster, fed by watches and shared by all scenarios
- * that copy from it: one watch per kind, of the namespaces that any of them
- * protects. What is watched follows from what the last capture of each scenario
- * has read, so kinds that appear are taken up and those nobody reads any more
- * are let go. A scenario's first capture reads the API; the watches it will
- * need start at the next look after that, all at once for all who came meanwhile.
+ * A watch-based mirror of one source cluster, shared by all scenarios that replicate from it. It has one watch per
+ * kind, covering every protected namespace. The watches follow what each scenario's last capture read, so new kinds
+ * are added and unused ones dropped. A scenario's first capture reads from the API. Its watches start in the next
+ * round, together with those of any other new scenarios.
  */
 import { textAt } from '../../api/fields.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
@@ -25,21 +23,21 @@ import {
 import { type Mark, withMark } from './mirror-marks.ts';
 
 /**
- * Between two marks. With bookmarks every minute, of versions up to five seconds
- * old, what is cached of a quiet kind is proven as of 75 s ago at worst.
+ * The interval between marks. Bookmarks arrive every minute with versions up to five seconds old, so the cache of a
+ * quiet kind is known to be at most 75 s old.
  */
 export const MARK_EVERY: Millis = seconds(10);
-/** A refusal counts once it has lasted so long, with at least one more attempt in between: servers that start refuse everything. */
-const BELIEVED_AFTER: Millis = seconds(20);
-/** A kind that may not be watched is listed every time, and tried again after this. */
-const REFUSED_FOR: Millis = minutes(1);
+/** A denied watch counts only after this long, which includes a retry, because a starting server denies everything. */
+const DENIAL_GRACE_PERIOD: Millis = seconds(20);
+/** A kind that cannot be watched is listed on every capture. The watch is retried after this interval. */
+const WATCH_RETRY_INTERVAL: Millis = minutes(1);
 
 export interface MirrorDeps {
   readonly clock: Clock;
   readonly log: Log;
 }
 
-/** What one scenario reads, until when it counts. */
+/** The parts that one scenario reads, and when that registration expires. */
 interface Lease {
   readonly until: Tick;
   readonly parts: ReadonlyMap<string, Part>;
@@ -47,15 +45,15 @@ interface Lease {
 
 export interface Mirror {
   readonly cluster: Cluster;
-  /** The kind, when it has this part of it or a cache of it is being filled. */
+  /** Returns the mirrored kind if it covers this part. */
   kind(part: Part): MirroredKind | undefined;
   /** See {@link trueAt}. */
   trueAt(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
-  /** What a scenario reads from now on, and for how long if it does not say so again. */
+  /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
   lease(scenario: string, parts: ReadonlyMap<string, Part>, hold: Millis): void;
-  /** Names of kinds that may not be watched, of which every capture asks for a list. */
+  /** Returns the kinds that cannot be watched, which every capture must list. */
   unwatched(): readonly string[];
-  /** One round of keeping it: a mark, then watches started and stopped. @throws the signal's reason */
+  /** Runs one maintenance round: takes a mark, then starts and stops watches. @throws the signal's reason */
   tend(signal: AbortSignal): Promise<void>;
   /** Whether any scenario reads from it. */
   isWanted(): boolean;
@@ -65,10 +63,10 @@ export interface Mirror {
 interface State extends MirrorDeps {
   readonly cluster: Cluster;
   readonly kinds: Map<string, MirroredKind>;
-  /** Their successors with more in them, until those are filled. */
+  /** Replacement watches with wider coverage that are still syncing. */
   readonly next: Map<string, MirroredKind>;
   readonly leases: Map<string, Lease>;
-  /** Kinds of which a watch was refused at every look since then. */
+  /** Kinds whose watch has been denied in every round since the given time. */
   readonly doubted: Map<string, Tick>;
   /** Kinds that cannot be watched. */
   readonly refused: Map<string, Refused>;
@@ -76,9 +74,9 @@ interface State extends MirrorDeps {
 }
 
 interface Refused {
-  /** When that was last tried. */
+  /** When the watch was last attempted. */
   readonly at: Tick;
-  /** Of a kind that is not served any more there is nothing to watch, and nobody to tell. */
+  /** False if the kind is no longer served, in which case there is nothing to watch or report. */
   readonly isServed: boolean;
 }
 
@@ -96,7 +94,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
   return {
     cluster,
     kind: (part) => {
-      settle(state);
+      promoteSynced(state);
       const kind = state.kinds.get(idOf(part.type));
       const isSame = kind?.type.version === part.type.version && kind.type.resource === part.type.resource;
       return isSame && covers(kind.coverage, part) ? kind : undefined;
@@ -107,7 +105,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
       state.leases.set(scenario, { until, parts });
     },
     unwatched: () => [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
-    tend: (signal) => tend(state, signal),
+    tend: (signal) => maintain(state, signal),
     isWanted: () => state.leases.size > 0,
     stop: () => stopAll(state),
   };
@@ -115,16 +113,16 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
 
 const idOf = ({ group, kind }: ResourceType): string => kindName(group, kind);
 
-async function tend(state: State, signal: AbortSignal): Promise<void> {
+async function maintain(state: State, signal: AbortSignal): Promise<void> {
   const now = state.clock.tick();
   for (const [scenario, { until }] of state.leases) if (until < now) state.leases.delete(scenario);
-  await makeMark(state, signal);
-  settle(state);
+  await takeMark(state, signal);
+  promoteSynced(state);
   startAndStop(state);
 }
 
-/** Asks the source for its version. A failure costs nothing but proof: what is cached grows old, and that is seen. */
-async function makeMark(state: State, signal: AbortSignal): Promise<void> {
+/** Reads the source's current version. On failure the cache simply ages, which readers detect. */
+async function takeMark(state: State, signal: AbortSignal): Promise<void> {
   const at = state.clock.tick();
   const watched = [...state.kinds.values(), ...state.next.values()];
   const positions = watched.map((kind) => [kind, kind.informer.position()] as const);
@@ -134,14 +132,17 @@ async function makeMark(state: State, signal: AbortSignal): Promise<void> {
   const marks = withMark(state.marks, mark);
   if (marks === undefined) {
     const fields = { cluster: state.cluster.name };
-    state.log.warn(fields, 'the versions of the source went back (was its etcd restored?): reading it anew');
+    state.log.warn(
+      fields,
+      "the source's resource version decreased (was its etcd restored?): rebuilding the cache",
+    );
     stopAll(state);
   }
   state.marks = marks ?? [mark];
   for (const [kind, position] of positions) checkHistory(kind, position, mark);
 }
 
-/** A list without a resourceVersion is of the present, also when it is answered from a cache; the smallest will do. */
+/** A list without a resourceVersion is consistent even if served from a cache, so the smallest list is enough. */
 async function versionOf(cluster: Cluster, signal: AbortSignal): Promise<string | undefined> {
   try {
     const list: unknown = JSON.parse(await cluster.raw('/api/v1/namespaces?limit=1', signal));
@@ -153,8 +154,8 @@ async function versionOf(cluster: Cluster, signal: AbortSignal): Promise<string 
   }
 }
 
-/** Puts successors in their places once they are filled. */
-function settle({ kinds, next }: State): void {
+/** Promotes replacement watches once they have synced. */
+function promoteSynced({ kinds, next }: State): void {
   for (const [id, kind] of next) {
     if (kind.informer.position() === undefined) continue;
     kinds.get(id)?.stop();
@@ -166,10 +167,10 @@ function settle({ kinds, next }: State): void {
 function startAndStop(state: State): void {
   const { kinds, next, refused, marks, cluster, clock } = state;
   const wanted = wantedOf(state.leases);
-  for (const id of refused.keys()) if (!wanted.has(id) || isMended(state, id)) refused.delete(id);
+  for (const id of refused.keys()) if (!wanted.has(id) || hasRecovered(state, id)) refused.delete(id);
   for (const running of [kinds, next]) {
     for (const [id, kind] of running) {
-      const isRefused = isRefusedForGood(state, id, kind);
+      const isRefused = isPersistentlyDenied(state, id, kind);
       if (isRefused) refuse(state, id, kind);
       if (!isRefused && wanted.has(id)) continue;
       kind.stop();
@@ -183,49 +184,53 @@ function startAndStop(state: State): void {
     const newest = next.get(id) ?? kinds.get(id);
     if (newest?.type.version === type.version && coversAll(newest.coverage, coverage)) continue;
     const last = refused.get(id);
-    if (last !== undefined && between(last.at, clock.tick()) < REFUSED_FOR) continue;
+    if (last !== undefined && between(last.at, clock.tick()) < WATCH_RETRY_INTERVAL) continue;
     if (last !== undefined) refused.set(id, { ...last, at: clock.tick() });
     next.get(id)?.stop();
     next.set(id, startKind(cluster, type, coverage, mark));
   }
 }
 
-/** Watching this kind is not allowed, or not possible: unlike trouble that passes. */
+/** Whether the watch is forbidden or unsupported, as opposed to failing temporarily. */
 function isRefusal(error: KubeError | undefined): boolean {
   return error?.code === 'Forbidden' || error?.code === 'NotFound' || error?.status === 405;
 }
 
-function isRefusedForGood({ doubted, clock }: State, id: string, { informer }: MirroredKind): boolean {
+function isPersistentlyDenied(
+  { doubted: deniedSince, clock }: State,
+  id: string,
+  { informer }: MirroredKind,
+): boolean {
   if (!isRefusal(informer.refusal())) {
-    doubted.delete(id);
+    deniedSince.delete(id);
     return false;
   }
-  const since = doubted.get(id) ?? clock.tick();
-  doubted.set(id, since);
-  return between(since, clock.tick()) >= BELIEVED_AFTER;
+  const since = deniedSince.get(id) ?? clock.tick();
+  deniedSince.set(id, since);
+  return between(since, clock.tick()) >= DENIAL_GRACE_PERIOD;
 }
 
-/** Whether a kind that was refused is watched again: a list alone, which may be allowed, is no proof. */
-function isMended({ kinds, refused, clock }: State, id: string): boolean {
+/** Whether a denied watch works again. A successful list is not enough, because list alone may be allowed. */
+function hasRecovered({ kinds, refused, clock }: State, id: string): boolean {
   const kind = kinds.get(id);
   if (kind === undefined || isRefusal(kind.informer.refusal())) return false;
-  return between(refused.get(id)?.at ?? clock.tick(), clock.tick()) >= BELIEVED_AFTER;
+  return between(refused.get(id)?.at ?? clock.tick(), clock.tick()) >= DENIAL_GRACE_PERIOD;
 }
 
 function refuse(state: State, id: string, { informer }: MirroredKind): void {
-  const { doubted, refused, cluster, clock, log } = state;
-  const isTold = refused.get(id)?.isServed === true;
+  const { doubted: deniedSince, refused, cluster, clock, log } = state;
+  const isReported = refused.get(id)?.isServed === true;
   const isServed = informer.refusal()?.code !== 'NotFound';
-  doubted.delete(id);
+  deniedSince.delete(id);
   refused.set(id, { at: clock.tick(), isServed });
-  if (isTold || !isServed) return;
+  if (isReported || !isServed) return;
   log.warn(
     { cluster: cluster.name, kind: id, error: informer.refusal()?.message },
-    'a kind may not be watched, so every capture lists it: give the operator the right to list and watch it everywhere',
+    'a kind cannot be watched, so every capture lists it: grant the operator permission to list and watch it cluster-wide',
   );
 }
 
-/** What all scenarios together read of each kind. */
+/** Returns the combined coverage that all scenarios need, by kind. */
 function wantedOf(leases: ReadonlyMap<string, Lease>) {
   const wanted = new Map<string, { readonly type: ResourceType; readonly coverage: MutableCoverage }>();
   for (const { parts } of leases.values()) {

@@ -1,4 +1,4 @@
-/** The mirrors of all sources, each kept in step for as long as a scenario reads from it. */
+/** Manages the mirrors of all source clusters. Each runs for as long as a scenario reads from it. */
 import { type Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { follow } from '../../kube/deadline.ts';
@@ -6,60 +6,68 @@ import { describeError } from '../../kube/log.ts';
 import { createMirror, MARK_EVERY, type Mirror, type MirrorDeps } from './mirror.ts';
 
 export interface Mirrors {
-  /** The mirror of a cluster: a client made anew, e.g. for another server, gets another mirror. */
+  /** Returns a cluster's mirror. A recreated client, for example for another server, gets a new one. */
   of(cluster: Cluster): Mirror;
-  /** Keeps the mirror of a cluster from now on; harmless when it is kept already. */
+  /** Starts maintaining a cluster's mirror. Idempotent. */
   keep(cluster: Cluster): void;
 }
 
-interface Kept {
+interface MirrorEntry {
   readonly mirror: Mirror;
   readonly stop: AbortController;
-  isKept: boolean;
+  isRunning: boolean;
 }
 
 /**
  * @param signal ends all watches
- * @param every between two rounds. Default: {@link MARK_EVERY}
+ * @param interval the interval between maintenance rounds. Default: {@link MARK_INTERVAL}
  */
-export function createMirrors(deps: MirrorDeps, signal: AbortSignal, every: Millis = MARK_EVERY): Mirrors {
-  const known = new Map<string, Kept>();
-  const of = (cluster: Cluster): Kept => {
-    const found = known.get(cluster.name);
+export function createMirrors(deps: MirrorDeps, signal: AbortSignal, interval: Millis = MARK_EVERY): Mirrors {
+  const entries = new Map<string, MirrorEntry>();
+  const of = (cluster: Cluster): MirrorEntry => {
+    const found = entries.get(cluster.name);
     if (found?.mirror.cluster === cluster) return found;
     found?.stop.abort(new Error('the client was replaced'));
     const stop = new AbortController();
-    const kept = { mirror: createMirror(cluster, deps), stop, isKept: false };
-    known.set(cluster.name, kept);
-    return kept;
+    const entry = { mirror: createMirror(cluster, deps), stop, isRunning: false };
+    entries.set(cluster.name, entry);
+    return entry;
   };
   return {
     of: (cluster) => of(cluster).mirror,
     keep: (cluster) => {
-      const kept = of(cluster);
-      if (kept.isKept) return;
-      kept.isKept = true;
-      run(kept, deps, every, signal).catch((error: unknown) =>
-        deps.log.error({ cluster: cluster.name, error: describeError(error) }, 'a mirror ended by a defect'),
+      const entry = of(cluster);
+      if (entry.isRunning) return;
+      entry.isRunning = true;
+      run(entry, deps, interval, signal).catch((error: unknown) =>
+        deps.log.error(
+          { cluster: cluster.name, error: describeError(error) },
+          'a source mirror stopped because of an internal error',
+        ),
       );
     },
   };
 }
 
-/** Rounds until nobody reads any more, or all is stopped. */
-async function run(kept: Kept, { clock }: MirrorDeps, every: Millis, signal: AbortSignal): Promise<void> {
-  const { mirror, stop } = kept;
+/** Runs maintenance rounds until no scenario reads from the mirror or the signal aborts. */
+async function run(
+  entry: MirrorEntry,
+  { clock }: MirrorDeps,
+  interval: Millis,
+  signal: AbortSignal,
+): Promise<void> {
+  const { mirror, stop } = entry;
   const unfollow = follow(signal, stop);
   try {
     while (mirror.isWanted()) {
       await mirror.tend(stop.signal);
-      await clock.sleep(every, stop.signal);
+      await clock.sleep(interval, stop.signal);
     }
   } catch (error) {
     if (!stop.signal.aborted) throw error;
   } finally {
     unfollow();
     mirror.stop();
-    kept.isKept = false;
+    entry.isRunning = false;
   }
 }

@@ -1,7 +1,6 @@
 /**
- * A reader shows the source to a collection: which kinds it serves, whole lists
- * and single objects. Behind it is the API (asking.ts) or a mirror of it
- * (mirror-reader.ts); the collection cannot tell the difference.
+ * The interface through which a capture reads the source: served kinds, lists and single objects. It is implemented
+ * directly on the API (direct-reader.ts) and on a mirror (mirror-reader.ts).
  */
 import type { KubeObject } from '../../api/object.ts';
 import { withoutElection } from '../../domain/graph/elections.ts';
@@ -11,11 +10,11 @@ import type { Key } from '../../kube/reconciler.ts';
 import { slim } from '../objects/managers.ts';
 import { checkStarted } from './started.ts';
 
-/** These are the kinds a source serves; `lookup` finds them by group and kind. */
+/** The kinds that a source serves. */
 export interface Kinds {
   readonly all: readonly ResourceType[];
   readonly lookup: (group: string, kind: string) => ResourceType | undefined;
-  /** It is not known what these APIs serve. */
+  /** The APIs for which discovery failed. */
   readonly failed: readonly FailedApi[];
 }
 
@@ -27,7 +26,7 @@ export interface SeenList {
 
 export interface SourceReader {
   readonly kinds: Kinds;
-  /** Lists everything of a kind in a namespace, or everywhere without one. @throws KubeError */
+  /** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
   list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<SeenList>;
   /** @returns undefined when there is none. @throws KubeError */
   get(type: ResourceType, key: Key, signal: AbortSignal): Promise<KubeObject | undefined>;
@@ -47,8 +46,5 @@ export async function kindsOf(source: Cluster, signal: AbortSignal): Promise<Kin
   return { all, lookup: lookup satisfies KindLookup, failed };
 }
 
-/**
- * Returns an object of the source as it is kept in memory: without an election beside its
- * settings, which is of the source alone.
- */
+/** Returns the in-memory form of a source object: compacted, and without the source's leader election state. */
 export const asKept = (object: KubeObject): KubeObject => withoutElection(slim(object));

@@ -1,8 +1,7 @@
 /**
- * This file reads the source through any reader (reader.ts): every kind it serves
- * in the selected namespaces, and single objects. What was chosen and may not be
- * read fails the whole read, by name: a copy that silently lacks it is worse than
- * none. What only supports it is told of, and read without.
+ * Lists the selected namespaces and reads single objects through any SourceReader. If a selected kind cannot be read,
+ * the whole read fails and names it, because a silently incomplete copy is worse than none. A dependency that cannot
+ * be read is only reported.
  */
 import { type KubeObject, type ObjectRef, objectKey } from '../../api/object.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
@@ -13,10 +12,7 @@ import { isDenied } from './asking.ts';
 import type { Part } from './mirror-kind.ts';
 import type { SourceReader } from './reader.ts';
 
-/**
- * So many lists or reads are under way at once: that is below the concurrency share one client
- * gets of a small API server.
- */
+/** The maximum number of concurrent reads. It is below one client's concurrency share on a small API server. */
 const PARALLEL = 8;
 
 export interface Found {
@@ -24,21 +20,21 @@ export interface Found {
   readonly type: ResourceType;
 }
 
-/** It is told of what may not be read. Without it, that is an error. */
+/** Receives forbidden reads. Without this callback they are errors. */
 export type OnDenied = (part: Part) => void;
 
 export interface Listed {
-  /** The keys are refKeys. */
+  /** By refKey. */
   readonly objects: ReadonlyMap<string, Found>;
-  /** There is one for each list, by `Deployment.apps/shop`. */
+  /** The resource version of each list, by keys such as `Deployment.apps/shop`. */
   readonly resourceVersions: Readonly<Record<string, string>>;
-  /** The source has these of the selected namespaces. */
+  /** The selected namespaces that exist in the source. */
   readonly namespaces: readonly string[];
   readonly missingNamespaces: readonly string[];
 }
 
 /**
- * Lists what can be created, in each namespace, and the namespaces themselves.
+ * Reads the namespaces and lists every creatable kind in them.
  * @param wanted false for kinds that need not be listed
  * @throws KubeError naming the kind that cannot be listed and what to do
  */
@@ -61,7 +57,7 @@ export async function listNamespaces(
   return { ...listed, objects, namespaces: present, missingNamespaces };
 }
 
-/** Lists what can be created of some kinds in some namespaces. @throws KubeError as {@link listNamespaces} */
+/** Lists the creatable kinds among `types` in the given namespaces. @throws KubeError as {@link listNamespaces} */
 export async function listKinds(
   source: SourceReader,
   types: readonly ResourceType[],
@@ -83,11 +79,11 @@ export async function listKinds(
   return { objects, resourceVersions };
 }
 
-/** Events are by far the most numerous objects, Leases change all the time, and neither is ever copied: not even listed. */
+/** Events are very numerous and Leases change constantly. Neither is ever replicated, so they are not even listed. */
 function isCopyable(type: ResourceType): boolean {
   const isEvent = type.kind === 'Event' && (type.group === '' || type.group === 'events.k8s.io');
-  const isPassing = isEvent || type.group === 'coordination.k8s.io';
-  return !isPassing && type.verbs.includes('list') && type.verbs.includes('create');
+  const isTransient = isEvent || type.group === 'coordination.k8s.io';
+  return !isTransient && type.verbs.includes('list') && type.verbs.includes('create');
 }
 
 /** @returns undefined when the kind is gone, was never listable, or may not be listed. @throws KubeError */
@@ -103,7 +99,7 @@ async function listOne(
   } catch (error) {
     if (error instanceof KubeError) {
       if (error.code === 'NotFound' || error.status === 405) return undefined;
-      if (onDenied === undefined || !isDenied(error)) throw explained(error, type, 'list');
+      if (onDenied === undefined || !isDenied(error)) throw withRemedy(error, type, 'list');
       onDenied({ type, namespace, name: undefined });
       return undefined;
     }
@@ -148,7 +144,7 @@ async function readOne(
   } catch (error) {
     if (error instanceof KubeError) {
       if (error.code === 'NotFound') return undefined;
-      if (onDenied === undefined || !isDenied(error)) throw explained(error, type, 'get');
+      if (onDenied === undefined || !isDenied(error)) throw withRemedy(error, type, 'get');
       onDenied({ type, namespace, name });
       return undefined;
     }
@@ -156,14 +152,14 @@ async function readOne(
   }
 }
 
-/** Returns the same error, which now says what it stops and what to do. */
-function explained(error: KubeError, type: ResourceType, verb: 'get' | 'list'): KubeError {
+/** Adds the consequence and the remedy to an error's message. */
+function withRemedy(error: KubeError, type: ResourceType, verb: 'get' | 'list'): KubeError {
   const kind = kindName(type.group, type.kind);
-  const leaveOut = `leave it out with resources.excludeKinds: [${kind}]`;
+  const excludeRemedy = `exclude it with resources.excludeKinds: [${kind}]`;
   const remedy =
     error.code === 'Forbidden'
-      ? `give the operator's user in ${error.cluster} the right to ${verb} ${type.resource}, or ${leaveOut}`
-      : `nothing was captured, so that ${kind} is not missing from the copy; if it cannot be repaired, ${leaveOut}`;
+      ? `grant the operator's user in ${error.cluster} permission to ${verb} ${type.resource}, or ${excludeRemedy}`
+      : `nothing was captured, because the recovery point would lack ${kind}; if this cannot be fixed, ${excludeRemedy}`;
   const { cluster, status, denial } = error;
   return new KubeError(error.code, `${error.message} (${remedy})`, {
     cluster,
@@ -175,13 +171,13 @@ function explained(error: KubeError, type: ResourceType, verb: 'get' | 'list'): 
 
 export const keyOf = ({ object }: { readonly object: KubeObject }): string => objectKey(object);
 
-/** Tells whether nothing of what could not be read may be read now. @throws KubeError */
+/** Whether all previously forbidden reads are still forbidden. @throws KubeError */
 export async function areStillDenied(
   source: SourceReader,
-  withheld: readonly Part[],
+  forbidden: readonly Part[],
   signal: AbortSignal,
 ): Promise<boolean> {
-  const still = await inParallel(withheld, PARALLEL, async ({ type, namespace, name }) => {
+  const still = await inParallel(forbidden, PARALLEL, async ({ type, namespace, name }) => {
     try {
       const key = { ...(namespace === undefined ? {} : { namespace }), name: name ?? '' };
       await (name === undefined ? source.list(type, namespace, signal) : source.get(type, key, signal));

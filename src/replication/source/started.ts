@@ -1,7 +1,6 @@
 /**
- * Whether the API server of a source has started up. In its first second it refuses
- * what it allows later, as it has not read the roles yet, and serves fewer kinds than
- * it has: a copy made by that would lack them, and blame the account.
+ * Checks that a source's API server has finished starting. In its first second it has not loaded RBAC roles or all
+ * kinds, so a capture would be incomplete and would wrongly report missing permissions.
  */
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -11,9 +10,9 @@ export async function checkStarted(cluster: Cluster, signal: AbortSignal): Promi
   try {
     await cluster.raw('/readyz', signal, { attempts: 1 });
   } catch (error) {
-    // Where nobody may ask, or a proxy has no such path, nothing speaks against what it said.
+    // If /readyz is forbidden or a proxy does not serve it, assume that the server is ready.
     if (!(error instanceof KubeError) || error.code !== 'Unavailable') return signal.throwIfAborted();
-    const message = `${cluster.name}: its API server is starting, and does not know yet what it serves and allows`;
+    const message = `${cluster.name}: the API server is still starting, so its API discovery and RBAC answers are incomplete`;
     throw new KubeError('Unavailable', message, { cluster: cluster.name, cause: error });
   }
 }

@@ -1,7 +1,6 @@
 /**
- * A view is one look at the source on behalf of a scenario: it goes through the mirror where
- * there is one, else through the API alone. It says how old what is seen may be, and tells the
- * mirror what the scenario reads, so that it is there next time.
+ * A view is one read of the source for a scenario, through the mirror if there is one and otherwise through the API.
+ * It reports the age of the data, and registers the reads with the mirror so that they are cached next time.
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import {
@@ -22,69 +21,66 @@ import type { SourceReader } from './reader.ts';
 
 export interface ViewDeps {
   readonly clock: Clock;
-  /** Without mirrors, every look asks the API for everything. */
+  /** Without mirrors, every read goes to the API. */
   readonly mirrors?: Mirrors | undefined;
 }
 
 export interface Looker {
-  /** The scenario is in this namespace. */
+  /** The scenario's namespace. */
   readonly namespace: string;
   readonly name: string;
   readonly spec: DRScenarioSpec;
   readonly source: Cluster;
-  /** Everything is to be read from the API now, because something else is cut at the same time. */
-  readonly anew?: boolean;
+  /** Bypasses the cache, because the objects must match snapshots that were just taken. */
+  readonly bypassCache?: boolean;
 }
 
 export interface View {
   readonly reader: SourceReader;
-  /** What was seen was so at this instant, or was deleted since: nothing older is missing from it. */
+  /** The view contains every object that existed at this time and has not been deleted since. */
   asOf(): Instant;
-  /** Returns what was read, to be compared next time; undefined when the API alone was asked. */
+  /** Returns the reads, for comparison next time; undefined if there is no mirror. */
   reads(): readonly Read[] | undefined;
-  /** These kinds had to be listed because they may not be watched. */
+  /** The kinds that had to be listed because they cannot be watched. */
   readonly unwatched: readonly string[];
-  /** All was read that the scenario reads: let it be watched. */
+  /** Call after the last read, so that the mirror starts watching what was read. */
   done(): void;
 }
 
-/**
- * Returns how the source is seen, as text: another text means that other things are to be
- * looked for, or told.
- */
+/** Returns a fingerprint of the view. If it changes, different kinds must be read or different warnings reported. */
 export const viewText = ({ reader: { kinds }, unwatched }: View): string =>
   JSON.stringify([kindsText(kinds), unwatched]);
 
 /** @throws KubeError */
-export async function viewOf(deps: ViewDeps, looker: Looker, signal: AbortSignal): Promise<View> {
+export async function viewOf(deps: ViewDeps, request: Looker, signal: AbortSignal): Promise<View> {
   const { clock, mirrors } = deps;
-  const { source, spec } = looker;
-  // This is before the first read: whatever was there at this instant is seen, or was deleted since.
-  const begun = clock.now();
+  const { source, spec } = request;
+  // Take the time before the first read, so that no object that existed at this time can be missed.
+  const startedAt = clock.now();
   if (mirrors === undefined)
     return {
       reader: await directReader(source, signal),
-      asOf: () => begun,
+      asOf: () => startedAt,
       reads: () => undefined,
       unwatched: [],
       done: () => undefined,
     };
   const mirror = mirrors.of(source);
   const rpo = parseDuration(spec.objectives.rpo) ?? millis(0);
-  const freshness = looker.anew === true ? millis(0) : freshEnough(rpo);
-  const begunAt = clock.tick();
+  const freshness = request.bypassCache === true ? millis(0) : maxCacheAge(rpo);
+  const startTick = clock.tick();
   const reader = await mirrorReader(mirror, { freshness, clock }, signal);
   return {
     reader,
-    asOf: () => instant(Math.floor(begun - between(reader.asOf(), begunAt))),
+    asOf: () => instant(Math.floor(startedAt - between(reader.asOf(), startTick))),
     reads: () => reader.reads(),
     unwatched: mirror.unwatched(),
     done: () => {
       const parts = reader.reads().map(({ type, namespace, name }) => ({ type, namespace, name }));
       mirror.lease(
-        `${looker.namespace}/${looker.name}`,
+        `${request.namespace}/${request.name}`,
         new Map(parts.map((part) => [partKey(part), part])),
-        holdFor(rpo),
+        leaseDuration(rpo),
       );
       mirrors.keep(source);
     },
@@ -92,11 +88,10 @@ export async function viewOf(deps: ViewDeps, looker: Looker, signal: AbortSignal
 }
 
 /**
- * What is cached may be as old as half of the RPO: the next look then comes
- * soon enough for the whole. From an RPO of 150 s on, bookmarks alone keep it
- * younger than that; below, or when none come, quiet kinds are listed again.
+ * Cached data may be up to half the RPO old, which leaves enough time for the next capture. With an RPO of 150 s or
+ * more, bookmarks alone keep it that fresh. Below that, or without bookmarks, quiet kinds are listed again.
  */
-const freshEnough = (rpo: Millis): Millis => millis(rpo / 2);
+const maxCacheAge = (rpo: Millis): Millis => millis(rpo / 2);
 
-/** A scenario that has not looked for so long is gone, or held: its watches end. */
-const holdFor = (rpo: Millis): Millis => millis(Math.max(minutes(10), 3 * rpo));
+/** A scenario that has not read for this long is deleted or suspended, so its watches stop. */
+const leaseDuration = (rpo: Millis): Millis => millis(Math.max(minutes(10), 3 * rpo));

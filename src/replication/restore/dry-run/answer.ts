@@ -1,6 +1,6 @@
 /**
- * What the target answers about one object of a point: yes, no and why, or that
- * it cannot be asked yet, which is never a yes.
+ * The dry-run result for one object: accepted, rejected with a reason, or not checkable yet. The last never counts as
+ * accepted.
  */
 import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
@@ -11,48 +11,48 @@ import { type Obstacle, obstacleOf } from '../obstacles.ts';
 
 export interface ObjectAnswer {
   readonly key: string;
-  readonly verdict: /** `newAs`: the target has none yet; plural name of its kind there. */
+  readonly verdict: /** `newAs` is the plural resource name, set if the object does not exist in the target yet. */
     | { readonly kind: 'accepted'; readonly newAs: string | undefined }
     | { readonly kind: 'refused' }
     | { readonly kind: 'not-rehearsed'; readonly why: string };
   readonly findings: readonly Finding[];
-  /** What a restore would note of it, a sentence each. */
+  /** The notes that a restore would report, one sentence each. */
   readonly notes: readonly string[];
 }
 
 type Verdict = ObjectAnswer['verdict'];
-/** What one question brought: the target's answer, or what stands in the way. */
+/** The result of one request: the target's verdict, or a blocker. */
 export type Answer =
   | (Exclude<Verdict, { kind: 'refused' }> & { readonly note?: string | undefined })
   | { readonly kind: 'obstacle'; readonly obstacle: Obstacle };
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
-export const NO_DEFINITION = 'the definition of its kind is part of the recovery';
+export const NO_DEFINITION = 'its CRD is part of the recovery';
 const NO_ROLE = 'the role it binds is part of the recovery';
 const NO_DRY_RUN = 'an admission webhook does not support dry-run';
 export const NOT_IN_POINT = 'it is not in the recovery point';
-const NO_ACCOUNT = 'its namespace has no default ServiceAccount yet';
-const CHANGED_MEANWHILE = 'it was being changed at that moment';
+const NO_SERVICE_ACCOUNT = 'its namespace has no default ServiceAccount yet';
+const MODIFIED_CONCURRENTLY = 'it was modified during the dry run';
 
 export const notRehearsed = (why: string): Answer => ({ kind: 'not-rehearsed', why });
 
 /**
- * What a refusal says of an object that was tried.
- * @throws KubeError `error` itself when it says nothing of the object
+ * Interprets the error from an object's dry run.
+ * @throws KubeError `error` itself, if it concerns the server rather than the object
  */
 export function explain(point: OpenPoint, key: string, object: KubeObject, error: KubeError): Answer {
-  if (isAboutTheServer(error)) throw error;
+  if (isServerError(error)) throw error;
   if (/does not support dry run/i.test(error.message)) return notRehearsed(NO_DRY_RUN);
-  // Of a namespace that was made a moment ago. Words of the ServiceAccount admission plugin.
+  // The ServiceAccount admission plugin returns this for a namespace that has only just been created.
   if (object.kind === 'Pod' && /error looking up service account/i.test(error.message))
-    return notRehearsed(NO_ACCOUNT);
+    return notRehearsed(NO_SERVICE_ACCOUNT);
   if (error.code === 'NotFound' && bindsRoleOf(point, object)) return notRehearsed(NO_ROLE);
-  if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notRehearsed(CHANGED_MEANWHILE);
+  if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notRehearsed(MODIFIED_CONCURRENTLY);
   return { kind: 'obstacle', obstacle: obstacleOf(key, error) };
 }
 
-/** Whether the next object would get the same answer: then asking on is useless, and no object is to blame. */
-function isAboutTheServer({ code, message }: KubeError): boolean {
+/** Whether every object would get the same error. If so, the object is not at fault and continuing is pointless. */
+function isServerError({ code, message }: KubeError): boolean {
   switch (code) {
     case 'Unreachable':
     case 'UntrustedCertificate':

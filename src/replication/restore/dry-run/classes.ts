@@ -1,7 +1,6 @@
 /**
- * Whether the classes that objects name (StorageClass, IngressClass and the
- * like) are in the target or come with the point. Looked up by reading: the API
- * server takes an object whose class does not exist, and nothing tells.
+ * Checks that the classes that objects reference (StorageClass, IngressClass and so on) exist in the target or in the
+ * recovery point. This needs a lookup, because the API server silently accepts an object whose class is missing.
  */
 import type { KubeObject, ObjectRef } from '../../../api/object.ts';
 import { parseRefKey, refKey } from '../../../api/object.ts';
@@ -25,7 +24,7 @@ export class ClassesOfTarget {
     this.#point = point;
   }
 
-  /** One for each class that the object needs and will not find. @throws KubeError */
+  /** Returns one finding for each class that the object needs and that will be missing. @throws KubeError */
   async findings(key: string, object: KubeObject, signal: AbortSignal): Promise<readonly Finding[]> {
     const findings: Finding[] = [];
     for (const needed of classesOf(object)) {
@@ -35,7 +34,7 @@ export class ClassesOfTarget {
     return findings;
   }
 
-  /** Whether the target has it now. @throws KubeError */
+  /** Whether the class exists in the target now. @throws KubeError */
   has(ref: ObjectRef, signal: AbortSignal): Promise<boolean> {
     return this.#once(refKey(ref), async () => {
       const type = await this.#cluster.typeFor(ref, signal);
@@ -67,9 +66,9 @@ export class ClassesOfTarget {
     });
   }
 
-  #once(what: string, ask: () => Promise<boolean>): Promise<boolean> {
-    const answer = this.#known.get(what) ?? ask();
-    this.#known.set(what, answer);
+  #once(cacheKey: string, lookup: () => Promise<boolean>): Promise<boolean> {
+    const answer = this.#known.get(cacheKey) ?? lookup();
+    this.#known.set(cacheKey, answer);
     return answer;
   }
 
@@ -78,12 +77,12 @@ export class ClassesOfTarget {
     if (needed.kind === 'default-storage')
       return {
         message: `${needed.field} is not set and ${cluster} has no default StorageClass, so its volume would never be bound`,
-        remedy: `mark a StorageClass of that cluster with ${DEFAULT_STORAGE_CLASS}, or name one`,
+        remedy: `annotate a StorageClass in that cluster with ${DEFAULT_STORAGE_CLASS}, or set the class explicitly`,
       };
     const { kind, name } = needed.ref;
     return {
       message: `${needed.field} names ${kind} ${name}, which ${cluster} does not have`,
-      remedy: `create the ${kind} ${name} there, or include the one of the source in the selection`,
+      remedy: `create the ${kind} ${name} there, or add the source's ${kind} to the selection`,
     };
   }
 }

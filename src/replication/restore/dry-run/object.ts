@@ -1,7 +1,6 @@
 /**
- * This file finds out what the target says of one object of a point, by server-side dry-run of
- * what a restore would write. Where the target cannot say (a namespace or a kind that the
- * recovery itself brings), that is an answer of its own, and never a yes.
+ * Runs a server-side dry run of what a restore would write for one object. If the object cannot be checked because its
+ * namespace or CRD is part of the recovery, that is reported separately and never counts as accepted.
  */
 
 import { fieldsAt } from '../../../api/fields.ts';
@@ -37,7 +36,7 @@ import { ClassesOfTarget } from './classes.ts';
 import { podOf } from './pod.ts';
 import { NodesOfTarget } from './topology.ts';
 
-/** A rehearser serves one call's look at a target: what many objects share is asked once. */
+/** Runs the dry runs of one call. Lookups that many objects share are cached. */
 export class Rehearser {
   readonly #point: OpenPoint;
   readonly #scenario: ScenarioIdentity;
@@ -59,13 +58,13 @@ export class Rehearser {
     this.#volumes = new VolumesOfTarget(cluster, point);
   }
 
-  /** @throws KubeError when the target cannot be asked */
+  /** @throws KubeError if the target cannot be queried */
   async ask(key: string, signal: AbortSignal): Promise<ObjectAnswer> {
     const captured = this.#point.object(key);
     if (captured === undefined)
       return { key, verdict: { kind: 'not-rehearsed', why: NOT_IN_POINT }, findings: [], notes: [] };
     const volume = await this.#volumes.look(key, captured, signal);
-    const lacking = [
+    const missingDependencies = [
       ...volume.findings,
       ...(volume.needsClass ? await this.#classes.findings(key, captured, signal) : []),
       ...(await this.#nodes.findings(key, captured, signal)),
@@ -75,11 +74,16 @@ export class Rehearser {
       return {
         key,
         verdict: { kind: 'refused' },
-        findings: [...lacking, findingOf(answer.obstacle)],
+        findings: [...missingDependencies, findingOf(answer.obstacle)],
         notes: [],
       };
     const notes = answer.note === undefined ? [] : [`${key} ${answer.note}`];
-    return { key, verdict: lacking.length > 0 ? { kind: 'refused' } : answer, findings: lacking, notes };
+    return {
+      key,
+      verdict: missingDependencies.length > 0 ? { kind: 'refused' } : answer,
+      findings: missingDependencies,
+      notes,
+    };
   }
 
   /** @throws KubeError */
@@ -88,25 +92,25 @@ export class Rehearser {
     if (served.kind === 'obstacle')
       return this.#target.defines(captured) ? notRehearsed(NO_DEFINITION) : served;
     const { namespace } = captured.metadata;
-    const inTheWay = namespace === undefined ? undefined : await this.#namespace(namespace, signal);
-    if (inTheWay !== undefined) return inTheWay;
+    const blocker = namespace === undefined ? undefined : await this.#namespace(namespace, signal);
+    if (blocker !== undefined) return blocker;
     const existing = await this.#cluster.get(served.type, captured.metadata, signal);
-    const { captured: fitting, note } = await besideDefault(this.#cluster, captured, served.type, signal);
-    const inVersion = { ...fitting, apiVersion: served.apiVersion };
+    const { captured: adjusted, note } = await besideDefault(this.#cluster, captured, served.type, signal);
+    const inVersion = { ...adjusted, apiVersion: served.apiVersion };
     const written = await this.#write(key, { captured: inVersion, existing, type: served.type }, signal);
     if (written.kind !== 'accepted') return written;
     const pods = await this.#pods(key, captured, signal);
     return pods.kind === 'accepted' ? { ...written, note: written.note ?? note } : pods;
   }
 
-  /** This is asked once for each kind: a kind that is not served makes the client look at all kinds anew. */
+  /** Cached per kind, because each unserved kind makes the client repeat API discovery. */
   #serves(key: string, captured: KubeObject, signal: AbortSignal): Promise<Served> {
     return once(this.#served, `${captured.apiVersion} ${captured.kind}`, () =>
       this.#target.serves(key, captured, signal),
     );
   }
 
-  /** Returns undefined when the namespace can be dry-run into. */
+  /** Returns undefined if a dry run is possible in the namespace. */
   #namespace(namespace: string, signal: AbortSignal): Promise<Answer | undefined> {
     return once(this.#namespaces, namespace, async () => {
       const isRestored = this.#point.object(`Namespace/${namespace}`) !== undefined;
@@ -117,7 +121,7 @@ export class Rehearser {
     });
   }
 
-  /** Writes with dry-run what a restore would write, as it would be written. @throws KubeError */
+  /** Sends exactly the write that a restore would send, as a dry run. @throws KubeError */
   async #write(key: string, found: Found, signal: AbortSignal): Promise<Answer> {
     const { captured, existing, type } = found;
     const context = { cluster: this.#cluster, point: this.#point, scenario: this.#scenario };
@@ -127,14 +131,14 @@ export class Rehearser {
       case 'create':
       case 'update': {
         const isNew = decision.kind === 'create';
-        const forgotten = isNew
-          ? await forgottenBy(this.#target, { key, captured, type }, signal)
-          : undefined;
-        if (forgotten !== undefined) return { kind: 'obstacle', obstacle: forgotten };
+        const pruned = isNew ? await forgottenBy(this.#target, { key, captured, type }, signal) : undefined;
+        if (pruned !== undefined) return { kind: 'obstacle', obstacle: pruned };
         const owners = await this.#target.owners.of(captured, signal);
         const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
         const object =
-          existing === undefined ? prepared.object : asFilled(asBound(prepared.object, existing), existing);
+          existing === undefined
+            ? prepared.object
+            : withExistingDataSource(asBound(prepared.object, existing), existing);
         return this.#dryRun(key, object, { force: true, newAs: isNew ? type.resource : undefined }, signal);
       }
       case 'complement': {
@@ -155,7 +159,7 @@ export class Rehearser {
     }
     return {
       kind: 'obstacle',
-      obstacle: beingDeleted(key, 'an object of this name', decision.existing, cluster),
+      obstacle: beingDeleted(key, 'an object with this name', decision.existing, cluster),
     };
   }
 
@@ -167,11 +171,11 @@ export class Rehearser {
     signal: AbortSignal,
   ): Promise<Answer> {
     if (captured.kind !== 'Namespace') return { kind: 'accepted', newAs: undefined, note };
-    const place = await completePlace(context, captured, existing, { dryRun: true }, signal);
-    return { kind: 'accepted', newAs: undefined, note: place.note };
+    const completed = await completePlace(context, captured, existing, { dryRun: true }, signal);
+    return { kind: 'accepted', newAs: undefined, note: completed.note };
   }
 
-  /** Policies on pods review pods, not what makes them: one of each workload is tried as well. @throws KubeError */
+  /** Pod policies check Pods, not workloads, so one Pod per workload is dry-run as well. @throws KubeError */
   async #pods(key: string, captured: KubeObject, signal: AbortSignal): Promise<Answer> {
     const pod = await podOf(captured, (ref) => this.#classes.has(ref, signal));
     if (pod === undefined) return { kind: 'accepted', newAs: undefined };
@@ -186,7 +190,9 @@ export class Rehearser {
   ): Promise<Answer> {
     try {
       const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
-      const written = await withFreePorts(object, (one) => this.#cluster.apply(one, options, signal));
+      const written = await withFreePorts(object, (candidate) =>
+        this.#cluster.apply(candidate, options, signal),
+      );
       return { kind: 'accepted', newAs, note: nodePortNote(object, written) };
     } catch (error) {
       if (signal.aborted || !(error instanceof KubeError)) throw error;
@@ -195,20 +201,20 @@ export class Rehearser {
   }
 }
 
-/** What the source's claim was once filled from is never written: one that is there keeps its own, or makes way. */
-function asFilled(object: KubeObject, existing: KubeObject): KubeObject {
+/** The source PVC's data source is never written. An existing PVC keeps its own or is replaced. */
+function withExistingDataSource(object: KubeObject, existing: KubeObject): KubeObject {
   if (object.kind !== 'PersistentVolumeClaim') return object;
   const { dataSource, dataSourceRef } = fieldsAt(existing, 'spec') ?? {};
   return { ...object, spec: { ...fieldsAt(object, 'spec'), dataSource, dataSourceRef } };
 }
 
 async function once<Value>(
-  known: Map<string, Promise<Value>>,
+  cache: Map<string, Promise<Value>>,
   key: string,
-  ask: () => Promise<Value>,
+  lookup: () => Promise<Value>,
 ): Promise<Value> {
-  const answer = known.get(key) ?? ask();
-  known.set(key, answer);
+  const answer = cache.get(key) ?? lookup();
+  cache.set(key, answer);
   return answer;
 }
 

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { podOf } from './pod.ts';
 
-test('the Pod of a StatefulSet has the volumes of its claims, without which it would be refused', async () => {
+test('the Pod of a StatefulSet includes its PVC volumes, without which it would be rejected', async () => {
   const containers = [{ name: 'db', volumeMounts: [{ name: 'data', mountPath: '/data' }] }];
   const volumes = [
     { name: 'data', emptyDir: {} },

@@ -1,7 +1,6 @@
 /**
- * A Pod as the controller of a workload would make it, to be tried by dry-run:
- * PodSecurity, LimitRanges, quotas on pods and webhooks on pods say nothing of
- * a Deployment, and everything of its pods.
+ * Builds the Pod that a workload's controller would create, for a dry run. Pod Security, LimitRanges, Pod quotas and
+ * Pod webhooks check only Pods, so a dry run of the Deployment alone would miss them.
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef } from '../../../api/object.ts';
@@ -10,23 +9,23 @@ import { isCustom } from '../../../domain/graph/kinds.ts';
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { omit } from '../../objects/editing.ts';
 
-/** Limit of an object name that is also a label. */
-const LONGEST_NAME = 63;
+/** The maximum length of an object name that is also used as a label. */
+const MAX_NAME_LENGTH = 63;
 
 /**
- * @param has whether the target has a class now
+ * @param has whether a class exists in the target now
  * @returns undefined when the object runs no pods, or is a Pod itself
  */
 export async function podOf(
   workload: KubeObject,
   has: (ref: ObjectRef) => Promise<boolean>,
 ): Promise<KubeObject | undefined> {
-  // What an operator makes of the templates in a custom resource is not known here.
+  // There is no way to know which Pods an operator creates from the templates in a custom resource.
   const [template] = isCustom(groupOf(workload.apiVersion)) ? [] : podTemplatesOf(workload);
   const { namespace, name } = workload.metadata;
   if (template === undefined || workload.kind === 'Pod' || namespace === undefined) return undefined;
   const absent: string[] = [];
-  // Admission refuses a Pod whose class is not there; that it is missing, or comes with the point, is known by other means.
+  // Admission rejects a Pod whose class does not exist yet. classes.ts reports classes that will really be missing.
   if (!(await hasClass(template.spec, 'priorityClassName', PRIORITY, has)))
     absent.push('priorityClassName', 'priority', 'preemptionPolicy');
   if (!(await hasClass(template.spec, 'runtimeClassName', RUNTIME, has)))
@@ -36,12 +35,12 @@ export async function podOf(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      name: bounded(`${name}-rehearsal`, LONGEST_NAME),
+      name: bounded(`${name}-rehearsal`, MAX_NAME_LENGTH),
       namespace,
       labels: template.labels,
       annotations: annotationsOf(workload, path),
     },
-    // Its own account may come with the point; every namespace has this one.
+    // The workload's ServiceAccount may be part of the point, but every namespace has `default`.
     spec: {
       ...omit(template.spec, ['serviceAccount', ...absent]),
       ...volumesOf(workload, template.spec),
@@ -50,19 +49,21 @@ export async function podOf(
   };
 }
 
-/** A StatefulSet adds the claims that it makes for each Pod, in place of volumes with their names. */
+/** A StatefulSet adds a PVC volume for each volume claim template, replacing any volume of the same name. */
 function volumesOf(workload: KubeObject, template: unknown): { readonly volumes?: readonly unknown[] } {
-  const claims = arrayAt(workload, 'spec', 'volumeClaimTemplates').flatMap((claim) => {
+  const pvcNames = arrayAt(workload, 'spec', 'volumeClaimTemplates').flatMap((claim) => {
     const name = textAt(claim, 'metadata', 'name');
     return name === undefined ? [] : [name];
   });
-  if (claims.length === 0) return {};
-  const own = arrayAt(template, 'volumes').filter((volume) => !claims.includes(textAt(volume, 'name') ?? ''));
-  const claimed = claims.map((name) => ({
+  if (pvcNames.length === 0) return {};
+  const own = arrayAt(template, 'volumes').filter(
+    (volume) => !pvcNames.includes(textAt(volume, 'name') ?? ''),
+  );
+  const pvcVolumes = pvcNames.map((name) => ({
     name,
     persistentVolumeClaim: { claimName: `${name}-${workload.metadata.name}-0` },
   }));
-  return { volumes: [...own, ...claimed] };
+  return { volumes: [...own, ...pvcVolumes] };
 }
 
 const PRIORITY = { group: 'scheduling.k8s.io', kind: 'PriorityClass' };

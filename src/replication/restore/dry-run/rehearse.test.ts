@@ -36,7 +36,7 @@ interface Attempt {
   readonly options: ApplyOptions;
 }
 
-/** A cluster with these objects, which refuses what `refuse` gives an error for. */
+/** A cluster with these objects that rejects any write for which `refuse` returns an error. */
 function target(
   present: readonly KubeObject[],
   refuse: (object: KubeObject) => KubeError | undefined = () => undefined,
@@ -77,7 +77,7 @@ const ask = (point: OpenPoint, cluster: Cluster): Promise<Rehearsal> =>
 const refusal = (code: KubeErrorCode, message: string, denial?: 'rbac' | 'quota' | 'admission'): KubeError =>
   new KubeError(code, message, { cluster: 'eu-north', ...(denial === undefined ? {} : { denial }) });
 
-describe('a rehearsal', () => {
+describe('a dry run', () => {
   it('sends what a restore would write, and only with dry-run', async () => {
     const { cluster, attempts } = target([namespace('shop')]);
 
@@ -96,7 +96,7 @@ describe('a rehearsal', () => {
     expect(result.added).toEqual([{ key: 'ConfigMap/shop/a', resource: 'configmaps' }]);
   });
 
-  it('counts objects of a namespace that is not there yet as not rehearsed, never as accepted', async () => {
+  it('counts objects in a namespace that does not exist yet as unchecked, never as accepted', async () => {
     const { cluster, attempts } = target([]);
 
     const result = await ask(
@@ -109,7 +109,7 @@ describe('a rehearsal', () => {
     expect(attempts.map(({ object }) => object.kind)).toEqual(['Namespace']);
   });
 
-  it('finds a missing namespace that the point does not bring, once', async () => {
+  it('reports once a namespace that is missing from both the target and the point', async () => {
     const { cluster } = target([]);
 
     const result = await ask(pointOf(anObject('ConfigMap', 'shop/a'), anObject('Secret', 'shop/b')), cluster);
@@ -126,10 +126,14 @@ describe('a rehearsal', () => {
 
   it.each([
     ['a full quota', refusal('Forbidden', 'exceeded quota: small', 'quota'), 'raise or remove'],
-    ['a webhook', refusal('Forbidden', 'admission webhook "no.example.com" denied', 'admission'), 'adapt or'],
+    [
+      'a webhook',
+      refusal('Forbidden', 'admission webhook "no.example.com" denied', 'admission'),
+      'adjust or',
+    ],
     ['validation', refusal('Invalid', 'spec.x: required'), 'exclude it'],
-    ['a missing right', refusal('Forbidden', 'cannot patch', 'rbac'), 'the role'],
-    ['a webhook that is down', refusal('Unavailable', 'failed calling webhook'), 'tried again'],
+    ['a missing permission', refusal('Forbidden', 'cannot patch', 'rbac'), 'RBAC permissions'],
+    ['a webhook that is down', refusal('Unavailable', 'failed calling webhook'), 'will retry'],
   ])('%s becomes a finding with object, cause and remedy', async (_, error, remedy) => {
     const { cluster } = target([namespace('shop')], () => error);
 
@@ -146,7 +150,7 @@ describe('a rehearsal', () => {
     expect(result).toMatchObject({ accepted: 0, added: [] });
   });
 
-  it('finds what belongs to somebody else or is being deleted, without writing to it', async () => {
+  it('reports foreign and terminating objects without writing to them', async () => {
     const theirs = anObject('ConfigMap', 'shop/a');
     const leaving = anObject('Secret', 'shop/b', { metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' } });
     const { cluster, attempts } = target([namespace('shop'), theirs, leaving]);
@@ -154,11 +158,11 @@ describe('a rehearsal', () => {
     const result = await ask(pointOf(anObject('ConfigMap', 'shop/a'), anObject('Secret', 'shop/b')), cluster);
 
     expect(result.findings.map(({ object }) => object)).toEqual(['ConfigMap/shop/a', 'Secret/shop/b']);
-    expect(result.findings[0]?.message).toContain('not put there by Antipode');
+    expect(result.findings[0]?.message).toContain('not created by Antipode');
     expect(attempts).toEqual([]);
   });
 
-  it('finds a kind that is not served, and asks for it and for another version of it once', async () => {
+  it('reports an unserved kind, and looks up the kind and its other versions only once', async () => {
     const widgets = ['a', 'b', 'c'].map((name) =>
       anObject('Widget', `shop/${name}`, { apiVersion: 'example.com/v1' }),
     );
@@ -174,7 +178,7 @@ describe('a rehearsal', () => {
     expect(asked.filter((kind) => kind === 'Widget')).toHaveLength(2);
   });
 
-  it('does not rehearse a kind whose definition the point brings', async () => {
+  it('skips a kind whose CRD is in the point', async () => {
     const definition = anObject('CustomResourceDefinition', 'widgets.example.com', {
       apiVersion: 'apiextensions.k8s.io/v1',
       spec: { names: { kind: 'Widget' } },
@@ -187,7 +191,7 @@ describe('a rehearsal', () => {
     expect([...result.notRehearsed.values()]).toEqual([1]);
   });
 
-  it('finds classes that neither the target has nor the point brings, also where it cannot dry-run', async () => {
+  it('reports classes missing from both the target and the point, even where no dry run is possible', async () => {
     const claim = (name: string, storageClassName?: string): KubeObject =>
       anObject('PersistentVolumeClaim', `new/${name}`, {
         spec: storageClassName === undefined ? {} : { storageClassName },
@@ -214,7 +218,7 @@ describe('a rehearsal', () => {
     expect(result.notRehearsed.get('namespace does not exist yet')).toBe(2);
   });
 
-  it('tries a Pod of each workload, since policies on pods say nothing of what makes them', async () => {
+  it('dry-runs one Pod per workload, because Pod policies do not check workloads', async () => {
     const web = aWorkload('Deployment', 'shop/web', { serviceAccountName: 'web', priorityClassName: 'high' });
     const denied = refusal('Forbidden', 'violates PodSecurity "restricted:latest"', 'admission');
     const { cluster, attempts } = target(
@@ -233,7 +237,7 @@ describe('a rehearsal', () => {
     });
   });
 
-  it('does not blame a workload for a namespace whose default ServiceAccount is still being made', async () => {
+  it('does not fail a workload whose namespace has no default ServiceAccount yet', async () => {
     const words =
       'pods "web-rehearsal" is forbidden: error looking up service account shop/default: not found';
     const { cluster } = target([namespace('shop')], ({ kind }) =>
@@ -246,7 +250,7 @@ describe('a rehearsal', () => {
     expect([...result.notRehearsed.values()]).toEqual([1]);
   });
 
-  it('leaves out of that Pod a class that comes with the point', async () => {
+  it('removes from that Pod a class that is part of the point', async () => {
     const web = aWorkload('Deployment', 'shop/web', { priorityClassName: 'high', priority: 1000 });
     const { cluster, attempts } = target([namespace('shop')]);
 
@@ -260,7 +264,7 @@ describe('a rehearsal', () => {
     });
   });
 
-  it('does not blame a binding for its role, or an object for a webhook, that cannot be tried', async () => {
+  it('does not fail a binding whose role is pending, or an object whose webhook has no dry-run support', async () => {
     const role = anObject('Role', 'shop/reader');
     const binding = anObject('RoleBinding', 'shop/reader', {
       roleRef: { apiGroup: 'rbac.authorization.k8s.io', kind: 'Role', name: 'reader' },
@@ -279,7 +283,7 @@ describe('a rehearsal', () => {
   });
 
   it.each(['Unreachable', 'TooManyRequests', 'Unauthorized', 'Unavailable'] as const)(
-    'ends when the server itself is the trouble (%s): no object is to blame',
+    'stops on a server error (%s) without blaming any object',
     async (code) => {
       const { cluster } = target([namespace('shop')], () => refusal(code, 'trouble'));
 
@@ -288,10 +292,10 @@ describe('a rehearsal', () => {
   );
 });
 
-describe('the budget of a rehearsal', () => {
+describe('the time budget of a dry run', () => {
   const many = pointOf(...Array.from({ length: 100 }, (_, index) => anObject('ConfigMap', `shop/c${index}`)));
 
-  it('stops when its time is up, gets on in each call, and ends with every object asked about once', async () => {
+  it('stops when the time is up, makes progress in each call, and checks every object once', async () => {
     const { cluster, attempts } = target([namespace('shop')]);
     const none = { clock: { tick: () => tick(0) }, time: millis(0) };
     let rehearsal: Rehearsal | undefined;
@@ -309,7 +313,7 @@ describe('the budget of a rehearsal', () => {
     expect(attempts).toHaveLength(100);
   });
 
-  it('has at most eight requests under way', async () => {
+  it('sends at most eight concurrent requests', async () => {
     let running = 0;
     let most = 0;
     const { cluster } = target([namespace('shop')]);
@@ -329,7 +333,7 @@ describe('the budget of a rehearsal', () => {
     expect(most).toBeLessThanOrEqual(8);
   });
 
-  it('begins nothing after an abort', async () => {
+  it('starts nothing after an abort', async () => {
     const { cluster, attempts } = target([namespace('shop')]);
     const aborted = AbortSignal.abort(new Error('stopped'));
 

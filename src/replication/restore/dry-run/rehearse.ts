@@ -1,8 +1,6 @@
 /**
- * Asks the target, object by object and writing nothing, whether it would take
- * a recovery point. This file decides how much is asked at once and for how
- * long, and adds up the answers; what is asked about one object is in
- * object.ts.
+ * Checks by server-side dry run whether the target would accept a recovery point. This file handles concurrency and
+ * the time budget, and aggregates the results. object.ts checks each object.
  */
 
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
@@ -15,12 +13,12 @@ import type { ScenarioIdentity } from '../../scenario.ts';
 import type { ObjectAnswer } from './answer.ts';
 import { Rehearser } from './object.ts';
 
-/** Requests under way at once. */
+/** The maximum number of concurrent requests. */
 const PARALLEL = 8;
-/** Objects between two looks at the clock: each takes a few requests, so a call ends soon after its time. */
-const BATCH = 32;
-/** More findings are counted by nobody; the first ones name the cause. */
-const MOST_FINDINGS = 256;
+/** Objects between two checks of the time budget. Each takes few requests, so a call overruns only slightly. */
+const BATCH_SIZE = 32;
+/** Further findings are dropped. The first ones are enough to show the cause. */
+const MAX_FINDINGS = 256;
 
 /** See Engine.rehearse. */
 export async function rehearse(
@@ -33,18 +31,18 @@ export async function rehearse(
 ): Promise<Rehearsal> {
   const startedAt = clock.tick();
   const keys = point.manifest.units.flatMap(({ objects }) => objects);
-  const rehearser = new Rehearser(point, scenario, target);
-  let rehearsal = before ?? nothingRehearsed(keys.length);
+  const runner = new Rehearser(point, scenario, target);
+  let progress = before ?? emptyProgress(keys.length);
   do {
     signal.throwIfAborted();
-    const batch = keys.slice(rehearsal.done, rehearsal.done + BATCH);
-    const answers = await inParallel(batch, PARALLEL, (key) => rehearser.ask(key, signal));
-    rehearsal = add(rehearsal, answers);
-  } while (rehearsal.done < rehearsal.total && between(startedAt, clock.tick()) < time);
-  return rehearsal;
+    const batch = keys.slice(progress.done, progress.done + BATCH_SIZE);
+    const answers = await inParallel(batch, PARALLEL, (key) => runner.ask(key, signal));
+    progress = add(progress, answers);
+  } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
+  return progress;
 }
 
-const nothingRehearsed = (total: number): Rehearsal => ({
+const emptyProgress = (total: number): Rehearsal => ({
   done: 0,
   total,
   accepted: 0,
@@ -64,7 +62,7 @@ function add(before: Rehearsal, answers: readonly ObjectAnswer[]): Rehearsal {
     accepted: before.accepted + answers.filter(({ verdict }) => verdict.kind === 'accepted').length,
     notRehearsed,
     findings: distinct([...before.findings, ...answers.flatMap(({ findings }) => findings)]),
-    notes: [...(before.notes ?? []), ...answers.flatMap(({ notes }) => notes)].slice(0, MOST_FINDINGS),
+    notes: [...(before.notes ?? []), ...answers.flatMap(({ notes }) => notes)].slice(0, MAX_FINDINGS),
     added: [
       ...before.added,
       ...answers.flatMap(({ key, verdict }) =>
@@ -74,8 +72,8 @@ function add(before: Rehearsal, answers: readonly ObjectAnswer[]): Rehearsal {
   };
 }
 
-/** What many objects share, such as a namespace that cannot be used, is said once. */
+/** Removes duplicates, such as the same unusable namespace reported for many objects. */
 function distinct(findings: readonly Finding[]): readonly Finding[] {
   const byText = new Map(findings.map((finding) => [`${finding.object} ${finding.message}`, finding]));
-  return [...byText.values()].slice(0, MOST_FINDINGS);
+  return [...byText.values()].slice(0, MAX_FINDINGS);
 }

@@ -1,7 +1,6 @@
 /**
- * Whether the volumes of a StorageClass that comes with a point can be made
- * anywhere in the target: one that allows only zones of the source is taken by
- * every API server, and its claims then wait for ever.
+ * Checks that a restored StorageClass can provision volumes in the target. The API server accepts a class that allows
+ * only the source's zones, but its PVCs would stay Pending forever.
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
@@ -19,27 +18,27 @@ export class NodesOfTarget {
     this.#cluster = cluster;
   }
 
-  /** At most one, for a StorageClass none of whose topologies the target has. @throws KubeError */
+  /** Returns one finding if no node matches the StorageClass's allowed topologies. @throws KubeError */
   async findings(key: string, object: KubeObject, signal: AbortSignal): Promise<readonly Finding[]> {
     const topologies = arrayAt(object, 'allowedTopologies');
     if (kindOf(object) !== 'StorageClass.storage.k8s.io' || topologies.length === 0) return [];
-    this.#labels ??= this.#ask(signal);
+    this.#labels ??= this.#listNodeLabels(signal);
     const nodes = await this.#labels;
-    // Nodes may yet come: then nothing is known of their zones.
+    // Without any nodes the zones are unknown, and nodes may still be added.
     if (nodes.length === 0 || topologies.some((term) => nodes.some((labels) => allows(term, labels))))
       return [];
     return [
       {
         object: key,
         reason: 'RecoveryRefuses',
-        message: `its volumes may only be made where ${topologies.map(wordsFor).join(' or ')}, and ${this.#cluster.name} has no such node: claims of it would never be bound`,
+        message: `it only allows volumes where ${topologies.map(describeTerm).join(' or ')}, and ${this.#cluster.name} has no such node: its PVCs would never be bound`,
         remedy:
-          'say with nodeLabels in spec.replication.transforms which zone of the recovery region takes the place of which, or use another class there with storageClasses',
+          "map the source zones to the recovery region's with nodeLabels in spec.replication.transforms, or switch to another class with storageClasses",
       },
     ];
   }
 
-  async #ask(signal: AbortSignal): Promise<readonly Labels[]> {
+  async #listNodeLabels(signal: AbortSignal): Promise<readonly Labels[]> {
     const type = await this.#cluster.typeFor({ apiVersion: 'v1', kind: 'Node' }, signal);
     if (type === undefined) return [];
     const { items } = await this.#cluster.list(type, {}, signal);
@@ -47,14 +46,14 @@ export class NodesOfTarget {
   }
 }
 
-/** All of its expressions hold (k8s.io/api core/v1 TopologySelectorTerm). */
+/** Whether all expressions of a term match (k8s.io/api core/v1 TopologySelectorTerm). */
 function allows(term: unknown, labels: Labels): boolean {
   return arrayAt(term, 'matchLabelExpressions').every((expression) =>
     arrayAt(expression, 'values').includes(labels[textAt(expression, 'key') ?? '']),
   );
 }
 
-const wordsFor = (term: unknown): string =>
+const describeTerm = (term: unknown): string =>
   arrayAt(term, 'matchLabelExpressions')
     .map((expression) => `${textAt(expression, 'key')} is ${arrayAt(expression, 'values').join(' or ')}`)
     .join(' and ');

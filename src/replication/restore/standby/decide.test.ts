@@ -23,8 +23,8 @@ function desiredWith(replicas: number): KubeObject {
 
 const desired = desiredWith(3);
 
-describe('an object of a standby', () => {
-  it('is missing when it is not there', () => {
+describe('a standby object', () => {
+  it('is missing when it does not exist', () => {
     expect(decideStandby(desired, undefined)).toEqual({ kind: 'missing' });
   });
 
@@ -33,18 +33,18 @@ describe('an object of a standby', () => {
     expect(decideStandby(desired, live)).toEqual({ kind: 'as-desired' });
   });
 
-  it('has drifted when a field is another than it was written', () => {
+  it('has drifted when a field has changed since it was written', () => {
     expect(decideStandby(desired, { ...desired, spec: { replicas: 2 } })).toEqual({
       kind: 'drifted',
       fields: ['spec.replicas'],
     });
   });
 
-  it('is outdated, and not drifted, when something else was desired as it was written', () => {
+  it('is outdated, not drifted, when the desired state has changed', () => {
     expect(decideStandby(noted(desired, 'd2'), desired)).toEqual({ kind: 'outdated' });
   });
 
-  it('is in use without the mark, also while it is being deleted', () => {
+  it('is in use without the standby annotation, even while terminating', () => {
     const working = anObject('Deployment', 'shop/web', {
       metadata: { deletionTimestamp: '2026-01-01T00:00:00Z' },
       spec: { replicas: 3 },
@@ -69,7 +69,7 @@ describe('pruning', () => {
     ),
   ]);
 
-  it('takes only what is marked and desired no more, never what more would go with', () => {
+  it('removes only standby objects that are no longer desired, and never kinds whose deletion cascades', () => {
     const standby = {
       objects: new Map([['ConfigMap/shop/desired', desired]]),
       failed: new Map([['ConfigMap/shop/failed', 'a transform failed']]),

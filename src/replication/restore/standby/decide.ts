@@ -1,7 +1,4 @@
-/**
- * This file decides what to do about each object of a standby, given what the recovery cluster
- * has of it. It is pure.
- */
+/** Decides what to do with each standby object, given its live state in the recovery cluster. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { differences } from '../../../domain/standby/differences.ts';
@@ -14,11 +11,11 @@ import type { Live } from './live.ts';
 export type StandbyDecision =
   | { readonly kind: 'missing' }
   | { readonly kind: 'as-desired' }
-  /** It was written when something else was desired. */
+  /** The desired state has changed since the object was written. */
   | { readonly kind: 'outdated' }
-  /** Somebody has changed it since it was written. */
+  /** The object has been modified since it was written. */
   | { readonly kind: 'drifted'; readonly fields: readonly string[] }
-  /** The object is ours, and at work since an execution: it is not the standby's any more. */
+  /** An execution has activated the object, so it is no longer part of the standby. */
   | { readonly kind: 'in-use' }
   | { readonly kind: 'being-deleted' };
 
@@ -26,23 +23,23 @@ export function decideStandby(desired: KubeObject, live: KubeObject | undefined)
   if (live === undefined) return { kind: 'missing' };
   if (!isStandby(live)) return { kind: 'in-use' };
   if (live.metadata.deletionTimestamp !== undefined) return { kind: 'being-deleted' };
-  if (digestNote(live) !== digestNote(desired)) return { kind: 'outdated' };
+  if (recordedDigest(live) !== recordedDigest(desired)) return { kind: 'outdated' };
   const fields = fieldsThatDiffer(desired, live);
   return fields.length === 0 ? { kind: 'as-desired' } : { kind: 'drifted', fields };
 }
 
-/** Returns nothing when the live object has all that is desired, whatever else it has. */
+/** Returns the desired fields that the live object does not match. Extra live fields are ignored. */
 export function fieldsThatDiffer(desired: KubeObject, live: KubeObject): readonly string[] {
   if (objectDigest(desired) === objectDigest(live)) return [];
   const { ownerReferences: _, ...metadata } = normalize(desired).metadata;
-  // Owners are compared where they are written, by the uids they have there.
+  // Owner references are compared at write time, using the uids in the target.
   return differences({ ...normalize(desired), metadata }, normalize(live));
 }
 
-const digestNote = ({ metadata }: KubeObject): string | undefined =>
+const recordedDigest = ({ metadata }: KubeObject): string | undefined =>
   metadata.annotations?.[STANDBY_DIGEST_ANNOTATION];
 
-/** With these, more would be removed than we made. */
+/** Deleting these kinds would remove more than the standby created. */
 const NEVER_REMOVED: ReadonlySet<string> = new Set([
   'CustomResourceDefinition.apiextensions.k8s.io',
   'Namespace',
@@ -54,8 +51,8 @@ export const isRemovable = (object: KubeObject): boolean =>
   isStandby(object) && object.metadata.deletionTimestamp === undefined && !NEVER_REMOVED.has(kindOf(object));
 
 /**
- * Returns what is in standby and is not to be: it has gone from the source, or is held back
- * now. What merely could not be made ready this time stays as it is.
+ * Returns the standby objects that are no longer desired, because they were deleted in the source or are now held
+ * back. Objects that merely failed to be prepared this time are kept.
  */
 export function toPrune(
   live: ReadonlyMap<string, Live>,

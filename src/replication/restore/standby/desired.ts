@@ -1,7 +1,4 @@
-/**
- * This file makes the objects of a point as they are to be in standby, and says which are held
- * back until a failover, and why. It is pure.
- */
+/** Computes the desired standby objects for a point, and which objects are held back until a failover. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import { operatedFor } from '../../../domain/operated.ts';
@@ -11,21 +8,21 @@ import { definitionsIn } from '../../objects/definitions.ts';
 import { objectDigest } from '../../objects/digest.ts';
 import type { TransformedPoint } from '../../points/transformed-point.ts';
 
-/** Holds the digest of the object as it was desired when it was written: it shows that a field is desired no more. */
+/** Records the digest of the desired object at write time, which reveals fields that are no longer desired. */
 export const STANDBY_DIGEST_ANNOTATION = 'antipode.dev/standby-digest';
 
 export interface DesiredStandby {
-  /** The objects are by key, in the order of the point. */
+  /** The objects by key, in restore order. */
   readonly objects: ReadonlyMap<string, KubeObject>;
-  /** This says by key why an object is held back. */
+  /** Why each object is held back, by key. */
   readonly heldBack: ReadonlyMap<string, string>;
-  /** This says by key why an object cannot be as it should be in the recovery region. */
+  /** Why an object could not be prepared for the recovery region, by key. */
   readonly failed: ReadonlyMap<string, string>;
 }
 
 export function desiredStandby(point: TransformedPoint): DesiredStandby {
   const keys = point.manifest.units.flatMap((unit) => unit.objects);
-  const definitions = definitionsIn(keys, point);
+  const crds = definitionsIn(keys, point);
   const objects = new Map<string, KubeObject>();
   const heldBack = new Map<string, string>();
   const failed = new Map<string, string>();
@@ -35,15 +32,13 @@ export function desiredStandby(point: TransformedPoint): DesiredStandby {
       failed.set(key, point.failures.get(key) ?? `${key} is not in ${point.manifest.name}`);
       continue;
     }
-    const definedBy = definitions.get(kindOf(object));
-    const definition = definedBy === undefined ? undefined : point.object(definedBy);
-    const made = inert(object, definition);
-    if (made.kind === 'held-back') heldBack.set(key, made.reason);
-    else if (definition !== undefined && inert(definition).kind === 'held-back')
-      heldBack.set(key, 'the definition of its kind is held back');
-    else if (operatedFor(object, point) !== undefined)
-      heldBack.set(key, 'the operator of its owner makes it');
-    else objects.set(key, withDigest(made.object));
+    const definedBy = crds.get(kindOf(object));
+    const crd = definedBy === undefined ? undefined : point.object(definedBy);
+    const standby = inert(object, crd);
+    if (standby.kind === 'held-back') heldBack.set(key, standby.reason);
+    else if (crd !== undefined && inert(crd).kind === 'held-back') heldBack.set(key, 'its CRD is held back');
+    else if (operatedFor(object, point) !== undefined) heldBack.set(key, "its owner's operator creates it");
+    else objects.set(key, withDigest(standby.object));
   }
   return { objects, heldBack, failed };
 }
@@ -56,7 +51,7 @@ function withDigest(object: KubeObject): KubeObject {
   return { ...object, metadata: { ...object.metadata, annotations } };
 }
 
-/** Makes a point like any other of the desired objects, so that they are restored like any other. */
+/** Wraps the desired objects in an OpenPoint, so that the normal restore code can write them. */
 export function standbyPoint(
   point: OpenPoint,
   objects: DesiredStandby['objects'],

@@ -41,8 +41,8 @@ function guarded(live: KubeObject) {
   return { cluster, sent };
 }
 
-describe('a cluster of which only the standby may be changed', () => {
-  it('binds every change to the state in which the object was seen in standby', async () => {
+describe('a cluster restricted to standby objects', () => {
+  it('makes every change conditional on the version at which the object was a standby', async () => {
     const { cluster, sent } = guarded(marked(working, []));
     await cluster.get(type, key, signal);
     await cluster.apply(working, options, signal);
@@ -55,7 +55,7 @@ describe('a cluster of which only the standby may be changed', () => {
     ]);
   });
 
-  it('changes nothing that is at work, and nothing it has not looked at', async () => {
+  it('changes neither active objects nor objects that it has not read', async () => {
     const { cluster, sent } = guarded(working);
     const isRefused = { code: 'Conflict' };
     await expect(cluster.apply(working, options, signal)).rejects.toMatchObject(isRefused);

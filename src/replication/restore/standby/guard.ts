@@ -1,9 +1,7 @@
 /**
- * A cluster through which only standby objects can be changed. An execution may
- * put an object to work at any instant, also while a request of the standby is
- * on its way; so every change is bound to the very state in which the object was
- * seen to be a standby, and the API server refuses it when that has passed.
- * What is created cannot replace anything.
+ * A cluster wrapper that can modify only standby objects. An execution can activate an object at any time, even while
+ * a standby request is in flight. Every change therefore carries the resourceVersion at which the object was seen to
+ * be a standby, and the API server rejects it if that is stale. Creates need no guard, as they cannot overwrite.
  */
 import { type KubeObject, objectKey, refKey } from '../../../api/object.ts';
 import { isStandby } from '../../../domain/standby/mark.ts';
@@ -11,49 +9,49 @@ import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Key } from '../../../kube/reconciler.ts';
 
-interface Seen {
+interface Observed {
   readonly resourceVersion: string | undefined;
   readonly isStandby: boolean;
 }
 
 export function onlyStandby(cluster: Cluster): Cluster {
-  const seen = new Map<string, Seen>();
-  const note = (object: KubeObject): KubeObject => {
+  const observed = new Map<string, Observed>();
+  const record = (object: KubeObject): KubeObject => {
     const { resourceVersion } = object.metadata;
-    seen.set(objectKey(object), { resourceVersion, isStandby: isStandby(object) });
+    observed.set(objectKey(object), { resourceVersion, isStandby: isStandby(object) });
     return object;
   };
   /** @throws KubeError code 'Conflict' when the object is not known to be a standby */
   const versionOf = (key: string): string => {
-    const { resourceVersion, isStandby: isOne = false } = seen.get(key) ?? {};
-    if (isOne && resourceVersion !== undefined) return resourceVersion;
-    const message = `${key} in ${cluster.name} is not held in standby any more; it is left as it is`;
+    const { resourceVersion, isStandby: wasStandby = false } = observed.get(key) ?? {};
+    if (wasStandby && resourceVersion !== undefined) return resourceVersion;
+    const message = `${key} in ${cluster.name} is no longer a standby object, so it is left unchanged`;
     throw new KubeError('Conflict', message, { cluster: cluster.name });
   };
   return {
     ...cluster,
     get: async (type, key, signal) => {
       const found = await cluster.get(type, key, signal);
-      return found && note(found);
+      return found && record(found);
     },
     list: async (type, options, signal) => {
       const found = await cluster.list(type, options, signal);
-      for (const object of found.items) note(object);
+      for (const object of found.items) record(object);
       return found;
     },
     create: async (object, signal, options) => {
       const created = await cluster.create(object, signal, options);
-      return options?.dryRun === true ? created : note(created);
+      return options?.dryRun === true ? created : record(created);
     },
     apply: async (object, options, signal) => {
       const resourceVersion = versionOf(objectKey(object));
       const bound = { ...object, metadata: { ...object.metadata, resourceVersion } };
-      return note(await cluster.apply(bound, options, signal));
+      return record(await cluster.apply(bound, options, signal));
     },
     mergePatch: async (type, key, patch, signal) => {
       const resourceVersion = versionOf(keyOf(type, key));
       const bound = withVersion(patch, resourceVersion);
-      return note(await cluster.mergePatch(type, key, bound, signal));
+      return record(await cluster.mergePatch(type, key, bound, signal));
     },
     remove: async (type, key, signal, options) => {
       const resourceVersion = versionOf(keyOf(type, key));

@@ -1,4 +1,4 @@
-/** What a recovery cluster has of a scenario, whether in standby or at work: read by its label, kind by kind. */
+/** Lists a scenario's standby and active objects in a recovery cluster, by label. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
 import { kindName } from '../../../domain/graph/kinds.ts';
@@ -7,7 +7,7 @@ import { KubeError } from '../../../kube/errors.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 
-/** Lists under way at once. */
+/** The maximum number of concurrent lists. */
 const PARALLEL = 4;
 
 export interface Live {
@@ -17,7 +17,7 @@ export interface Live {
 
 /**
  * @param kinds `Deployment.apps` and so on; undefined for every kind the cluster serves
- * @param needed a kind of these that may not be listed is an error; of others we can have nothing
+ * @param needed the kinds for which a forbidden list is an error; other forbidden kinds cannot have our objects
  * @throws KubeError
  */
 export async function ours(

@@ -1,6 +1,6 @@
 /**
- * Removes objects from a standby: each only as it was when it was seen to be one,
- * so that nothing that is at work, or that somebody has put there instead, goes.
+ * Removes standby objects. Each delete has uid and resourceVersion preconditions, so an object that has since been
+ * activated or replaced is never removed.
  */
 import { objectKey } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
@@ -11,7 +11,7 @@ import type { Difference, Removal } from '../../standby-report.ts';
 import { isRemovable } from './decide.ts';
 import { type Live, ours } from './live.ts';
 
-/** Removals under way at once. */
+/** The maximum number of concurrent deletes. */
 const PARALLEL = 4;
 
 /** @throws KubeError when the cluster does not answer, and the reason of `signal` */
@@ -30,15 +30,18 @@ export async function removeStandbyObjects(
       if (await cluster.remove(type, object.metadata, signal, { uid, resourceVersion })) removed.push(text);
     } catch (error) {
       if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
-      problems.push({ object: text, message: `it is not needed any more: ${error.message}` });
+      problems.push({
+        object: text,
+        message: `it is no longer needed but could not be deleted: ${error.message}`,
+      });
     }
   });
   return { removed: removed.toSorted(), problems };
 }
 
 /**
- * Takes away everything a scenario has in standby in a cluster, but namespaces
- * and definitions, with which more would go than was made here.
+ * Removes all of a scenario's standby objects from a cluster, except namespaces and CRDs, whose deletion would cascade
+ * to other objects.
  * @throws KubeError, and the reason of `signal`
  */
 export async function endStandby(

@@ -1,8 +1,6 @@
 /**
- * This file keeps the objects of a point in standby in the recovery cluster: it looks what is
- * there, says what is in the way before anything is touched, writes what is missing, outdated
- * or changed by others, and removes what is not desired any more. Writing itself is that of
- * every restore.
+ * Reconciles the warm standby in the recovery cluster. It lists the live objects, reports conflicts before changing
+ * anything, writes missing, outdated and drifted objects using the normal restore code, and prunes the rest.
  */
 
 import { kindOf } from '../../../domain/graph/kinds.ts';
@@ -23,8 +21,8 @@ export async function keepStandby(standby: Standby, signal: AbortSignal): Promis
   const { point, scenario, target, kinds, isPruning = true } = standby;
   const desired = desiredStandby(point);
   const needed = new Set([...desired.objects.values()].map(kindOf));
-  const looked = kinds === undefined ? undefined : new Set([...kinds, ...needed]);
-  const live = await ours(target, scenario, looked, needed, signal);
+  const kindsToScan = kinds === undefined ? undefined : new Set([...kinds, ...needed]);
+  const live = await ours(target, scenario, kindsToScan, needed, signal);
   const decisions = decideAll(desired, live);
   const base = {
     objects: point.manifest.objects.length,
@@ -32,8 +30,8 @@ export async function keepStandby(standby: Standby, signal: AbortSignal): Promis
     inUse: keysOf(decisions, 'in-use'),
     kinds: new Set([...live.values()].map(({ object }) => kindOf(object)).concat([...needed])),
   };
-  const inTheWay = await obstaclesTo(standby, desired, keysOf(decisions, 'missing'), signal);
-  const collisions = inTheWay.filter(({ kind }) => kind === 'foreign').map(difference);
+  const blockers = await findBlockers(standby, desired, keysOf(decisions, 'missing'), signal);
+  const collisions = blockers.filter(({ kind }) => kind === 'foreign').map(difference);
   if (collisions.length > 0)
     return {
       ...base,
@@ -43,7 +41,7 @@ export async function keepStandby(standby: Standby, signal: AbortSignal): Promis
       differences: [],
       collisions,
     };
-  const blocked = new Set(inTheWay.map(({ key }) => key));
+  const blocked = new Set(blockers.map(({ key }) => key));
   const keys = ['missing', 'outdated', 'drifted'] as const;
   const toWrite = new Set(keys.flatMap((kind) => keysOf(decisions, kind)).filter((key) => !blocked.has(key)));
   const written = await writeStandby(standby, desired.objects, toWrite, signal);
@@ -58,7 +56,7 @@ export async function keepStandby(standby: Standby, signal: AbortSignal): Promis
     repaired: repairs(decisions, new Set(written.kept)),
     pruned: removal.removed,
     differences: [
-      ...inTheWay.map(difference),
+      ...blockers.map(difference),
       ...[...desired.failed].map(([object, message]) => ({ object, message })),
       ...unfinished,
       ...written.differences,
@@ -68,7 +66,7 @@ export async function keepStandby(standby: Standby, signal: AbortSignal): Promis
   };
 }
 
-const BEING_DELETED = 'somebody is deleting it; it is made again once it is gone';
+const BEING_DELETED = 'it is being deleted, and will be recreated once it is gone';
 
 type Decisions = ReadonlyMap<string, StandbyDecision>;
 
@@ -99,8 +97,8 @@ function countBy(reasons: ReadonlyMap<string, string>): ReadonlyMap<string, numb
   return counts;
 }
 
-/** Only what is missing can be in anybody's way; when nothing is, nothing is asked. */
-async function obstaclesTo(
+/** Only missing objects can conflict, so no request is sent if nothing is missing. */
+async function findBlockers(
   { point, scenario, target }: Standby,
   desired: DesiredStandby,
   missing: readonly string[],

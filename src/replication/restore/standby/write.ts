@@ -1,7 +1,4 @@
-/**
- * This file writes objects into a standby: those that the cluster refuses are named and do not
- * keep the others from it.
- */
+/** Writes standby objects. Rejected objects are reported and do not block the others. */
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { isOurs } from '../../../api/ownership.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -17,12 +14,12 @@ import { standbyPoint } from './desired.ts';
 import { onlyStandby } from './guard.ts';
 import type { Standby } from './kept.ts';
 
-/** So many requests that only prepare a failover are under way at once. */
+/** The maximum number of concurrent requests that only prepare for a failover. */
 const PARALLEL = 4;
-const ATTEMPTS = 3;
+const MAX_ATTEMPTS = 3;
 
 export interface Written {
-  /** The objects with these keys are as desired now. */
+  /** The keys of the objects that now match the desired state. */
   readonly kept: readonly string[];
   readonly differences: readonly Difference[];
 }
@@ -40,30 +37,32 @@ export async function writeStandby(
     recreating: new Map<string, string>(),
     point: whole,
     scenario,
-    // What runs nowhere may be made anew: better now than during a failover.
+    // Nothing is running, so recreating is safe, and it is better done now than during a failover.
     options: { conflicts: 'Recreate' as const },
     log,
   };
   const kept: string[] = [];
   const differences: Difference[] = [];
-  let left = [...desired.keys()].filter((key) => keys.has(key));
-  while (left.length > 0) {
-    const outcomes = await restoreObjects(replay, left, signal);
+  let remaining = [...desired.keys()].filter((key) => keys.has(key));
+  while (remaining.length > 0) {
+    const outcomes = await restoreObjects(replay, remaining, signal);
     for (const outcome of outcomes) {
       const difference = differenceOf(outcome, desired, (object) => isOurs(object, scenario));
       if (difference === undefined) kept.push(keyOf(outcome));
       else differences.push(difference);
     }
-    await inParallel(outcomes, PARALLEL, (outcome) => own(outcome, replay.target, scenario, signal));
-    // A restore does not begin what comes after an obstacle; this goes on behind it.
+    await inParallel(outcomes, PARALLEL, (outcome) =>
+      takeApplyOwnership(outcome, replay.target, scenario, signal),
+    );
+    // A restore skips the objects that depend on a blocked one, so continue with those.
     const settled = new Set(outcomes.map(keyOf));
-    left = left.filter((key) => !settled.has(key));
+    remaining = remaining.filter((key) => !settled.has(key));
   }
   return { kept, differences };
 }
 
-/** Does now, while there is time, what a failover would have to do before it can change the object. */
-async function own(
+/** Takes apply ownership of the object's fields now, which saves a failover one request. */
+async function takeApplyOwnership(
   outcome: ApplyOutcome,
   target: Target,
   scenario: ScenarioIdentity,
@@ -73,8 +72,8 @@ async function own(
   const served = await target.serves(keyOf(outcome), outcome.object, signal);
   if (served.kind !== 'served') return;
   let current: KubeObject | undefined = outcome.object;
-  // Its controller writes its status soon after it was made. What does not come to rest, the failover sees to.
-  for (let attempt = 1; attempt <= ATTEMPTS && current !== undefined; attempt += 1) {
+  // Its controller writes the status soon after creation. If conflicts persist, the failover does this step.
+  for (let attempt = 1; attempt <= MAX_ATTEMPTS && current !== undefined; attempt += 1) {
     try {
       await ownByApply(target, served.type, current, signal);
       return;
@@ -88,17 +87,17 @@ async function own(
 const keyOf = (outcome: ApplyOutcome): string =>
   outcome.kind === 'applied' ? objectKey(outcome.object) : outcome.key;
 
-/** Says what the cluster made of the object, where that is not what is desired. */
+/** Describes how the written object differs from the desired state, if it does. */
 function differenceOf(
   outcome: ApplyOutcome,
   desired: ReadonlyMap<string, KubeObject>,
-  isMine: (object: KubeObject) => boolean,
+  isOwned: (object: KubeObject) => boolean,
 ): Difference | undefined {
   if (outcome.kind !== 'applied') return { object: outcome.key, message: outcome.message };
   const object = keyOf(outcome);
   const wanted = desired.get(object);
-  // One that the cluster had already and that serves as well is nobody's standby.
-  if (wanted === undefined || !isMine(outcome.object)) return undefined;
+  // An existing object that was accepted unchanged is not a standby object.
+  if (wanted === undefined || !isOwned(outcome.object)) return undefined;
   const fields = fieldsThatDiffer(wanted, outcome.object);
   if (fields.length === 0) return undefined;
   return { object, message: `the recovery cluster changes ${fields.slice(0, 5).join(', ')}` };
