@@ -5,7 +5,7 @@
 import { at, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { compareText } from './graph/sorting.ts';
-import type { Pointer } from './transforms/patch.ts';
+import type { Pointer } from './json-pointer.ts';
 
 /** The required value of a field. Without `value`, the field must be absent. */
 export interface Setting {

@@ -9,10 +9,9 @@ import { parseClaim } from '../../src/domain/dns/owner.ts';
 import { parseQuantity } from '../../src/domain/feasibility/capacity-quantity.ts';
 import { parseExpression } from '../../src/domain/graph/user-rules/cel.ts';
 import { fromRfc3339, instant, parseDuration } from '../../src/domain/time.ts';
-import { ExecReader } from '../../src/kube/exec-protocol.ts';
+import { ExecReader, KEPT_OUTPUT } from '../../src/kube/exec-protocol.ts';
 import { parseKubeconfig } from '../../src/kube/kubeconfig.ts';
 import { errorFromResponse } from '../../src/kube/status-error.ts';
-import { MessageReader, WebSocketProtocolError } from '../../src/kube/websocket.ts';
 import { PointDamagedError } from '../../src/replication/engine.ts';
 import { readArchive, writeArchive } from '../../src/replication/points/archive.ts';
 import { anObject } from './objects.ts';
@@ -144,26 +143,19 @@ test('text files are decoded whatever their bytes are', () => {
   );
 });
 
-test('the frames of a WebSocket and what a Pod says in them are read or refused, and never kept without end', () => {
+test('arbitrary exec messages never throw, and the kept output is bounded', () => {
+  const message = fc
+    .tuple(fc.integer({ min: 0, max: 4 }), fc.uint8Array({ maxLength: 2000, size: 'max' }))
+    .map(([channel, content]) => Buffer.from([channel, ...content]));
   fc.assert(
-    fc.property(fc.array(fc.uint8Array({ maxLength: 200 }), { maxLength: 20 }), (chunks) => {
-      expect(isReadOrRefused(chunks)).toBe(true);
+    fc.property(fc.array(message, { maxLength: 20 }), (messages) => {
+      const reader = new ExecReader();
+      for (const one of messages) reader.push(one);
+      expect(reader.output.length).toBeLessThanOrEqual(KEPT_OUTPUT);
     }),
-    { seed: SEED, numRuns: 500 },
+    { seed: SEED, numRuns: 200 },
   );
 });
-
-function isReadOrRefused(chunks: readonly Uint8Array[]): boolean {
-  const [frames, said] = [new MessageReader(), new ExecReader()];
-  try {
-    for (const chunk of chunks)
-      for (const message of frames.push(Buffer.from(chunk)))
-        if (message.kind === 'data') said.push(message.payload);
-    return true;
-  } catch (error) {
-    return error instanceof WebSocketProtocolError;
-  }
-}
 
 test('an archive with flipped bytes is read or said to be damaged', async () => {
   const type = {

@@ -76,7 +76,7 @@ interface World {
 function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsal>) {
   const clock = manualClock();
   let status: object = {};
-  const world: World = {
+  const inputs: World = {
     isGone: false,
     source: 'Healthy',
     meanwhile: async () => undefined,
@@ -93,28 +93,28 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     kind: 'DRScenario',
     metadata: { ...key, uid: 'uid-1', generation: 1 },
     spec: shopSpec,
-    status: { ...status, ...world.active },
+    status: { ...status, ...inputs.active },
   });
   const points = memoryCluster('objective', { 'antipode.dev': ['RecoveryPoint'] });
   const objective = partialCluster('objective', {
-    get: async ({ kind }) => (kind === 'DRScenario' && !world.isGone ? scenario() : undefined),
+    get: async ({ kind }) => (kind === 'DRScenario' && !inputs.isGone ? scenario() : undefined),
     list: async (type, options, stop) => {
       if (type.kind === 'RecoveryPoint') return points.cluster.list(type, options, stop);
       const { kind } = type;
       return {
         items:
           kind === 'RegionHealth'
-            ? [regionHealth('eu-west', world.source), regionHealth('eu-north', 'Healthy')]
+            ? [regionHealth('eu-west', inputs.source), regionHealth('eu-north', 'Healthy')]
             : [],
         resourceVersion: '1',
       };
     },
     apply: async (object, options, stop) => {
       if (object.kind === 'RecoveryPoint') return points.cluster.apply(object, options, stop);
-      const { writes, meanwhile } = world;
+      const { writes, meanwhile } = inputs;
       await meanwhile();
       if (writes === 'refused') throw new KubeError('Invalid', 'status.x: no', { cluster: 'objective' });
-      world.writes = 'taken';
+      inputs.writes = 'taken';
       if (writes === 'lost') throw new KubeError('Unreachable', 'no answer', { cluster: 'objective' });
       if (object.kind === 'DRScenario') status = Object(JSON.parse(JSON.stringify(object['status'])));
       return object;
@@ -134,28 +134,28 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
   };
   const engine = partialEngine({
     capture: async () => {
-      if (world.isDead) throw new KubeError('Unreachable', 'eu-west: no answer', { cluster: 'eu-west' });
-      if (world.absent.length > 0) return { kind: 'nothing-selected', missingNamespaces: world.absent };
+      if (inputs.isDead) throw new KubeError('Unreachable', 'eu-west: no answer', { cluster: 'eu-west' });
+      if (inputs.absent.length > 0) return { kind: 'nothing-selected', missingNamespaces: inputs.absent };
       made += 1;
       const now = toRfc3339(clock.now());
       stored.unshift({ ...published, manifest: { ...manifest, name: `p${made}`, capturedAt: now } });
       return { kind: 'captured', point: stored[0] ?? published };
     },
     verify: async () =>
-      world.proof === 'passed'
+      inputs.proof === 'passed'
         ? { kind: 'verified', at: clock.now(), compared: 1, changedSince: 0, warnings: [], restored: [] }
         : { kind: 'mismatch', differences: ['Deployment/shop/web is missing'] },
-    points: async () => world.found,
+    points: async () => inputs.found,
     prune: async (owner, { verified }) => {
       const known = stored.map((point) => summaryOf(point, owner));
       const proven = known.find(({ name }) => verified.has(name));
       const kept = known.filter(
-        (point, index) => !world.missing.includes(point.name) && (index === 0 || point === proven),
+        (point, index) => !inputs.missing.includes(point.name) && (index === 0 || point === proven),
       );
       const names = new Set(kept.map(({ name }) => name));
       stored.splice(0, stored.length, ...stored.filter((point) => names.has(point.manifest.name)));
-      const missing = { points: world.missing, message: `lost: ${world.missing.join(', ')}` };
-      return { kept, removed: [], ...(world.missing.length === 0 ? {} : { missing }) };
+      const missing = { points: inputs.missing, message: `lost: ${inputs.missing.join(', ')}` };
+      return { kept, removed: [], ...(inputs.missing.length === 0 ? {} : { missing }) };
     },
     open: async () => ({ ...published, object: () => undefined }),
     rehearse: async (_point, _scenario, _target, _before, _budget, stop) => rehearse(stop),
@@ -171,7 +171,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
   const forgotten: string[] = [];
   const regional: Partial<Cluster> = {
     get: async (_type, { name }) =>
-      world.absent.includes(name) ? undefined : { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
+      inputs.absent.includes(name) ? undefined : { apiVersion: 'v1', kind: 'Namespace', metadata: { name } },
   };
   const common = {
     clusters: {
@@ -266,7 +266,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     },
     woken,
     forgotten,
-    change: (changes: Partial<typeof world>) => Object.assign(world, changes),
+    change: (changes: Partial<typeof inputs>) => Object.assign(inputs, changes),
     review: () => reviews.reconcile(key, signal),
     look: () => finds.reconcile(key, signal),
     lookForNamespaces: () => appearances.reconcile(key, signal),

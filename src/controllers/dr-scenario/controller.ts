@@ -76,12 +76,12 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
 
     const fencing = await reconcileFencing(key, gathered, context, signal);
     if (fencing.kind === 'stop') return fencing.next;
-    const { world, conditions } = fencing.view;
+    const { world: inputs, conditions } = fencing.view;
 
-    const history = jobs.namespacePoller.look(key, world, histories.get(keyText(key)));
+    const history = jobs.namespacePoller.look(key, inputs, histories.get(keyText(key)));
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
-    const decision = decide(world, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
-    const run = { key, world, decision };
+    const decision = decide(inputs, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
+    const run = { key, world: inputs, decision };
 
     await startExecutions(run, deps, signal);
     const ended = scheduleCapture(run, deps);
@@ -92,7 +92,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     const status = await publish(run, outcome, deps, signal);
     histories.set(keyText(key), newHistory);
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
-    if (status !== undefined) report(key, world, decision, capture, status, { ...deps, log });
+    if (status !== undefined) report(key, inputs, decision, capture, status, { ...deps, log });
     return after(nextLook(decision, capture !== undefined, histories.size));
   };
 }
@@ -140,15 +140,15 @@ async function reconcileFencing(
 
 /** Creates the DRExecutions that are due: an automatic failover and a scheduled DR test. */
 async function startExecutions(
-  { world, decision }: Run,
+  { world: inputs, decision }: Run,
   deps: DRScenarioDeps,
   signal: AbortSignal,
 ): Promise<void> {
   if (decision.failover.kind === 'start') {
     deps.assertLeading();
-    await startFailover(world, decision.failover, deps.objective, signal);
+    await startFailover(inputs, decision.failover, deps.objective, signal);
   }
-  await startDueTest(world, decision, deps.objective, deps.clock.now(), signal);
+  await startDueTest(inputs, decision, deps.objective, deps.clock.now(), signal);
 }
 
 /**
@@ -156,13 +156,13 @@ async function startExecutions(
  * @returns the capture that has ended since the last reconcile
  */
 function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEnd | undefined {
-  const { key, world, decision } = run;
+  const { key, world: inputs, decision } = run;
   const { effectiveSpec, capture } = decision;
   if (effectiveSpec === undefined || capture.kind === 'held') {
     jobs.captures.cancel(key);
     jobs.garbageCollection.start(key, undefined);
     // After a failover, the next capture reads from another region.
-    if (capture.kind === 'held' && capture.reason === 'FailedOver') engines.forget(identityOf(world));
+    if (capture.kind === 'held' && capture.reason === 'FailedOver') engines.forget(identityOf(inputs));
     return undefined;
   }
   const ended = jobs.captures.outcome(key);
@@ -171,7 +171,7 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   if (newest !== undefined) {
     const listed = new Set([...points.map(({ name }) => name), ...missing]);
     jobs.garbageCollection.start(key, {
-      scenario: identityOf(world),
+      scenario: identityOf(inputs),
       spec: effectiveSpec,
       point: newest.name,
       listed,
@@ -184,11 +184,11 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   return ended;
 }
 
-function captureSubject({ world, decision }: Run, spec: DRScenarioSpec): Subject {
+function captureSubject({ world: inputs, decision }: Run, spec: DRScenarioSpec): Subject {
   const { candidate, acceptedGeneration } = decision;
-  const { generation } = world.parsed;
+  const { generation } = inputs.parsed;
   return {
-    world,
+    world: inputs,
     spec,
     generation: acceptedGeneration,
     candidate: candidate === undefined ? undefined : { spec: candidate, generation },
@@ -197,26 +197,26 @@ function captureSubject({ world, decision }: Run, spec: DRScenarioSpec): Subject
 
 /** Passes the current request to each remaining job, and collects the results that they have so far. */
 function startJobs(
-  { key, world, decision }: Run,
+  { key, world: inputs, decision }: Run,
   ended: CaptureEnd | undefined,
   { durations }: PastCaptures,
   { jobs, transfers }: DRScenarioDeps,
 ): Outcome {
   const capture = ended?.capture;
-  const feasibility = jobs.feasibility.start(key, questionOf(world, decision, capture));
-  const standby = jobs.standby.start(key, standbyRequestOf(world, decision, capture));
-  const previewRequest = lookRequestOf(world, decision);
+  const feasibility = jobs.feasibility.start(key, questionOf(inputs, decision, capture));
+  const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));
+  const previewRequest = lookRequestOf(inputs, decision);
   return {
     capture,
     announcements: ended?.announcements,
-    feasibility: feasibilityView(world, decision, durations, feasibility),
-    standby: standbyView(world, decision, standby),
+    feasibility: feasibilityView(inputs, decision, durations, feasibility),
+    standby: standbyView(inputs, decision, standby),
     preview: answerTo(previewRequest, jobs.preview.start(key, previewRequest)),
-    seen: jobs.dnsChecks.start(key, namesRequestOf(world, decision))?.names,
-    found: jobs.discovery.start(key, discoveryRequestOf(world, decision.effectiveSpec)),
+    seen: jobs.dnsChecks.start(key, namesRequestOf(inputs, decision))?.names,
+    found: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
     replication: jobs.captures.state(key),
-    maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(world, decision)),
-    transfers: transfers.of(identityOf(world)),
+    maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
+    transfers: transfers.of(identityOf(inputs)),
   };
 }
 
@@ -227,16 +227,16 @@ function startJobs(
  * @throws KubeError if a retry may succeed
  */
 async function publish(
-  { world, decision }: Run,
+  { world: inputs, decision }: Run,
   outcome: Outcome,
   deps: DRScenarioDeps,
   signal: AbortSignal,
 ): Promise<DRScenarioStatus | undefined> {
-  const { object } = world;
+  const { object } = inputs;
   const now = deps.clock.now();
   const status = await tellPoints(
-    world,
-    statusFor(world, decision, outcome, now),
+    inputs,
+    statusFor(inputs, decision, outcome, now),
     outcome,
     deps,
     now,

@@ -5,8 +5,8 @@ import { instant, millis, minutes, seconds, type Tick, tick } from '../../domain
 import { type Decision, decide } from './decide.ts';
 
 const now = { tick: 1_000_000 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
-const decideOn = (world: Parameters<typeof decide>[0], cache = nothingRemembered): Decision =>
-  decide(world, cache, now);
+const decideOn = (inputs: Parameters<typeof decide>[0], cache = nothingRemembered): Decision =>
+  decide(inputs, cache, now);
 
 describe('a scenario', () => {
   it('captures at once when this process has never captured it', () => {
@@ -29,7 +29,7 @@ describe('a scenario', () => {
   it('captures just before an exclusion window, waits during it, and resumes when it ends', () => {
     const exclusionWindows = [{ from: '12:03', to: '13:00' }];
     const objectives = { rpo: '5m', rto: '10m' };
-    const world = aWorld({ spec: { objectives, replication: { schedule: { exclusionWindows } } } });
+    const inputs = aWorld({ spec: { objectives, replication: { schedule: { exclusionWindows } } } });
     const at = (time: string, endedAt: string): Decision['capture'] => {
       const begin = now.instant;
       const since = (text: string): number => Date.parse(`2026-03-01T${text}Z`) - begin;
@@ -38,7 +38,7 @@ describe('a scenario', () => {
       const attempt = { kind: 'succeeded', startedAt: tick(ended - took), took } as const;
       const cache = afterAttempt(nothingRemembered, attempt, ended);
       const then = { tick: tick(now.tick + since(time)), instant: instant(begin + since(time)) };
-      return decide(world, cache, then).capture;
+      return decide(inputs, cache, then).capture;
     };
 
     const before = at('12:00:00', '12:00:00');

@@ -40,28 +40,28 @@ export interface Decision {
 }
 
 /** @param specCheck the result of the last capture's attempt to use a spec */
-export function decide(world: ScenarioWorld, history: PastCaptures, now: Now, specCheck?: Judged): Decision {
-  const { parsed } = world;
-  const acceptance = checkAcceptance(world);
+export function decide(inputs: ScenarioWorld, history: PastCaptures, now: Now, specCheck?: Judged): Decision {
+  const { parsed } = inputs;
+  const acceptance = checkAcceptance(inputs);
   const { acceptedSpec, acceptedGeneration, conditions = [] } = parsed.status;
   if (acceptance.kind !== 'accepted' || parsed.kind !== 'valid')
     return decideWithSpec(
       acceptedSpec,
       acceptedGeneration,
       { acceptance, candidate: undefined },
-      world,
+      inputs,
       history,
       now,
     );
   const { spec, generation } = parsed;
   const adopt = () =>
-    decideWithSpec(spec, generation, { acceptance, candidate: undefined }, world, history, now);
+    decideWithSpec(spec, generation, { acceptance, candidate: undefined }, inputs, history, now);
   const isValidated = specCheck?.generation === generation && specCheck.refused === undefined;
   if (isValidated || acceptedSpec === undefined || acceptedGeneration === generation) return adopt();
   if (spec.suspend || !needsTrial(acceptedSpec, spec)) return adopt();
   const base = { acceptance, candidate: oriented(spec, parsed.status.placement) };
   const isRefused = refusalIn(conditions, generation) !== undefined;
-  const tried = decideWithSpec(acceptedSpec, acceptedGeneration, base, world, history, now, !isRefused);
+  const tried = decideWithSpec(acceptedSpec, acceptedGeneration, base, inputs, history, now, !isRefused);
   // While captures are blocked, none can validate the edit. Accept it, so that the user's change takes effect.
   const { capture } = tried;
   return !isRefused && capture.kind === 'held' && capture.reason !== 'ExecutionRunning' ? adopt() : tried;
@@ -78,12 +78,12 @@ function decideWithSpec(
   accepted: DRScenarioSpec | undefined,
   acceptedGeneration: number | undefined,
   acceptanceResult: Pick<Decision, 'acceptance' | 'candidate'>,
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   history: PastCaptures,
   now: Now,
   isUntried = false,
 ): Decision {
-  const { placement } = world.parsed.status;
+  const { placement } = inputs.parsed.status;
   const effectiveSpec = accepted && oriented(accepted, placement);
   const base = { ...acceptanceResult, accepted, effectiveSpec, acceptedGeneration };
   if (effectiveSpec === undefined) {
@@ -101,15 +101,15 @@ function decideWithSpec(
       failover: { kind: 'manual' },
     };
   }
-  const move = lastMove(world.executions, world.object.metadata.uid, placement);
-  const elsewhere = namesAway(world, effectiveSpec);
-  const known = activeRegionOf(world, effectiveSpec, move, elsewhere);
+  const move = lastMove(inputs.executions, inputs.object.metadata.uid, placement);
+  const elsewhere = namesAway(inputs, effectiveSpec);
+  const known = activeRegionOf(inputs, effectiveSpec, move, elsewhere);
   const isDecided = known !== undefined && known !== effectiveSpec.source.region && move?.isWhole !== false;
   const away = isDecided ? [] : elsewhere;
   const activeRegion = known ?? (away.length === 0 ? effectiveSpec.source.region : undefined);
-  const running = world.executions.find(isFailingOver);
+  const running = inputs.executions.find(isFailingOver);
   // After a change of recovery region, that region has no volume data until the next capture.
-  const hasNoRecoveryData = elsewhereOnly(world.points.offered, effectiveSpec.recovery.region) !== undefined;
+  const hasNoRecoveryData = elsewhereOnly(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
   const plan = isUntried || hasNoRecoveryData ? soonestCapture : nextCapture;
   return {
     ...base,
@@ -117,26 +117,26 @@ function decideWithSpec(
     away,
     running,
     capture:
-      captureBlocker(world, effectiveSpec, activeRegion, away, running) ??
-      scheduled(world, effectiveSpec, history, now, plan),
-    failover: decideFailover(failoverFacts(world, effectiveSpec, activeRegion, now.instant)),
+      captureBlocker(inputs, effectiveSpec, activeRegion, away, running) ??
+      scheduled(inputs, effectiveSpec, history, now, plan),
+    failover: decideFailover(failoverFacts(inputs, effectiveSpec, activeRegion, now.instant)),
   };
 }
 
-function checkAcceptance(world: ScenarioWorld): Acceptance {
-  const { parsed, regions, objectiveRegion } = world;
+function checkAcceptance(inputs: ScenarioWorld): Acceptance {
+  const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
   const acceptance = accept(parsed.spec, { regions, objectiveRegion });
-  const denied = acceptance.kind === 'accepted' ? accessDenial(world, parsed.spec) : undefined;
+  const denied = acceptance.kind === 'accepted' ? accessDenial(inputs, parsed.spec) : undefined;
   return denied === undefined ? acceptance : { kind: 'rejected', reason: 'AccessDenied', message: denied };
 }
 
 /** Why the regions' current access rules deny this spec, if they do. */
-const accessDenial = (world: ScenarioWorld, spec: DRScenarioSpec): string | undefined =>
+const accessDenial = (inputs: ScenarioWorld, spec: DRScenarioSpec): string | undefined =>
   accessProblem(spec, {
-    ...rightsOf(world),
-    source: world.regions.get(spec.source.region)?.access,
-    recovery: world.regions.get(spec.recovery.region)?.access,
+    ...rightsOf(inputs),
+    source: inputs.regions.get(spec.source.region)?.access,
+    recovery: inputs.regions.get(spec.recovery.region)?.access,
   });
 
 /**
@@ -155,7 +155,7 @@ function activeRegionOf(
 
 /** Why captures are blocked, or undefined if they are allowed. */
 function captureBlocker(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   activeRegion: string | undefined,
   away: readonly NameAway[],
@@ -164,7 +164,7 @@ function captureBlocker(
   if (running !== undefined) {
     return { kind: 'held', reason: 'ExecutionRunning', message: `execution ${running.name} is running` };
   }
-  const denied = accessDenial(world, spec);
+  const denied = accessDenial(inputs, spec);
   if (denied !== undefined) return { kind: 'held', reason: 'AccessDenied', message: denied };
   if (spec.suspend) return { kind: 'held', reason: 'Suspended', message: 'spec.suspend is true' };
   if (away.length > 0) {
@@ -176,10 +176,10 @@ function captureBlocker(
     const message = `the workload has failed over to ${activeRegion} and is not protected there`;
     return { kind: 'held', reason: 'FailedOver', message };
   }
-  if (world.regions.get(spec.source.region)?.verdict === 'Failed') {
+  if (inputs.regions.get(spec.source.region)?.verdict === 'Failed') {
     return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} has failed` };
   }
-  if (isClosedIn(world.parsed.status, spec.source.region)) {
+  if (isClosedIn(inputs.parsed.status, spec.source.region)) {
     return {
       kind: 'held',
       reason: 'GateClosed',

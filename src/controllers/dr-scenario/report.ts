@@ -24,7 +24,7 @@ export interface ReportDeps {
 
 export function report(
   key: Key,
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   outcome: CaptureOutcome | undefined,
   status: DRScenarioStatus,
@@ -32,7 +32,7 @@ export function report(
 ): void {
   const name = keyText(key);
   const fields = { scenario: name, cluster: decision.effectiveSpec?.source.region };
-  deps.metrics.scenarioState(name, stateForMetrics(world.executions, status));
+  deps.metrics.scenarioState(name, stateForMetrics(inputs.executions, status));
   if (decision.effectiveSpec !== undefined) {
     deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
     deps.metrics.proof(name, proofFacts(decision.effectiveSpec, status));
@@ -46,17 +46,17 @@ export function report(
     );
   }
   if (outcome?.kind === 'failed') deps.log.warn({ ...fields, reason: outcome.reason }, outcome.message);
-  if (outcome?.stored?.problem !== undefined) reportProblem(world, outcome.stored, fields, deps);
+  if (outcome?.stored?.problem !== undefined) reportProblem(inputs, outcome.stored, fields, deps);
   for (const warning of outcome?.warnings ?? []) {
     deps.log.warn(fields, warning);
-    if (world.parsed.status.graph?.warnings?.includes(warning) === true) continue;
-    deps.events.record(world.object, 'Warning', 'UnknownDependency', warning);
+    if (inputs.parsed.status.graph?.warnings?.includes(warning) === true) continue;
+    deps.events.record(inputs.object, 'Warning', 'UnknownDependency', warning);
   }
   for (const condition of status.conditions ?? []) {
-    const before = findCondition(world.parsed.status.conditions ?? [], condition.type);
+    const before = findCondition(inputs.parsed.status.conditions ?? [], condition.type);
     if (before?.status === condition.status && before.reason === condition.reason) continue;
     deps.events.record(
-      world.object,
+      inputs.object,
       isWell(condition) ? 'Normal' : 'Warning',
       condition.reason,
       `${condition.type} is ${condition.status}: ${condition.message}`,

@@ -18,12 +18,12 @@ it('the status fits its schema for messages of any length', () => {
         'eu-west',
         aRegion('eu-west-1', { verdict: 'Failed', since: now.instant, message }),
       );
-      const world = aWorld({
+      const inputs = aWorld({
         spec: { failover: { mode: 'Automatic' } },
         regions,
         executions: hasExecution ? [anExecution('x', { phase: 'Failed', message })] : [],
       });
-      const decision = decide(world, nothingRemembered, now);
+      const decision = decide(inputs, nothingRemembered, now);
       const finding = { object: message, reason: 'RecoveryRefuses' as const, message, remedy: problem };
       const findings = [finding, finding, finding];
       const outcome = {
@@ -46,7 +46,7 @@ it('the status fits its schema for messages of any length', () => {
         replication: { kind: 'idle' as const },
       };
 
-      const status = statusFor(world, decision, outcome, now.instant);
+      const status = statusFor(inputs, decision, outcome, now.instant);
 
       expect(drScenarioStatus.safeParse(JSON.parse(JSON.stringify(status))).error).toBeUndefined();
     }),

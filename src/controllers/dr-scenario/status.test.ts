@@ -52,11 +52,11 @@ const captured = {
 
 describe('the DNS records of a scenario', () => {
   const dnsReady = (...announcements: readonly Announcement[]) => {
-    const world = aWorld({
+    const inputs = aWorld({
       spec: { dns: { records: announcements.map(({ hostname }) => recordOf(hostname)) } },
     });
     const outcome = { ...nothingDone, announcements };
-    const { conditions } = statusFor(world, decide(world, nothingRemembered, now), outcome, noon);
+    const { conditions } = statusFor(inputs, decide(inputs, nothingRemembered, now), outcome, noon);
     return findCondition(conditions ?? [], 'DNSReady');
   };
   const recordOf = (hostname: string) => ({
@@ -94,8 +94,8 @@ describe('the DNS records of a scenario', () => {
 
 describe('the status of a scenario', () => {
   it('is Protecting before the first recovery point', () => {
-    const world = aWorld();
-    const status = statusFor(world, decide(world, nothingRemembered, now), nothingDone, noon);
+    const inputs = aWorld();
+    const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
     expect(status.phase).toBe('Protecting');
     expect(findCondition(status.conditions ?? [], 'Protected')).toMatchObject({
       status: 'False',
@@ -104,10 +104,10 @@ describe('the status of a scenario', () => {
   });
 
   it('is Protected by a verified point, dated by its capture and not the end of the transfer', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const status = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, capture: captured },
       noon,
     );
@@ -125,7 +125,7 @@ describe('the status of a scenario', () => {
 
   it('takes the capture duration from the last run that created a point, not from an unchanged one', () => {
     const replication = { lastDurationMillis: 4000, lastCaptureMillis: 4000 };
-    const world = aWorld({ status: { replication } });
+    const inputs = aWorld({ status: { replication } });
     const { stored, startedAt } = captured;
     const runs = [
       { kind: 'unchanged' as const, point: captured.point, asOf: noon, stored, startedAt, took: millis(18) },
@@ -140,8 +140,8 @@ describe('the status of a scenario', () => {
     ];
 
     const seen = runs.map((capture) => {
-      const decision = decide(world, nothingRemembered, now);
-      return statusFor(world, decision, { ...nothingDone, capture }, noon).replication;
+      const decision = decide(inputs, nothingRemembered, now);
+      return statusFor(inputs, decision, { ...nothingDone, capture }, noon).replication;
     });
 
     expect(seen.map((run) => run?.lastDurationMillis)).toEqual([18, 18, 2000]);
@@ -149,13 +149,18 @@ describe('the status of a scenario', () => {
   });
 
   it('reports a prune problem although the capture succeeded', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const stored = {
       points: [summary],
       problem: 'older recovery points could not be removed: access denied',
     };
     const capture = { ...captured, stored };
-    const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const status = statusFor(
+      inputs,
+      decide(inputs, nothingRemembered, now),
+      { ...nothingDone, capture },
+      noon,
+    );
     expect(status.replication).toMatchObject({
       lastResult: 'Succeeded',
       lastMessage: expect.stringMatching(
@@ -165,10 +170,15 @@ describe('the status of a scenario', () => {
   });
 
   it('lists verification warnings before the warnings of the point itself', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const warned = { ...point, manifest: { ...point.manifest, warnings: ['a doubt'] } };
     const capture = { ...captured, point: warned, warnings: ['no volume was made of its snapshots'] };
-    const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const status = statusFor(
+      inputs,
+      decide(inputs, nothingRemembered, now),
+      { ...nothingDone, capture },
+      noon,
+    );
     expect(status.graph?.warnings).toEqual(['no volume was made of its snapshots', 'a doubt']);
   });
 
@@ -179,9 +189,14 @@ describe('the status of a scenario', () => {
       digest: `d${index}`,
     }));
     const known = others.slice(-50).map((one) => ({ ...one, verifiedAt: '2026-03-01T11:00:00Z' }));
-    const world = aWorld({ status: { recoveryPoints: known } });
+    const inputs = aWorld({ status: { recoveryPoints: known } });
     const capture = { ...captured, stored: { points: [summary, ...others] } };
-    const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const status = statusFor(
+      inputs,
+      decide(inputs, nothingRemembered, now),
+      { ...nothingDone, capture },
+      noon,
+    );
     const listed = (status.recoveryPoints ?? []).map(({ name }) => name);
     expect(listed).toHaveLength(100);
     expect(listed[0]).toBe(summary.name);
@@ -189,10 +204,10 @@ describe('the status of a scenario', () => {
   });
 
   it('names the PVCs that would be restored empty', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const status = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, capture: captured },
       noon,
     );
@@ -211,8 +226,8 @@ describe('the status of a scenario', () => {
       bytes: 1,
       digest: 'd',
     };
-    const world = aWorld({ status: { recoveryPoint: old, recoveryPoints: [old], acceptedSpec: shopSpec } });
-    const status = statusFor(world, decide(world, nothingRemembered, now), nothingDone, noon);
+    const inputs = aWorld({ status: { recoveryPoint: old, recoveryPoints: [old], acceptedSpec: shopSpec } });
+    const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
     expect(status.phase).toBe('AtRisk');
     expect(status.recoveryPoint).toEqual(old);
   });
@@ -232,12 +247,12 @@ describe('the status of a scenario', () => {
     const south = { ...shopSpec, recovery: { region: 'eu-south' } };
     const statusIn = (spec: object, ...recoveryPoints: (typeof there | typeof bare)[]) => {
       const [recoveryPoint] = recoveryPoints;
-      const world = aWorld({
+      const inputs = aWorld({
         spec,
         status: { recoveryPoint, recoveryPoints, acceptedSpec: shopSpec },
         regions: new Map(['eu-west', 'eu-north', 'eu-south'].map((name) => [name, aRegion(`${name}-1`)])),
       });
-      return statusFor(world, decide(world, nothingRemembered, now), nothingDone, noon);
+      return statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
     };
 
     it('is not Protected by a point whose data is in another region, and names that region', () => {
@@ -272,11 +287,16 @@ describe('the status of a scenario', () => {
   it('adds volume data details to a point that an earlier version listed', () => {
     const { name, capturedAt, digest } = summary;
     const known = { name, capturedAt, objects: 1, bytes: 100, digest, verifiedAt: '2026-03-01T11:59:55Z' };
-    const world = aWorld({ status: { recoveryPoints: [known] } });
+    const inputs = aWorld({ status: { recoveryPoints: [known] } });
     const stored = { points: [{ ...summary, claimsWithData: 1, dataRegion: 'eu-north' }] };
     const capture = { ...captured, kind: 'unchanged' as const, asOf: noon, stored };
 
-    const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const status = statusFor(
+      inputs,
+      decide(inputs, nothingRemembered, now),
+      { ...nothingDone, capture },
+      noon,
+    );
 
     expect(status.recoveryPoints).toEqual([
       { ...known, claimsWithData: 1, dataRegion: 'eu-north', confirmedAt: '2026-03-01T12:00:00.000Z' },
@@ -290,9 +310,9 @@ describe('the status of a scenario', () => {
     const lost = { ...summary, name: 'p0', digest: 'd0', verifiedAt, confirmedAt };
     const bare = { ...summary, name: 'p0', digest: 'd0' };
     const after = (status: DRScenarioStatus, stored: Stored | undefined): DRScenarioStatus => {
-      const world = aWorld({ status });
+      const inputs = aWorld({ status });
       const capture = stored === undefined ? undefined : { ...run, stored };
-      return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
     };
 
     const first = after(
@@ -312,7 +332,7 @@ describe('the status of a scenario', () => {
 
   it('is not Protected by a point that the store has lost', () => {
     const lost = { ...summary, name: 'p0', digest: 'd0', verifiedAt: '2026-03-01T11:59:59Z' };
-    const world = aWorld({ status: { recoveryPoints: [lost], recoveryPoint: lost } });
+    const inputs = aWorld({ status: { recoveryPoints: [lost], recoveryPoint: lost } });
     const capture = {
       kind: 'failed' as const,
       reason: 'VerificationFailed' as const,
@@ -322,7 +342,12 @@ describe('the status of a scenario', () => {
       took: millis(10),
     };
 
-    const status = statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const status = statusFor(
+      inputs,
+      decide(inputs, nothingRemembered, now),
+      { ...nothingDone, capture },
+      noon,
+    );
 
     expect(status.recoveryPoint).toBeUndefined();
     expect(findCondition(status.conditions ?? [], 'Protected')?.status).toBe('False');
@@ -341,8 +366,8 @@ describe('the status of a scenario', () => {
     const status = { recoveryPoint: ahead, recoveryPoints: [ahead], acceptedSpec: shopSpec };
     const statusAfter = (capture: Parameters<typeof statusFor>[2]['capture'], counted: object = {}) => {
       const newest = { ...ahead, ...counted };
-      const world = aWorld({ status: { ...status, recoveryPoint: newest, recoveryPoints: [newest] } });
-      return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+      const inputs = aWorld({ status: { ...status, recoveryPoint: newest, recoveryPoints: [newest] } });
+      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
     };
 
     it('is not Protected, because the age of the point is unknown', () => {
@@ -389,7 +414,7 @@ describe('the status of a scenario', () => {
       bytes: 1,
       digest: 'd',
     };
-    const world = aWorld({
+    const inputs = aWorld({
       status: {
         recoveryPoint: good,
         recoveryPoints: [good],
@@ -405,8 +430,8 @@ describe('the status of a scenario', () => {
       took: millis(10),
     };
     const status = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, capture: failed },
       noon,
     );
@@ -422,11 +447,11 @@ describe('the status of a scenario', () => {
   });
 
   it('reports when a running capture started', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const running = { kind: 'running' as const, since: instant(noon - 1000) };
     const status = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, replication: running },
       noon,
     );
@@ -434,11 +459,11 @@ describe('the status of a scenario', () => {
   });
 
   it('reports why a due capture is waiting', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const waiting = { kind: 'waiting' as const, ahead: 3 };
     const status = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, replication: waiting },
       noon,
     );
@@ -446,22 +471,22 @@ describe('the status of a scenario', () => {
   });
 
   it('reports the time and reason of the next capture', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const cache = afterAttempt(
       nothingRemembered,
       { kind: 'succeeded', startedAt: 0 as Tick, took: millis(0) },
       0 as Tick,
     );
-    const status = statusFor(world, decide(world, cache, now), nothingDone, noon);
+    const status = statusFor(inputs, decide(inputs, cache, now), nothingDone, noon);
     expect(status.replication?.nextReason).toContain('holds with time for one retry');
     expect(Date.parse(status.replication?.nextAt ?? '')).toBeGreaterThan(noon);
   });
 
   it('keeps the time of transition while the status of a condition stays the same', () => {
-    const world = aWorld();
+    const inputs = aWorld();
     const first = statusFor(
-      world,
-      decide(world, nothingRemembered, now),
+      inputs,
+      decide(inputs, nothingRemembered, now),
       { ...nothingDone, capture: captured },
       noon,
     );
@@ -475,10 +500,10 @@ describe('the status of a scenario', () => {
 
   describe('with an unchanged source', () => {
     const protectedStatus = () => {
-      const world = aWorld();
+      const inputs = aWorld();
       return statusFor(
-        world,
-        decide(world, nothingRemembered, now),
+        inputs,
+        decide(inputs, nothingRemembered, now),
         { ...nothingDone, capture: captured },
         noon,
       );
@@ -493,8 +518,8 @@ describe('the status of a scenario', () => {
       took: millis(20),
     };
     const statusAfter = (capture: typeof unchanged) => {
-      const world = aWorld({ status: protectedStatus() });
-      return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, later);
+      const inputs = aWorld({ status: protectedStatus() });
+      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, later);
     };
 
     it('confirms the same point, and is Protected by it however old it is', () => {
@@ -520,8 +545,8 @@ describe('the status of a scenario', () => {
     });
 
     it('is at risk again when it was last confirmed longer ago than the RPO', () => {
-      const world = aWorld({ status: protectedStatus() });
-      const status = statusFor(world, decide(world, nothingRemembered, now), nothingDone, later);
+      const inputs = aWorld({ status: protectedStatus() });
+      const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, later);
       expect(status.phase).toBe('AtRisk');
     });
   });
@@ -533,8 +558,8 @@ describe('PVC data', () => {
     const volumesWithoutData = strategy === 'Exclude' ? [claim] : [];
     const withVolumes = { ...manifest, volumes: [{ claim, strategy, reason: 'so' }], volumesWithoutData };
     const capture = { ...captured, restored, point: { ...point, manifest: withVolumes } };
-    const world = aWorld({ spec: { replication: { volumes } } });
-    return statusFor(world, decide(world, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const inputs = aWorld({ spec: { replication: { volumes } } });
+    return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
   };
 
   it('puts the scenario at risk when it is neither copied nor excluded, though a point holds the RPO', () => {

@@ -59,43 +59,43 @@ export interface Outcome extends NamesOutcome {
 }
 
 export function statusFor(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   outcome: Outcome,
   now: Instant,
 ): DRScenarioStatus {
-  const before = world.parsed.status;
+  const before = inputs.parsed.status;
   const { offered, missing } = pointsAfter(
-    world.points,
+    inputs.points,
     outcome,
     before.acceptedSpec,
     decision.effectiveSpec,
     now,
   );
   const points = limitPoints(offered);
-  const vanished = vanishedAfter(world, outcome.capture);
+  const vanished = vanishedAfter(inputs, outcome.capture);
   const recoveryPoint = currentPoint(before, points, decision);
-  const drTest = proofOf(world, decision, now);
+  const drTest = proofOf(inputs, decision, now);
   const source = seenBy(outcome.capture, outcome.preview);
   const sampled = outcome.capture?.kind === 'succeeded' ? outcome.capture.restored : undefined;
   const observations = {
     seen: source,
     sampled,
     maintenance: outcome.maintenance,
-    executions: world.executions,
+    executions: inputs.executions,
   };
   const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
   const claims =
     decision.effectiveSpec === undefined ? undefined : claimsOf({ volumes }, decision.effectiveSpec);
   const updates = [
-    ...conditionUpdates(world, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
+    ...conditionUpdates(inputs, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
     ...(outcome.gates ?? []),
     ...(drTest.condition === undefined ? [] : [drTest.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
   return fitted(drScenarioStatus, {
     ...before,
-    observedGeneration: world.parsed.generation,
+    observedGeneration: inputs.parsed.generation,
     acceptedGeneration: decision.acceptedGeneration,
     acceptedSpec: decision.accepted,
     activeRegion: decision.activeRegion,
@@ -113,8 +113,8 @@ export function statusFor(
     feasibility,
     ...standbyOf(outcome.standby),
     proven: drTest.proven,
-    ...lastExecution(world, { ...before, rto }),
-    conditions: withConditions(before.conditions ?? [], updates, world.parsed.generation, now),
+    ...lastExecution(inputs, { ...before, rto }),
+    conditions: withConditions(before.conditions ?? [], updates, inputs.parsed.generation, now),
   });
 }
 
@@ -153,13 +153,13 @@ interface Points {
 }
 
 function conditionUpdates(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   outcome: Outcome,
   { points, recoveryPoint: point, vanished, claims }: Points,
   now: Instant,
 ): readonly ConditionUpdate[] {
-  const update = acceptedCondition(decision, outcome.capture, world.parsed);
+  const update = acceptedCondition(decision, outcome.capture, inputs.parsed);
   const accepted = update === undefined ? [] : [update];
   const { effectiveSpec } = decision;
   if (effectiveSpec === undefined) return accepted;
@@ -170,12 +170,12 @@ function conditionUpdates(
       outcome.capture,
       elsewhere,
       effectiveSpec.suspend ? undefined : claims,
-      world.parsed.status,
+      inputs.parsed.status,
     ),
-    dnsCondition(world, decision, effectiveSpec, outcome),
+    dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
-    intactCondition(world, vanished),
+    intactCondition(inputs, vanished),
   ];
   return [
     ...accepted,
@@ -259,8 +259,8 @@ const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): stri
   startedAt ?? finishedAt ?? '~';
 
 /** The newest execution, and the RPO and RTO that the newest successful failover achieved. */
-function lastExecution(world: ScenarioWorld, before: DRScenarioStatus) {
-  const ordered = world.executions.toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
+function lastExecution(inputs: ScenarioWorld, before: DRScenarioStatus) {
+  const ordered = inputs.executions.toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
   const last = ordered.at(-1);
   // A failed execution also has a report, but it achieved no RPO or RTO.
   const report = ordered.findLast(

@@ -40,7 +40,7 @@ export const rightsOf = ({ object, accessPolicy }: ScenarioWorld) => ({
   policy: accessPolicy,
 });
 
-export function identityOf(world: ScenarioWorld): ScenarioIdentity {
-  const { namespace, name, uid } = world.object.metadata;
+export function identityOf(inputs: ScenarioWorld): ScenarioIdentity {
+  const { namespace, name, uid } = inputs.object.metadata;
   return { namespace: namespace ?? '', name, uid: uid ?? '' };
 }

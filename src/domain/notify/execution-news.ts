@@ -161,6 +161,8 @@ function drTestFailed(execution: KubeObject): readonly News[] {
 function summarize(execution: KubeObject) {
   const { namespace = '', name } = execution.metadata;
   const { spec, status } = storedExecution(execution);
+  // The condition has the cause without the rule's name.
+  const refusal = status?.phase === 'Refused' ? findCondition(status.conditions, 'Admitted') : undefined;
   return {
     name,
     move: (spec?.kind ?? '').toLowerCase(),
@@ -169,6 +171,6 @@ function summarize(execution: KubeObject) {
     recovery: status?.plan?.recoveryRegion,
     until: status?.finishedAt,
     phase: status?.phase ?? '',
-    message: (status?.message ?? 'no message').replace(/^refused \(\w+\): /, ''),
+    message: refusal?.message ?? status?.message ?? 'no message',
   };
 }

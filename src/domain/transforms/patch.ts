@@ -6,8 +6,6 @@
 import { isFields } from '../../api/fields.ts';
 import { childAt, type Pointer, parseIndex, valueAt } from '../json-pointer.ts';
 
-export type { Pointer };
-
 export type Operation =
   | { readonly op: 'add' | 'replace'; readonly path: Pointer; readonly value: unknown }
   | { readonly op: 'test'; readonly path: Pointer; readonly value: unknown }

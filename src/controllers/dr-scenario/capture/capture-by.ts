@@ -49,15 +49,15 @@ export type CapturedBy =
 const failure = (reason: DRScenarioReason, message: string): Failure => ({ kind: 'failed', reason, message });
 
 export const captureBy = (
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: CaptureDeps,
   signal: AbortSignal,
 ): Promise<CapturedBy> =>
-  captureAndVerify(world, spec, deps, signal).catch((error: unknown) => explain(error, spec));
+  captureAndVerify(inputs, spec, deps, signal).catch((error: unknown) => explain(error, spec));
 
 async function captureAndVerify(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: CaptureDeps,
   signal: AbortSignal,
@@ -68,15 +68,15 @@ async function captureAndVerify(
   const regions = {
     source: access.cluster,
     recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
-    isSourceHealthy: world.regions.get(spec.source.region)?.verdict === 'Healthy',
+    isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
   };
-  const scenario = identityOf(world);
+  const scenario = identityOf(inputs);
   const engine = deps.engine(spec);
   const result = await engine.capture(scenario, spec, regions, signal);
-  const pruneInput = { world, scenario, spec, engine, objective: deps.objective };
+  const pruneInput = { world: inputs, scenario, spec, engine, objective: deps.objective };
   const prune = (verifiedPoint?: PublishedPoint, vanished?: Vanished) =>
     storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
-  if (result.kind === 'unchanged' && isNewestVerified(world, spec, result.point))
+  if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))
     return { ...result, stored: await prune(result.point) };
   if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
   const { point } = result;
@@ -84,7 +84,7 @@ async function captureAndVerify(
   // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
   if (verification.kind === 'failed') return { ...verification, stored: await prune() };
   const { at: verifiedAt, warnings, restored } = verification;
-  const comparison = { world, spec, engine, outlines: deps.outlines, now: verifiedAt };
+  const comparison = { world: inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
   const vanished = await holdVanished(point.manifest, comparison, signal);
   const stored = await prune(point, vanished);
   return { kind: 'succeeded', point, verifiedAt, restored, warnings, stored, vanished };

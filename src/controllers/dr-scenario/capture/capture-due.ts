@@ -41,7 +41,7 @@ export interface Now {
 }
 
 export function scheduled(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   pastCaptures: PastCaptures,
   now: Now,
@@ -51,14 +51,14 @@ export function scheduled(
   const history = {
     rpo,
     ...pastCaptures,
-    spread: spreadOf(world.object.metadata.uid ?? ''),
+    spread: spreadOf(inputs.object.metadata.uid ?? ''),
     now: now.tick,
   };
-  const limit = snapshotLimit(spec.replication.volumes, world.parsed.status.volumes);
+  const limit = snapshotLimit(spec.replication.volumes, inputs.parsed.status.volumes);
   const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
   const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
-  return { kind: 'now', ...rankOf(world, pastCaptures, rpo, now) };
+  return { kind: 'now', ...rankOf(inputs, pastCaptures, rpo, now) };
 }
 
 function outsideWindows(

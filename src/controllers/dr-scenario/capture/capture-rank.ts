@@ -15,13 +15,13 @@ import {
 import type { ScenarioWorld } from '../world.ts';
 
 export function rankOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   history: PastCaptures,
   rpo: Millis,
   now: { readonly tick: Tick; readonly instant: Instant },
 ): { readonly deadline: Tick; readonly length: Length } {
-  const expires = tick(now.tick + rpo - ageOfPoint(world, rpo, now.instant));
-  return { deadline: claimOf(history, rpo, expires), length: expectedLength(world, history) };
+  const expires = tick(now.tick + rpo - ageOfPoint(inputs, rpo, now.instant));
+  return { deadline: claimOf(history, rpo, expires), length: expectedLength(inputs, history) };
 }
 
 /** Only used for ranking, so wall-clock time will do. Without a point, the RPO counts as missed since creation. */

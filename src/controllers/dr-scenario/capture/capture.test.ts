@@ -121,10 +121,10 @@ it('verifies a copy of the newest point in a newly configured store before using
     asOf: instant(0),
   });
   const status = { recoveryPoint, recoveryPoints: [recoveryPoint], acceptedSpec: shopSpec };
-  const world = aWorld({ spec: moved, status });
+  const inputs = aWorld({ spec: moved, status });
 
-  expect(await run(unchanged, { world })).toMatchObject({ kind: 'unchanged' });
-  expect(await run(unchanged, { world, spec: moved })).toMatchObject({
+  expect(await run(unchanged, { world: inputs })).toMatchObject({ kind: 'unchanged' });
+  expect(await run(unchanged, { world: inputs, spec: moved })).toMatchObject({
     kind: 'succeeded',
     stored: { store },
   });

@@ -40,22 +40,22 @@ function asOf(outcome: CapturedBy): Instant | undefined {
 
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
-  { world, spec, generation, candidate }: Subject,
+  { world: inputs, spec, generation, candidate }: Subject,
   deps: ActDeps,
   signal: AbortSignal,
 ): Promise<CapturedBy & Shown> {
   if (candidate !== undefined) {
-    const tried = await captureBy(world, candidate.spec, deps, signal);
+    const tried = await captureBy(inputs, candidate.spec, deps, signal);
     const specCheck = checkSpec(tried, candidate.generation);
     if (specCheck?.refused === undefined) return { ...tried, specCheck };
     const { missing } = tried.kind === 'failed' ? tried : {};
     return {
-      ...(await captureIgnoringDeletedEdges(world, spec, deps, signal)),
+      ...(await captureIgnoringDeletedEdges(inputs, spec, deps, signal)),
       specCheck,
       ...(missing && { missing }),
     };
   }
-  const result = await captureIgnoringDeletedEdges(world, spec, deps, signal);
+  const result = await captureIgnoringDeletedEdges(inputs, spec, deps, signal);
   return generation === undefined ? result : { ...result, specCheck: checkSpec(result, generation) };
 }
 
@@ -70,18 +70,18 @@ function checkSpec(result: CapturedBy, generation: number): Judged | undefined {
  * existed earlier and have been deleted, which must not stop protection of the rest.
  */
 async function captureIgnoringDeletedEdges(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: ActDeps,
   signal: AbortSignal,
 ): Promise<CapturedBy & Shown> {
-  const result = await captureBy(world, spec, deps, signal);
+  const result = await captureBy(inputs, spec, deps, signal);
   if (result.kind !== 'failed' || result.unknown === undefined) return result;
-  if (newestPointOf(world) === undefined) return result;
+  if (newestPointOf(inputs) === undefined) return result;
   const { unknown, message } = result;
   const { edges } = spec.dependencies;
   const remaining = edges.filter(({ before, after }) => before !== unknown.before || after !== unknown.after);
   const reducedSpec = { ...spec, dependencies: { ...spec.dependencies, edges: remaining } };
-  const retried = await captureIgnoringDeletedEdges(world, reducedSpec, deps, signal);
+  const retried = await captureIgnoringDeletedEdges(inputs, reducedSpec, deps, signal);
   return { ...retried, warnings: [`${message}; the edge is ignored`, ...(retried.warnings ?? [])] };
 }

@@ -28,15 +28,15 @@ interface Comparison {
 /** Must run before the prune that follows a capture, which might remove the last point with the deleted objects. */
 export async function holdVanished(
   manifest: PointManifest,
-  { world, spec, engine, outlines, now }: Comparison,
+  { world: inputs, spec, engine, outlines, now }: Comparison,
   signal: AbortSignal,
 ): Promise<Vanished | undefined> {
-  const { namespace, name } = identityOf(world);
+  const { namespace, name } = identityOf(inputs);
   const key = `${namespace}/${name}`;
   const known = outlines.get(key) ?? [];
   const outline = outlineOf(manifest);
-  const { accepted = 0, point: flaggedPoint } = world.parsed.status.vanished ?? {};
-  const earlier = world.points.offered.filter((point) => point.name !== manifest.name);
+  const { accepted = 0, point: flaggedPoint } = inputs.parsed.status.vanished ?? {};
+  const earlier = inputs.points.offered.filter((point) => point.name !== manifest.name);
   const compared: Outline[] = [];
   let vanished: Vanished | undefined;
   try {

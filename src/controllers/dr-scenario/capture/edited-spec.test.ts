@@ -29,10 +29,10 @@ const ended = (specCheck: Judged | undefined): CaptureOutcome => ({
 });
 
 function pass(status: DRScenarioStatus, capture?: CaptureOutcome): DRScenarioStatus {
-  const world = edited(status);
-  const decision = decide(world, cache, now, capture?.specCheck);
+  const inputs = edited(status);
+  const decision = decide(inputs, cache, now, capture?.specCheck);
   const outcome = { capture, announcements: undefined, replication: { kind: 'idle' as const } };
-  return statusFor(world, decision, outcome, now.instant);
+  return statusFor(inputs, decision, outcome, now.instant);
 }
 
 const accepted = ({ conditions = [] }: DRScenarioStatus) => findCondition(conditions, 'Accepted');
@@ -83,16 +83,16 @@ it('an edit is only evaluated by captures of its own generation', () => {
 });
 
 it('an edit that changes neither selection nor ordering takes effect immediately', () => {
-  const world = edited(first, { failover: { mode: 'Automatic' } });
+  const inputs = edited(first, { failover: { mode: 'Automatic' } });
 
-  expect(decide(world, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
+  expect(decide(inputs, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
 });
 
 it('an edit takes effect immediately while captures are blocked', () => {
   const regions = new Map(aWorld().regions).set('eu-west', aRegion('eu-west-1', { verdict: 'Failed' }));
-  const world = { ...edited(first), regions };
+  const inputs = { ...edited(first), regions };
 
-  expect(decide(world, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
+  expect(decide(inputs, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });
 });
 
 it('a new recovery region without volume data gets a capture as soon as possible', () => {

@@ -15,7 +15,7 @@ import type { ScenarioWorld } from '../world.ts';
 
 export interface Appearances {
   /** Updates the polling request, and returns the capture history with the changes seen in the source. */
-  look(key: Key, world: ScenarioWorld, history: PastCaptures | undefined): PastCaptures;
+  look(key: Key, inputs: ScenarioWorld, history: PastCaptures | undefined): PastCaptures;
   cancel(key: Key): void;
   /** Called by the workers of the `appearances` queue. */
   readonly reconcile: Reconcile;
@@ -43,9 +43,9 @@ export function createAppearances({ queue, callers, clusters }: AppearancesDeps)
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    look: (key, world, history = nothingRemembered) => {
-      const region = sourceOf(world);
-      const verdict = region === undefined ? undefined : world.regions.get(region)?.verdict;
+    look: (key, inputs, history = nothingRemembered) => {
+      const region = sourceOf(inputs);
+      const verdict = region === undefined ? undefined : inputs.regions.get(region)?.verdict;
       const isDown = verdict === 'Unreachable' || verdict === 'Failed';
       const { missing: names = [] } = history;
       const shouldPoll = region !== undefined && names.length > 0 && !isDown;

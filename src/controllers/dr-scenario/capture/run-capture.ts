@@ -31,13 +31,13 @@ export async function runCapture(
   signal: AbortSignal,
 ): Promise<CaptureEnd> {
   deps.assertLeading();
-  const { world, spec } = subject;
+  const { world: inputs, spec } = subject;
   const startedAt = deps.clock.tick();
   const captured = capture(subject, deps, signal).catch((error: unknown): CaptureOutcome => {
     signal.throwIfAborted();
     const message = describeError(error);
     deps.log.error(
-      { scenario: world.object.metadata.name, error: message },
+      { scenario: inputs.object.metadata.name, error: message },
       'capture failed with an unexpected error',
     );
     return {
@@ -48,20 +48,20 @@ export async function runCapture(
       took: between(startedAt, deps.clock.tick()),
     };
   });
-  const [outcome, announcements] = await Promise.all([captured, publishRecords(world, spec, deps, signal)]);
+  const [outcome, announcements] = await Promise.all([captured, publishRecords(inputs, spec, deps, signal)]);
   return { capture: outcome, announcements };
 }
 
 /** Publishes the source addresses of every record to external-dns. Repeating this reverts outside changes. */
 function publishRecords(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   deps: ActDeps,
   signal: AbortSignal,
 ): Promise<readonly Announcement[]> {
   const { region: regionName } = spec.source;
   const region = deps.clusters.region(regionName);
-  const scenario = identityOf(world);
+  const scenario = identityOf(inputs);
   const publishRecord = async (record: DnsRecordSpec): Promise<Announcement> => {
     const { hostname } = record;
     try {

@@ -37,9 +37,9 @@ function answering(first: string) {
       region,
       targets: [{ type: 'A', value: address }],
     };
-    const world = aWorld({ spec: { dns: { records: [record] } }, names: new Map([[hostname, name]]) });
-    if (world.parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
-    const request = namesRequestOf(world, { effectiveSpec: world.parsed.spec, running: undefined });
+    const inputs = aWorld({ spec: { dns: { records: [record] } }, names: new Map([[hostname, name]]) });
+    if (inputs.parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
+    const request = namesRequestOf(inputs, { effectiveSpec: inputs.parsed.spec, running: undefined });
     checks.start(key, request);
     await checks.reconcile(key, signal);
     return checks.start(key, request)?.names.map(({ state }) => state);

@@ -30,15 +30,15 @@ function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isA
             lastTransitionTime: '2026-03-01T12:00:00Z',
           },
         ];
-  const world = aWorld({
+  const inputs = aWorld({
     spec: { dns: { records: [record('a.test'), record('b.test')] } },
     status: { conditions },
   });
-  const decision = decide(world, nothingRemembered, { tick: tick(0), instant: instant(0) });
-  const { parsed } = world;
+  const decision = decide(inputs, nothingRemembered, { tick: tick(0), instant: instant(0) });
+  const { parsed } = inputs;
   if (parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
   const announcements = isAnnounced ? [{ hostname: 'a.test' }, { hostname: 'b.test' }] : undefined;
-  return dnsCondition(world, decision, parsed.spec, { announcements, seen });
+  return dnsCondition(inputs, decision, parsed.spec, { announcements, seen });
 }
 
 test.each([

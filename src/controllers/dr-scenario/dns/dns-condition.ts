@@ -39,19 +39,19 @@ const PUBLISH_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
 
 /** @returns undefined to keep the current condition: there is no new result, or an execution is switching DNS */
 export function dnsCondition(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   spec: DRScenarioSpec,
   { announcements, seen: checkedRecords }: NamesOutcome,
 ): ConditionUpdate | undefined {
   const { away, running, activeRegion } = decision;
   if (running !== undefined) return undefined;
-  if (away.length > 0) return ready('False', 'NamesElsewhere', describeAway(away, world, spec));
+  if (away.length > 0) return ready('False', 'NamesElsewhere', describeAway(away, inputs, spec));
   const hostnames = hostnamesOf(spec);
   if (hostnames.length === 0) return ready('True', 'NoRecords', 'the scenario has no DNS records');
-  const before = findCondition(world.parsed.status.conditions ?? [], 'DNSReady')?.reason;
+  const before = findCondition(inputs.parsed.status.conditions ?? [], 'DNSReady')?.reason;
   if (isFailedOver(decision, spec)) {
-    const isSwitched = (hostname: string) => world.names.get(hostname)?.region === activeRegion;
+    const isSwitched = (hostname: string) => inputs.names.get(hostname)?.region === activeRegion;
     return hostnames.every(isSwitched) ? servedCondition(hostnames, checkedRecords, before) : undefined;
   }
   if (announcements !== undefined)

@@ -27,11 +27,11 @@ export interface ProofView {
   readonly condition: ConditionUpdate | undefined;
 }
 
-export function proofOf(world: ScenarioWorld, { effectiveSpec }: Decision, now: Instant): ProofView {
-  const { uid } = world.object.metadata;
-  const proven = newestProof(world.executions, uid, world.parsed.status.proven);
+export function proofOf(inputs: ScenarioWorld, { effectiveSpec }: Decision, now: Instant): ProofView {
+  const { uid } = inputs.object.metadata;
+  const proven = newestProof(inputs.executions, uid, inputs.parsed.status.proven);
   const interval = effectiveSpec && intervalOf(effectiveSpec);
-  return { proven, condition: provenCondition(world.executions, uid, proven, interval, now) };
+  return { proven, condition: provenCondition(inputs.executions, uid, proven, interval, now) };
 }
 
 export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DRScenarioStatus): ProofFacts {
@@ -45,15 +45,15 @@ export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DR
 
 /** Creates the DR test that is due, and deletes the DRExecutions of old ones. @throws KubeError */
 export async function startDueTest(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { effectiveSpec, capture }: Decision,
   objective: Cluster,
   now: Instant,
   signal: AbortSignal,
 ): Promise<void> {
   if (effectiveSpec === undefined) return;
-  const { namespace = '', name: scenarioName, uid: scenarioUid } = world.object.metadata;
-  const hasVerifiedPoint = world.points.offered.some((point) =>
+  const { namespace = '', name: scenarioName, uid: scenarioUid } = inputs.object.metadata;
+  const hasVerifiedPoint = inputs.points.offered.some((point) =>
     isVerifiedFor(point, effectiveSpec.recovery.region),
   );
   // Do not test while captures are blocked: the source may have failed, or a failover is running or has happened.
@@ -61,7 +61,7 @@ export async function startDueTest(
   const due = dueTest({
     scenarioName,
     spec: effectiveSpec,
-    executions: world.executions,
+    executions: inputs.executions,
     scenarioUid,
     isReady,
     now,
@@ -70,6 +70,6 @@ export async function startDueTest(
   const metadata = { namespace, name: due.name, labels: { [SCHEDULED_LABEL]: 'true' } };
   const execution = { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec: due.spec };
   await createUnlessThere(execution, objective, signal);
-  for (const name of outdatedTests(world.executions))
+  for (const name of outdatedTests(inputs.executions))
     await objective.remove(resourceOf(drExecutionKind), { namespace, name }, signal);
 }

@@ -16,7 +16,7 @@ const acceptedSpec = drScenarioSpec.parse({ ...shopSpec, failover });
 /** The condition while the source has failed and its automatic failover has the given status. */
 function conditionOf(status: DRExecutionStatus) {
   const source = aRegion('eu-west-1', { verdict: 'Failed', since: failedAt });
-  const world = aWorld({
+  const inputs = aWorld({
     spec: { failover },
     status: { acceptedSpec, activeRegion: 'eu-west' },
     regions: new Map([
@@ -25,7 +25,7 @@ function conditionOf(status: DRExecutionStatus) {
     ]),
     executions: [anExecution(name, status)],
   });
-  return failoverCondition(decide(world, nothingRemembered, { tick: tick(0), instant: failedAt }));
+  return failoverCondition(decide(inputs, nothingRemembered, { tick: tick(0), instant: failedAt }));
 }
 
 test('the condition reports the phase of an automatic failover and why it waits', () => {

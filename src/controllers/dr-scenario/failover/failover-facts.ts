@@ -10,30 +10,30 @@ import { isFailingOver } from '../../executions.ts';
 import { rightsOf, type ScenarioWorld } from '../world.ts';
 
 export function failoverFacts(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   activeRegion: string | undefined,
   now: Instant,
 ): FailoverFacts {
-  const { placement, conditions = [] } = world.parsed.status;
+  const { placement, conditions = [] } = inputs.parsed.status;
   const fenced = findCondition(conditions, 'Fenced');
   const mayRunInRecovery =
     placement?.left?.region === spec.recovery.region && fenced?.reason === 'PersonDecides';
   return {
     undecided: mayRunInRecovery ? fenced.message : undefined,
     arrivedAt: placement?.active.region === spec.source.region ? fromRfc3339(placement.startedAt) : undefined,
-    scenarioName: world.object.metadata.name,
+    scenarioName: inputs.object.metadata.name,
     spec,
     activeRegion,
-    source: world.regions.get(spec.source.region) ?? unknownRegion,
-    recovery: world.regions.get(spec.recovery.region) ?? unknownRegion,
-    points: world.points.offered,
-    atRisk: claimsOf(world.parsed.status, spec).atRisk,
-    vanished: openQuestion(world.parsed.status),
-    moved: lastEndedMove(world.executions, world.object.metadata.uid),
-    rights: rightsOf(world),
-    running: world.executions.filter(isFailingOver).map(({ name }) => name),
-    existing: new Map(world.executions.map(({ name, status }) => [name, status])),
+    source: inputs.regions.get(spec.source.region) ?? unknownRegion,
+    recovery: inputs.regions.get(spec.recovery.region) ?? unknownRegion,
+    points: inputs.points.offered,
+    atRisk: claimsOf(inputs.parsed.status, spec).atRisk,
+    vanished: openQuestion(inputs.parsed.status),
+    moved: lastEndedMove(inputs.executions, inputs.object.metadata.uid),
+    rights: rightsOf(inputs),
+    running: inputs.executions.filter(isFailingOver).map(({ name }) => name),
+    existing: new Map(inputs.executions.map(({ name, status }) => [name, status])),
     now,
   };
 }

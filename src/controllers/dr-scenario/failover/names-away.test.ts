@@ -58,10 +58,10 @@ function announcing(region: string | undefined, ...targets: readonly string[]): 
 }
 
 function reconcile(changes: Parameters<typeof aWorld>[0]) {
-  const world = aWorld({ spec: { dns: { records: [record] } }, ...changes });
-  const decision: Decision = decide(world, nothingRemembered, now);
+  const inputs = aWorld({ spec: { dns: { records: [record] } }, ...changes });
+  const decision: Decision = decide(inputs, nothingRemembered, now);
   const nothing = { capture: undefined, announcements: undefined, replication: { kind: 'idle' as const } };
-  const { conditions = [], phase } = statusFor(world, decision, nothing, now.instant);
+  const { conditions = [], phase } = statusFor(inputs, decision, nothing, now.instant);
   return { decision, phase, dns: findCondition(conditions, 'DNSReady') };
 }
 

@@ -26,12 +26,12 @@ export interface NameAway {
   readonly execution: string | undefined;
 }
 
-export function namesAway(world: ScenarioWorld, { dns, source }: DRScenarioSpec): readonly NameAway[] {
+export function namesAway(inputs: ScenarioWorld, { dns, source }: DRScenarioSpec): readonly NameAway[] {
   return dns.records.flatMap(({ hostname }) => {
-    const announced = world.names.get(hostname);
-    const move = newestSwitch(world, hostname);
+    const announced = inputs.names.get(hostname);
+    const move = newestSwitch(inputs, hostname);
     // If the region annotation was removed from the Service, the next publication restores it.
-    const isDoubtful = announced !== undefined && world.parsed.status.activeRegion === undefined;
+    const isDoubtful = announced !== undefined && inputs.parsed.status.activeRegion === undefined;
     const region = announced?.region ?? move?.region ?? (isDoubtful ? undefined : source.region);
     if (region === source.region) return [];
     return [{ hostname, region, service: announced?.service, execution: move?.name }];
@@ -44,9 +44,9 @@ interface DnsSwitch {
 }
 
 /** The newest execution whose journal shows that it switched the record. */
-function newestSwitch(world: ScenarioWorld, hostname: string): DnsSwitch | undefined {
-  return world.executions
-    .filter((execution) => stillApplies(execution, world) && hasSwitched(execution, hostname))
+function newestSwitch(inputs: ScenarioWorld, hostname: string): DnsSwitch | undefined {
+  return inputs.executions
+    .filter((execution) => stillApplies(execution, inputs) && hasSwitched(execution, hostname))
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
     .flatMap(({ name, status: { plan } }) =>
       plan === undefined ? [] : [{ name, region: plan.recoveryRegion }],

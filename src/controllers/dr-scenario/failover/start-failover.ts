@@ -8,12 +8,12 @@ import type { ScenarioWorld } from '../world.ts';
 
 /** Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe. */
 export async function startFailover(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   start: { readonly name: string; readonly spec: DRExecutionSpec },
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
-  const { namespace } = world.object.metadata;
+  const { namespace } = inputs.object.metadata;
   const inNamespace = namespace === undefined ? {} : { namespace };
   const execution = {
     apiVersion: API_VERSION,

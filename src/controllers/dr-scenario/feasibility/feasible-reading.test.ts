@@ -23,9 +23,9 @@ const recoveryPoint = {
 /** Runs one check of a protected scenario with a slow store and a fast recovery cluster. */
 function reviewing(takes: Millis) {
   const clock = manualClock();
-  const world = aWorld({ status: { recoveryPoint, acceptedSpec: shopSpec } });
-  const decision = decide(world, nothingRemembered, { tick: clock.tick(), instant: clock.now() });
-  const question = questionOf(world, decision, undefined);
+  const inputs = aWorld({ status: { recoveryPoint, acceptedSpec: shopSpec } });
+  const decision = decide(inputs, nothingRemembered, { tick: clock.tick(), instant: clock.now() });
+  const question = questionOf(inputs, decision, undefined);
   if (question === undefined) throw new Error('nothing is asked');
   const answer = { done: 0, total: 0, accepted: 0, notRehearsed: new Map(), findings: [], added: [] };
   const engine = {

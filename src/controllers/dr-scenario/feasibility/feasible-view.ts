@@ -34,25 +34,25 @@ const MAX_LISTED_FINDINGS = 64;
  * this process has not run a check yet
  */
 export function feasibilityView(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   captures: PastCaptures['durations'],
   cache: FeasibilityCache | undefined,
 ): FeasibilityView | undefined {
   const { effectiveSpec, activeRegion, running } = decision;
   if (effectiveSpec === undefined || running !== undefined) return undefined;
-  if (cache === undefined && newestPointOf(world) !== undefined) return undefined;
+  if (cache === undefined && newestPointOf(inputs) !== undefined) return undefined;
   const isFailedOver = activeRegion !== effectiveSpec.source.region;
   const graph = cache?.graph;
-  const predicted = graph === undefined ? undefined : predict(world, effectiveSpec, graph);
+  const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph);
   const lacks = isFailedOver ? [] : (cache?.lacks ?? []);
   const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
-  const { volumes } = world.parsed.status;
-  const providerRegion = world.regions.get(effectiveSpec.source.region)?.providerRegion;
+  const { volumes } = inputs.parsed.status;
+  const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
   const verdict = decideFeasibility({
     rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
     rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
-    captures: captures.length > 0 ? captures : lastCapture(world.parsed.status),
+    captures: captures.length > 0 ? captures : lastCapture(inputs.parsed.status),
     snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
     forecast: predicted,
     recovery,

@@ -92,12 +92,12 @@ function setting(
     },
   };
   const pass = async (
-    world: ScenarioWorld,
+    inputs: ScenarioWorld,
     cache: FeasibilityCache | undefined,
     { captured, stop = signal }: { captured?: CaptureOutcome; stop?: AbortSignal } = {},
   ) => {
-    const decision = decide(world, nothingRemembered, { tick: clock.tick(), instant: clock.now() });
-    const question = questionOf(world, decision, captured);
+    const decision = decide(inputs, nothingRemembered, { tick: clock.tick(), instant: clock.now() });
+    const question = questionOf(inputs, decision, captured);
     return question === undefined ? cache : review(question, cache, deps, stop);
   };
   return { clock, rehearsed, warnings, pass };
@@ -173,12 +173,12 @@ describe('the feasibility check', () => {
 
   it('checks the newest point once while nothing changes', async () => {
     const { pass, rehearsed, clock } = setting([aPoint('p1')]);
-    const world = protectedBy('p1');
+    const inputs = protectedBy('p1');
 
-    const cache = await pass(world, undefined);
+    const cache = await pass(inputs, undefined);
     expect(cache?.answer).toMatchObject({ kind: 'rehearsed', accepted: 1 });
     await clock.advance(minutes(9));
-    expect(await pass(world, cache)).toBe(cache);
+    expect(await pass(inputs, cache)).toBe(cache);
     expect(rehearsed).toHaveLength(1);
   });
 
@@ -308,10 +308,10 @@ describe('the feasibility check', () => {
 });
 
 describe('the feasibility status', () => {
-  const viewOf = (world: ScenarioWorld, cache: FeasibilityCache | undefined, captures = [millis(100)]) =>
+  const viewOf = (inputs: ScenarioWorld, cache: FeasibilityCache | undefined, captures = [millis(100)]) =>
     feasibilityView(
-      world,
-      decide(world, nothingRemembered, { tick: 0 as Tick, instant: 0 as never }),
+      inputs,
+      decide(inputs, nothingRemembered, { tick: 0 as Tick, instant: 0 as never }),
       captures,
       cache,
     );
@@ -328,8 +328,8 @@ describe('the feasibility status', () => {
 
   it('has counts and predictions in status, and keeps what was achieved', async () => {
     const { pass } = setting([aPoint('p1')]);
-    const world = protectedBy('p1');
-    const view = viewOf(world, await pass(world, undefined));
+    const inputs = protectedBy('p1');
+    const view = viewOf(inputs, await pass(inputs, undefined));
 
     const status = feasibilityStatus({ rto: { achievedMillis: 5 } }, view);
     expect(status.feasibility).toEqual({ accepted: 1, notRehearsed: 2, findings: [] });
@@ -340,14 +340,14 @@ describe('the feasibility status', () => {
 
   it('is False for a point that is too large for an execution, though the recovery cluster would take it', async () => {
     const { pass } = setting([aPoint('p1')]);
-    const world = protectedBy('p1');
-    const cache = await pass(world, undefined);
+    const inputs = protectedBy('p1');
+    const cache = await pass(inputs, undefined);
     const units = Array.from({ length: 2100 }, (_, index) => ({
       id: `Deployment.apps/shop/w${index}`,
       objects: [],
     }));
 
-    const view = viewOf(world, cache && { ...cache, graph: { units, edges: [] } });
+    const view = viewOf(inputs, cache && { ...cache, graph: { units, edges: [] } });
 
     expect(view && feasibleCondition(view)).toMatchObject({ status: 'False', reason: 'Unplannable' });
     expect(feasibilityStatus({}, view).feasibility?.findings).toMatchObject([
@@ -366,11 +366,11 @@ describe('the feasibility status', () => {
       lastDurationMillis: 18,
       lastCaptureMillis: 40_000,
     };
-    const world = aWorld({ status: { acceptedSpec: shopSpec, replication } });
+    const inputs = aWorld({ status: { acceptedSpec: shopSpec, replication } });
 
-    expect(viewOf(world, undefined, [seconds(40)])?.verdict.reason).toBe('RPOTooShort');
-    expect(viewOf(world, undefined, [])?.verdict.reason).toBe('RPOTooShort');
-    expect(viewOf(world, undefined, [seconds(1)])?.verdict.reason).toBe('NotRehearsed');
+    expect(viewOf(inputs, undefined, [seconds(40)])?.verdict.reason).toBe('RPOTooShort');
+    expect(viewOf(inputs, undefined, [])?.verdict.reason).toBe('RPOTooShort');
+    expect(viewOf(inputs, undefined, [seconds(1)])?.verdict.reason).toBe('NotRehearsed');
   });
 
   it('lists at most 64 findings', async () => {
@@ -381,8 +381,8 @@ describe('the feasibility status', () => {
       remedy: 'r',
     }));
     const { pass } = setting([aPoint('p1')], [{ ...complete, findings }]);
-    const world = protectedBy('p1');
-    const view = viewOf(world, await pass(world, undefined));
+    const inputs = protectedBy('p1');
+    const view = viewOf(inputs, await pass(inputs, undefined));
 
     const listed = feasibilityStatus({}, view).feasibility?.findings ?? [];
     expect(listed).toHaveLength(64);

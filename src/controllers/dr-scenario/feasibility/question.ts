@@ -26,28 +26,28 @@ export interface Question {
 
 /** @returns undefined if there is no recovery point yet, or a failover is imminent or running */
 export function questionOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): Question | undefined {
   const manifest = captured?.kind === 'succeeded' ? captured.point.manifest : undefined;
-  const { status } = world.parsed;
-  const newest = newestPointOf(world);
+  const { status } = inputs.parsed;
+  const newest = newestPointOf(inputs);
   const point = manifest?.name ?? newest?.name;
   if (effectiveSpec === undefined || point === undefined || capture.kind === 'held') return undefined;
   // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
-  if (world.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
+  if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
   const { region } = effectiveSpec.recovery;
-  const recovery = world.regions.get(region);
+  const recovery = inputs.regions.get(region);
   const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
   return {
-    scenario: identityOf(world),
+    scenario: identityOf(inputs),
     spec:
       manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
     generation: acceptedGeneration ?? 0,
     point,
     fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),
-    provider: world.regions.get(effectiveSpec.source.region)?.providerRegion,
+    provider: inputs.regions.get(effectiveSpec.source.region)?.providerRegion,
     away: isDown ? `${region} is ${recovery.verdict}: ${recovery.message}` : undefined,
   };
 }

@@ -28,7 +28,7 @@ const FENCING_TIMEOUT = minutes(2);
 
 /** @param isChecked whether the fence reconciler has processed the current request. @throws KubeError */
 export async function letGo(
-  { world, conditions }: GatesView,
+  { world: inputs, conditions }: GatesView,
   isChecked: boolean,
   deps: DeletionDeps,
   signal: AbortSignal,
@@ -36,13 +36,13 @@ export async function letGo(
   const {
     object,
     parsed: { status },
-  } = world;
+  } = inputs;
   const fence = findCondition(conditions, 'Fenced');
   const isBusy = !isChecked || fence?.reason === 'RegionClosing' || fence?.reason === 'GateClosed';
   const now = deps.clock.now();
   const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
-  if (isMoving(world) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
-  const scenario = identityOf(world);
+  if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
+  const scenario = identityOf(inputs);
   const fencedRegions = (status.gates ?? [])
     .map(({ region }) => region)
     .filter((region) => isClosedIn(status, region));

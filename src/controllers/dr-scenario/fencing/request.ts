@@ -50,14 +50,14 @@ export interface KeptGates {
 }
 
 /** @returns undefined without a spec, or while a move is running and controls the fences itself */
-export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
+export function gateRequestOf(inputs: ScenarioWorld): GateRequest | undefined {
   const {
     object: { metadata },
     parsed,
     executions,
-  } = world;
+  } = inputs;
   const spec = parsed.status.acceptedSpec ?? (parsed.kind === 'valid' ? parsed.spec : undefined);
-  if (spec === undefined || isMoving(world)) return undefined;
+  if (spec === undefined || isMoving(inputs)) return undefined;
   const placement = placementAfter(parsed.status.placement, executions, metadata.uid);
   const { namespaces } = spec.resources;
   const sides = [
@@ -70,11 +70,11 @@ export function gateRequestOf(world: ScenarioWorld): GateRequest | undefined {
       region,
       namespaces: sides.flatMap((candidate) => (candidate.region === region ? candidate.namespaces : [])),
     };
-    const { verdict = 'Unknown', access } = world.regions.get(region) ?? {};
-    return { ...side, verdict, forbidden: closingProblem(side, access, rightsOf(world)) };
+    const { verdict = 'Unknown', access } = inputs.regions.get(region) ?? {};
+    return { ...side, verdict, forbidden: closingProblem(side, access, rightsOf(inputs)) };
   });
   return {
-    scenario: identityOf(world),
+    scenario: identityOf(inputs),
     spec,
     regions,
     placement,

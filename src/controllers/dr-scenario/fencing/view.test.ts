@@ -37,13 +37,13 @@ const viewOf = (status: DRScenarioStatus, placement: Placement, fence?: Fence) =
   });
 
 test('when replication is reversed, points of the former source lose their verification', () => {
-  const { world, hasReversed } = viewOf(
+  const { world: inputs, hasReversed } = viewOf(
     { placement: away, recoveryPoint: point, recoveryPoints: [point] },
     turned,
   );
 
-  expect([hasReversed, world.parsed.status.recoveryPoint]).toEqual([true, undefined]);
-  expect(world.points.offered).toEqual([{ ...point, verifiedAt: undefined }]);
+  expect([hasReversed, inputs.parsed.status.recoveryPoint]).toEqual([true, undefined]);
+  expect(inputs.points.offered).toEqual([{ ...point, verifiedAt: undefined }]);
 });
 
 test.for([
@@ -75,11 +75,11 @@ test.for([
     ['eu-west', aRegion('west')],
     ['eu-north', aRegion('north', { verdict: 'Failed', since: instant(now - age) })],
   ]);
-  const world = aWorld({
+  const inputs = aWorld({
     regions,
     spec: { failover: { mode: 'Automatic' } },
     status: { placement: turned, conditions, recoveryPoints: [point] },
   });
 
-  expect(decide(world, nothingRemembered, { instant: now, tick: tick(0) }).failover.kind).toBe(kind);
+  expect(decide(inputs, nothingRemembered, { instant: now, tick: tick(0) }).failover.kind).toBe(kind);
 });

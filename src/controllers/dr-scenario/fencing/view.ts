@@ -16,21 +16,21 @@ export interface GatesView {
 }
 
 export function gatesView(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   request: GateRequest | undefined,
   result: KeptGates | undefined,
 ): GatesView {
-  const before = world.parsed.status;
+  const before = inputs.parsed.status;
   const placement = newestOf([
     result?.placement,
-    placementAfter(before.placement, world.executions, world.object.metadata.uid),
+    placementAfter(before.placement, inputs.executions, inputs.object.metadata.uid),
   ]);
   const lastSeen = [...(result?.gates ?? []), ...(before.gates ?? [])];
   const gates =
     request?.regions.map(({ region }) => lastSeen.find((gate) => gate.region === region) ?? { region }) ??
     before.gates;
   const placed = { ...before, placement, gates, divergence: result?.divergence ?? before.divergence };
-  const status = { ...placed, movedBy: movedBy(world, placed) };
+  const status = { ...placed, movedBy: movedBy(inputs, placed) };
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
   const fence = isCurrent ? result.fence : isNew ? CHECKING : undefined;
@@ -39,15 +39,15 @@ export function gatesView(
     ...(fence === undefined ? [] : [fencedCondition(unlessUnfenceable(fence, status))]),
   ];
   if (specInForce(status)?.source.region === specInForce(before)?.source.region)
-    return { world: { ...world, parsed: { ...world.parsed, status } }, hasReversed: false, conditions };
+    return { world: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
   // The existing points were verified against a region that is no longer the source.
-  const points = { ...world.points, offered: world.points.offered.map(unproven) };
+  const points = { ...inputs.points, offered: inputs.points.offered.map(unproven) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = {
-    ...world.parsed,
+    ...inputs.parsed,
     status: { ...status, recoveryPoint: undefined, vanished: undefined, conditions: remaining },
   };
-  return { world: { ...world, parsed, points }, hasReversed: true, conditions };
+  return { world: { ...inputs, parsed, points }, hasReversed: true, conditions };
 }
 
 /** Whether any fence object exists. Fences must be reconciled before the scenario can be deleted. */

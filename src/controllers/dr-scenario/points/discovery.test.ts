@@ -108,8 +108,8 @@ it('is requested only while the status lists no point', () => {
   const listed = { name, capturedAt, objects, bytes, digest };
   const now = { tick: tick(0), instant: instant(0) };
   const requestIn = (status: object) => {
-    const world = aWorld({ status });
-    return discoveryRequestOf(world, decide(world, nothingRemembered, now).effectiveSpec);
+    const inputs = aWorld({ status });
+    return discoveryRequestOf(inputs, decide(inputs, nothingRemembered, now).effectiveSpec);
   };
 
   expect(requestIn({})).toMatchObject({ scenario: request.scenario });

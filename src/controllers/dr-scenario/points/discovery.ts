@@ -45,12 +45,12 @@ const MAX_DELAY = minutes(10);
 
 /** @returns undefined once points are known, because captures keep the list current from then on */
 export function discoveryRequestOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   effectiveSpec: DRScenarioSpec | undefined,
 ): DiscoveryRequest | undefined {
-  const { offered, missing } = world.points;
+  const { offered, missing } = inputs.points;
   if (effectiveSpec === undefined || offered.length + missing.length > 0) return undefined;
-  return { scenario: identityOf(world), spec: effectiveSpec };
+  return { scenario: identityOf(inputs), spec: effectiveSpec };
 }
 
 export function createDiscovery(deps: DiscoveryDeps): Discovery {

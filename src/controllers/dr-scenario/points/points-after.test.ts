@@ -51,9 +51,9 @@ const verifiedCapture = (name: string, stored: Stored): CaptureOutcome => ({
 
 /** One pass of a scenario whose spec names a store. */
 function pass(store: object, status: DRScenarioStatus, capture?: CaptureOutcome): DRScenarioStatus {
-  const world = aWorld({ spec: specIn(store), status });
+  const inputs = aWorld({ spec: specIn(store), status });
   const outcome = { capture, announcements: undefined, replication: { kind: 'idle' as const } };
-  return statusFor(world, decide(world, nothingRemembered, now), outcome, now.instant);
+  return statusFor(inputs, decide(inputs, nothingRemembered, now), outcome, now.instant);
 }
 
 const inFormer: DRScenarioStatus = {
@@ -161,15 +161,15 @@ describe('when the store of a scenario is changed', () => {
 
 it('the feasibility check and the standby read a point from the store that holds it', () => {
   const replication = { ...shopSpec.replication, store: later, standby: 'Warm' as const };
-  const world = aWorld({ spec: { ...shopSpec, replication }, status: inFormer });
-  const decision = decide(world, nothingRemembered, now);
+  const inputs = aWorld({ spec: { ...shopSpec, replication }, status: inFormer });
+  const decision = decide(inputs, nothingRemembered, now);
 
-  expect(questionOf(world, decision, undefined)?.spec.replication.store).toEqual(former);
-  expect(standbyRequestOf(world, decision, undefined)).toMatchObject({
+  expect(questionOf(inputs, decision, undefined)?.spec.replication.store).toEqual(former);
+  expect(standbyRequestOf(inputs, decision, undefined)).toMatchObject({
     kind: 'keep',
     point: 'old',
     spec: { replication: { store: former } },
   });
   const capture = verifiedCapture('new', { points: [inStore('new')], store: later });
-  expect(questionOf(world, decision, capture)?.spec.replication.store).toEqual(later);
+  expect(questionOf(inputs, decision, capture)?.spec.replication.store).toEqual(later);
 });

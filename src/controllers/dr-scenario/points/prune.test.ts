@@ -34,11 +34,11 @@ function runPrune(
   const plain = aWorld({ status });
   const { annotations = {} } = overrides;
   const object = { ...plain.object, metadata: { ...plain.object.metadata, annotations } };
-  const world = { ...plain, object };
+  const inputs = { ...plain, object };
   const objective = partialCluster('objective', {
     get: async () => ({
-      ...world.object,
-      metadata: { ...world.object.metadata, uid: live.uid },
+      ...inputs.object,
+      metadata: { ...inputs.object.metadata, uid: live.uid },
       status: { recoveryPoints: [listed('new'), listed('old')] },
     }),
     list: async ({ kind }) => ({
@@ -53,7 +53,7 @@ function runPrune(
   });
   const scenario = { namespace: 'dr', name: 'shop', uid: 'uid-1' };
   const engine = partialEngine({ prune: (_, request) => prune(request) });
-  const retaining = { world, scenario, spec: shopSpec, engine, vanished: undefined, objective };
+  const retaining = { world: inputs, scenario, spec: shopSpec, engine, vanished: undefined, objective };
   return storedAfterPrune(retaining, listed('new', undefined, 2), signal);
 }
 

@@ -75,11 +75,11 @@ export async function storedAfterPrune(
 }
 
 /** Sorts the known points by store. Only those in the store being pruned can be looked up there. */
-function listedPoints({ world, spec }: Retaining) {
-  const { offered: recoveryPoints, missing: missingPoints } = world.points;
-  const placed = placing(world.parsed.status.acceptedSpec, spec);
+function listedPoints({ world: inputs, spec }: Retaining) {
+  const { offered: recoveryPoints, missing: missingPoints } = inputs.points;
+  const placed = placing(inputs.parsed.status.acceptedSpec, spec);
   const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
-  const gone = pointsGone(world.object);
+  const gone = pointsGone(inputs.object);
   const awaited = missingPoints.filter(isInThisStore);
   const elsewhere = missingPoints.filter((point) => !isInThisStore(point) && !gone.has(point.name));
   return {

@@ -24,7 +24,7 @@ export interface TellDeps {
 
 /** @returns the status, updated with whether the mass deletion marker was written */
 export async function tellPoints(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   status: DRScenarioStatus,
   outcome: Outcome,
   deps: TellDeps,
@@ -32,12 +32,12 @@ export async function tellPoints(
   signal: AbortSignal,
 ): Promise<DRScenarioStatus> {
   const { acceptedSpec: effectiveSpec } = status;
-  if (effectiveSpec === undefined || world.points.objects === undefined) return status;
-  const scenario = identityOf(world);
+  if (effectiveSpec === undefined || inputs.points.objects === undefined) return status;
+  const scenario = identityOf(inputs);
   const { offered, missing } = pointsAfter(
-    world.points,
+    inputs.points,
     outcome,
-    world.parsed.status.acceptedSpec,
+    inputs.parsed.status.acceptedSpec,
     effectiveSpec,
     now,
   );
@@ -53,8 +53,8 @@ export async function tellPoints(
     store,
     stored,
   };
-  await publishPoints(world.points, wanted, deps, signal);
-  return { ...status, vanished: await syncMassDeletionMarker(world, status.vanished, deps, signal) };
+  await publishPoints(inputs.points, wanted, deps, signal);
+  return { ...status, vanished: await syncMassDeletionMarker(inputs, status.vanished, deps, signal) };
 }
 
 /** Writes the mass deletion marker to `spec.keep` of the last complete point, and clears it once that is resolved. */

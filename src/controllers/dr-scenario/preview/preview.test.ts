@@ -22,7 +22,7 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
   const access = [
     { scenariosIn: ['dr'], namespaces: ['shop*', 'kube-*'], into: ['*'], hooks: false, patches: false },
   ];
-  const world = aWorld({
+  const inputs = aWorld({
     spec: { suspend: true, resources },
     regions: new Map([
       ['eu-west', aRegion('eu-west-1', { access })],
@@ -48,7 +48,7 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
     callers: { add: () => undefined },
   });
   const request = () =>
-    lookRequestOf(world, decide(world, nothingRemembered, { tick: clock.tick(), instant: clock.now() }));
+    lookRequestOf(inputs, decide(inputs, nothingRemembered, { tick: clock.tick(), instant: clock.now() }));
   return {
     clock,
     asked: () => asked,

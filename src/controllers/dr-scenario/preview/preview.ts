@@ -50,13 +50,13 @@ const RETRY_DELAY = seconds(10);
 
 /** @returns undefined unless the scenario is suspended */
 export function lookRequestOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { effectiveSpec, acceptedGeneration, capture }: Decision,
 ): PreviewRequest | undefined {
   const isSuspended = capture.kind === 'held' && capture.reason === 'Suspended';
   return effectiveSpec === undefined || acceptedGeneration === undefined || !isSuspended
     ? undefined
-    : { world, spec: effectiveSpec, generation: acceptedGeneration };
+    : { world: inputs, spec: effectiveSpec, generation: acceptedGeneration };
 }
 
 /** The new view of the source from a capture or a preview, if there is one. */
@@ -99,7 +99,7 @@ export function createLooks(deps: LookDeps): Looks {
 
 /** @throws KubeError, InvalidRulesError */
 async function previewSource(
-  { world, spec }: PreviewRequest,
+  { world: inputs, spec }: PreviewRequest,
   { clusters, engine, clock }: LookDeps,
   signal: AbortSignal,
 ): Promise<Look['found']> {
@@ -108,12 +108,12 @@ async function previewSource(
     return { kind: 'failed', reason: 'SourceUnavailable', message: access.message };
   const source = access.cluster;
   if (spec.resources.namespaces.length === 0) {
-    const names = await namespacesFor(world, spec, source, signal);
-    return { kind: 'seen', record: namespaceGraph(names, world, spec, clock), volumes: [], warnings: [] };
+    const names = await namespacesFor(inputs, spec, source, signal);
+    return { kind: 'seen', record: namespaceGraph(names, inputs, spec, clock), volumes: [], warnings: [] };
   }
   const recovery = clusters.region(spec.recovery.region);
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
-  const result = await engine(spec).survey(identityOf(world), spec, regions, signal);
+  const result = await engine(spec).survey(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
   const { volumes = [], warnings = [] } = result.draft;
   return { kind: 'seen', record: recordOf(result.draft), volumes, warnings };
@@ -121,15 +121,15 @@ async function previewSource(
 
 /** The namespaces that the access rules let this scenario protect, except `kube-*`. */
 async function namespacesFor(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   spec: DRScenarioSpec,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const rights = {
-    ...rightsOf(world),
-    source: world.regions.get(spec.source.region)?.access,
-    recovery: world.regions.get(spec.recovery.region)?.access,
+    ...rightsOf(inputs),
+    source: inputs.regions.get(spec.source.region)?.access,
+    recovery: inputs.regions.get(spec.recovery.region)?.access,
   };
   const mayProtect = (name: string): boolean =>
     accessProblem({ ...spec, resources: { ...spec.resources, namespaces: [name] } }, rights) === undefined;
@@ -142,12 +142,12 @@ async function namespacesFor(
 
 function namespaceGraph(
   names: readonly string[],
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { source }: DRScenarioSpec,
   clock: Clock,
 ): GraphRecord {
   const keys = names.map((name) => `Namespace/${name}`);
-  const { namespace, name } = identityOf(world);
+  const { namespace, name } = identityOf(inputs);
   return {
     formatVersion: 1,
     scenario: { namespace, name },

@@ -31,7 +31,7 @@ const specWith = (replication: Partial<DRScenarioSpec['replication']>): DRScenar
 });
 const warm = specWith({ standby: 'Warm' });
 
-function world(spec: DRScenarioSpec, status: object = { recoveryPoint }): ScenarioWorld {
+function inputs(spec: DRScenarioSpec, status: object = { recoveryPoint }): ScenarioWorld {
   const base = aWorld();
   if (base.parsed.kind === 'invalid') throw new Error(base.parsed.message);
   return { ...base, parsed: { ...base.parsed, spec, status: { ...base.parsed.status, ...status } } };
@@ -65,36 +65,36 @@ const viewOf = (from: ScenarioWorld, changes: Partial<StandbyReport>) =>
 
 describe('the request for a standby', () => {
   it('exists when a standby is configured and there is a point', () => {
-    expect(requestOf(world(warm))).toMatchObject({ kind: 'keep', point: 'p1', region: 'eu-north' });
-    expect(requestOf(world(warm, {}))).toBeUndefined();
-    expect(requestOf(world(shopSpec))).toBeUndefined();
+    expect(requestOf(inputs(warm))).toMatchObject({ kind: 'keep', point: 'p1', region: 'eu-north' });
+    expect(requestOf(inputs(warm, {}))).toBeUndefined();
+    expect(requestOf(inputs(shopSpec))).toBeUndefined();
   });
 
   it('removes the standby when it is disabled, the region changes, or the engine cannot activate it', () => {
     const end = { kind: 'end', region: 'eu-north' };
-    expect(requestOf(world(shopSpec, { recoveryPoint, standby: kept }))).toMatchObject(end);
+    expect(requestOf(inputs(shopSpec, { recoveryPoint, standby: kept }))).toMatchObject(end);
     const velero = specWith({ standby: 'Warm', engine: 'velero' });
-    expect(requestOf(world(velero, { recoveryPoint, standby: kept }))).toMatchObject(end);
+    expect(requestOf(inputs(velero, { recoveryPoint, standby: kept }))).toMatchObject(end);
     const elsewhere = { ...kept, region: 'eu-south' };
-    expect(requestOf(world(warm, { recoveryPoint, standby: elsewhere }))).toMatchObject({
+    expect(requestOf(inputs(warm, { recoveryPoint, standby: elsewhere }))).toMatchObject({
       kind: 'end',
       region: 'eu-south',
     });
   });
 
   it('is withdrawn when a failover is imminent, running or finished', () => {
-    const unreachable = new Map(world(warm).regions);
+    const unreachable = new Map(inputs(warm).regions);
     const source = unreachable.get(warm.source.region);
     if (source === undefined) throw new Error('the test has no source');
     unreachable.set(warm.source.region, { ...source, verdict: 'Unreachable' });
-    expect(requestOf({ ...world(warm), regions: unreachable })).toBeUndefined();
+    expect(requestOf({ ...inputs(warm), regions: unreachable })).toBeUndefined();
     const execution = {
       name: 'go',
       spec: { scenario: 'shop', kind: 'Failover' as const, recoveryPoint: 'latest', reason: '' },
       status: { phase: 'Running' as const },
     };
-    expect(requestOf({ ...world(warm), executions: [execution] })).toBeUndefined();
-    const moved = world(warm, { recoveryPoint, standby: kept, activeRegion: 'eu-north' });
+    expect(requestOf({ ...inputs(warm), executions: [execution] })).toBeUndefined();
+    const moved = inputs(warm, { recoveryPoint, standby: kept, activeRegion: 'eu-north' });
     expect(requestOf(moved)).toBeUndefined();
     expect(standbyView(moved, decided(moved), undefined).status).toBeUndefined();
   });
@@ -102,7 +102,7 @@ describe('the request for a standby', () => {
 
 describe('the standby status', () => {
   it('counts applied and held-back objects', () => {
-    const { status, condition } = viewOf(world(warm), {});
+    const { status, condition } = viewOf(inputs(warm), {});
     expect(status).toMatchObject({ point: 'p1', objects: 3, applied: 2, heldBack: 1, differences: [] });
     expect(condition).toMatchObject({ status: 'True', reason: 'StandbyApplied' });
     expect(condition?.message).toContain('1 are created only on failover');
@@ -113,18 +113,18 @@ describe('the standby status', () => {
     ['StandbyInUse', { inUse: ['Secret/shop/db'] }],
     ['StandbyIncomplete', { differences: [{ object: 'Secret/shop/db', message: 'was refused' }] }],
   ])('%s names the object', (reason, changes) => {
-    const { condition } = viewOf(world(warm), changes);
+    const { condition } = viewOf(inputs(warm), changes);
     expect(condition).toMatchObject({ status: 'False', reason });
     expect(condition?.message).toContain('Secret/shop/db');
   });
 
   it('lists sixteen differences at most', () => {
     const differences = Array.from({ length: 40 }, (_, index) => ({ object: `o${index}`, message: 'm' }));
-    expect(viewOf(world(warm), { differences }).status?.differences.length).toBe(16);
+    expect(viewOf(inputs(warm), { differences }).status?.differences.length).toBe(16);
   });
 
   it('is unchanged while the result is unknown, and the condition gives the reason', () => {
-    const from = world(warm, { recoveryPoint, standby: kept });
+    const from = inputs(warm, { recoveryPoint, standby: kept });
     const cache = cacheOf(from, { kind: 'unknown', message: 'eu-north does not answer' });
     const { status, condition } = standbyView(from, decided(from), cache);
     expect(status).toEqual(kept);
@@ -132,11 +132,11 @@ describe('the standby status', () => {
   });
 
   it('is absent if no standby was ever configured, and after its removal', () => {
-    expect(standbyView(world(shopSpec), decided(world(shopSpec)), undefined)).toEqual({
+    expect(standbyView(inputs(shopSpec), decided(inputs(shopSpec)), undefined)).toEqual({
       status: undefined,
       condition: undefined,
     });
-    const from = world(shopSpec, { recoveryPoint, standby: kept });
+    const from = inputs(shopSpec, { recoveryPoint, standby: kept });
     expect(standbyView(from, decided(from), undefined).status).toEqual(kept);
     const removal = { removed: ['Secret/shop/db'], problems: [] };
     expect(
@@ -145,7 +145,7 @@ describe('the standby status', () => {
   });
 
   it('remains until the removal succeeds', () => {
-    const from = world(shopSpec, { recoveryPoint, standby: kept });
+    const from = inputs(shopSpec, { recoveryPoint, standby: kept });
     const problems = [{ object: 'Secret/shop/db', message: 'may not be deleted' }];
     const cache = cacheOf(from, { kind: 'ended', removal: { removed: [], problems } });
     const { status, condition } = standbyView(from, decided(from), cache);
@@ -154,7 +154,7 @@ describe('the standby status', () => {
   });
 
   it('is refused for an engine that cannot start it', () => {
-    const from = world(specWith({ standby: 'Warm', engine: 'velero' }));
+    const from = inputs(specWith({ standby: 'Warm', engine: 'velero' }));
     expect(standbyView(from, decided(from), undefined).condition?.reason).toBe('StandbyUnsupported');
   });
 });

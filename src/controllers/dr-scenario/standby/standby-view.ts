@@ -24,33 +24,33 @@ const MAX_LISTED_REASONS = 32;
 const MAX_OBJECTS_IN_MESSAGE = 3;
 
 export function standbyView(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   decision: Decision,
   cache: StandbyCache | undefined,
 ): StandbyView {
-  const before = world.parsed.status.standby;
+  const before = inputs.parsed.status.standby;
   const { effectiveSpec, activeRegion, running } = decision;
   if (effectiveSpec === undefined || running !== undefined) return { status: before, condition: undefined };
   // After a failover these objects are the running application, and must not be removed as a standby.
   if (activeRegion !== effectiveSpec.source.region)
-    return withoutStandby(world, 'FailedOver', 'a failover has activated the standby');
-  if (isLeft(world.parsed.status, effectiveSpec.recovery.region))
+    return withoutStandby(inputs, 'FailedOver', 'a failover has activated the standby');
+  if (isLeft(inputs.parsed.status, effectiveSpec.recovery.region))
     return withoutStandby(
-      world,
+      inputs,
       'NoStandby',
       `${effectiveSpec.recovery.region} is fenced and still holds the objects from when the application last ran there`,
     );
   if (before !== undefined && (!isWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region))
-    return removalView(world, before, cache);
+    return removalView(inputs, before, cache);
   if (effectiveSpec.replication.standby !== 'Warm')
-    return withoutStandby(world, 'NoStandby', 'spec.replication.standby is None');
+    return withoutStandby(inputs, 'NoStandby', 'spec.replication.standby is None');
   if (!isWanted(effectiveSpec)) {
     const message =
       'Velero cannot update existing objects, so it cannot activate a standby. Set engine: native or standby: None';
     return { status: undefined, condition: notReady('StandbyUnsupported', message) };
   }
   if (cache === undefined || cache.answer.kind === 'ended')
-    return { status: before, condition: pendingCondition(world) };
+    return { status: before, condition: pendingCondition(inputs) };
   if (cache.answer.kind === 'unknown')
     return { status: before, condition: condition('Unknown', 'StandbyUnknown', cache.answer.message) };
   const { point, report } = cache.answer;
@@ -61,13 +61,13 @@ export function standbyView(
 }
 
 /** Sets the condition only if it already exists, because most scenarios never have a standby. */
-function withoutStandby(world: ScenarioWorld, reason: DRScenarioReason, message: string): StandbyView {
-  const known = findCondition(world.parsed.status.conditions ?? [], 'StandbyReady');
+function withoutStandby(inputs: ScenarioWorld, reason: DRScenarioReason, message: string): StandbyView {
+  const known = findCondition(inputs.parsed.status.conditions ?? [], 'StandbyReady');
   return { status: undefined, condition: known === undefined ? undefined : notReady(reason, message) };
 }
 
 function removalView(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   before: StandbyStatus,
   cache: StandbyCache | undefined,
 ): StandbyView {
@@ -75,7 +75,7 @@ function removalView(
   const answer = cache?.request.region === region && cache.request.kind === 'end' ? cache.answer : undefined;
   if (answer?.kind === 'ended' && answer.removal.problems.length === 0)
     return withoutStandby(
-      world,
+      inputs,
       'NoStandby',
       `the standby in ${region} was removed; its namespaces and CRDs remain`,
     );
@@ -88,8 +88,8 @@ function removalView(
   };
 }
 
-function pendingCondition(world: ScenarioWorld): ConditionUpdate | undefined {
-  const { conditions = [], recoveryPoint } = world.parsed.status;
+function pendingCondition(inputs: ScenarioWorld): ConditionUpdate | undefined {
+  const { conditions = [], recoveryPoint } = inputs.parsed.status;
   // Keep the condition from an earlier process until this one has synced the standby.
   const known = findCondition(conditions, 'StandbyReady');
   if (known !== undefined && known.reason !== 'NoStandby') return undefined;

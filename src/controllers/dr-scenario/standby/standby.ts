@@ -77,23 +77,23 @@ const MIN_INTERVAL = seconds(5);
 
 /** @returns undefined if no standby is wanted, or a failover may need the recovery cluster */
 export function standbyRequestOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): StandbyRequest | undefined {
   if (effectiveSpec === undefined || capture.kind === 'held') return undefined;
   // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
-  if (world.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
-  const { status } = world.parsed;
+  if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
+  const { status } = inputs.parsed;
   if (isLeft(status, effectiveSpec.recovery.region)) return undefined;
   const { standby } = status;
   const wants = isWanted(effectiveSpec);
   const wanted = (region: string): StandbyTarget => ({
-    scenario: identityOf(world),
-    object: world.object,
+    scenario: identityOf(inputs),
+    object: inputs.object,
     region,
     spec: effectiveSpec,
-    outage: outageOf(world, region),
+    outage: outageOf(inputs, region),
   });
   if (standby !== undefined && (!wants || standby.region !== effectiveSpec.recovery.region))
     return { kind: 'end', ...wanted(standby.region) };
@@ -119,8 +119,8 @@ const massDeletionIn = (captured: CaptureOutcome | undefined) =>
 export const isWanted = ({ replication }: DRScenarioSpec): boolean =>
   replication.standby === 'Warm' && replication.engine === 'native';
 
-function outageOf(world: ScenarioWorld, region: string): string | undefined {
-  const facts = world.regions.get(region);
+function outageOf(inputs: ScenarioWorld, region: string): string | undefined {
+  const facts = inputs.regions.get(region);
   const isDown = facts?.verdict === 'Unreachable' || facts?.verdict === 'Failed';
   return isDown ? `${region} is ${facts.verdict}: ${facts.message}` : undefined;
 }

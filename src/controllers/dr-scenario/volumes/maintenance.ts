@@ -58,16 +58,16 @@ const FIRST_PRUNE_DELAY = minutes(10);
 
 /** @returns undefined while an execution runs or the scenario is not replicated, which cancels the job */
 export function maintenanceRequestOf(
-  world: ScenarioWorld,
+  inputs: ScenarioWorld,
   { effectiveSpec, capture }: Decision,
 ): Request | undefined {
-  const { recoveryPoint: point } = world.parsed.status;
+  const { recoveryPoint: point } = inputs.parsed.status;
   if (effectiveSpec === undefined || capture.kind === 'held' || point === undefined) return undefined;
   // Without a bucket no method has work between captures, and a point in an earlier store is not in this engine.
   if (effectiveSpec.replication.store.s3 === undefined || point.store !== undefined) return undefined;
-  const listed = new Set([...world.points.offered, ...world.points.missing].map(({ name }) => name));
+  const listed = new Set([...inputs.points.offered, ...inputs.points.missing].map(({ name }) => name));
   return {
-    scenario: identityOf(world),
+    scenario: identityOf(inputs),
     spec: effectiveSpec,
     point: point.name,
     asOf: point.capturedAt,

@@ -113,14 +113,14 @@ async function placementOf(
   const spec = at(user, 'spec');
   if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
   const { namespace = '', name } = claim.metadata;
-  const usersNow = async (asking: AbortSignal) =>
-    usersOf(name, await listOf(region, POD, { namespace }, asking));
+  const usersNow = async (guardSignal: AbortSignal) =>
+    usersOf(name, await listOf(region, POD, { namespace }, guardSignal));
   if (user === undefined) {
     const nodes = isTiedToNodes(volume) ? await listOf(region, NODE, {}, signal) : [];
     return {
       scheduling: { tolerations: tolerationsFor(volume, nodes) },
-      guard: async (asking) =>
-        (await usersNow(asking)).length === 0 ? undefined : 'a Pod began to use the PVC',
+      guard: async (guardSignal) =>
+        (await usersNow(guardSignal)).length === 0 ? undefined : 'a Pod began to use the PVC',
     };
   }
   const nodeName = textAt(spec, 'nodeName');
@@ -130,8 +130,8 @@ async function placementOf(
     // With another SELinux level the container runtime would relabel the files and lock the application out.
     securityContext: seLinuxOptions === undefined ? {} : { seLinuxOptions },
     // The mover must not keep a volume attached to the node that its application has left.
-    guard: async (asking) =>
-      (await usersNow(asking)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
+    guard: async (guardSignal) =>
+      (await usersNow(guardSignal)).some((pod) => textAt(pod, 'spec', 'nodeName') === nodeName)
         ? undefined
         : `Pod ${user.metadata.name} has left node ${nodeName}`,
   };

@@ -88,8 +88,8 @@ async function copyAll(
   const { maxPods } = access.settings;
   // A frozen or stopped application must not wait for the copies of other scenarios.
   const isUrgent = pass.firstPass !== undefined || regions.isSourceFenced === true;
-  const ofScenario = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
-  const limits = [bandwidthShare(access), ofScenario && ofScenario / Math.min(claims.length, maxPods)];
+  const scenarioLimit = parseBandwidth(spec.replication.schedule.maxBandwidth ?? '');
+  const limits = [bandwidthShare(access), scenarioLimit && scenarioLimit / Math.min(claims.length, maxPods)];
   const known = limits.filter((limit) => limit !== undefined);
   const bytesPerSecond = isUrgent || known.length === 0 ? undefined : Math.min(...known);
   // The last copy of a planned move must lose nothing, so it trusts no timestamp.

@@ -47,9 +47,9 @@ async function letBind({ mover, region }: MoverAccess, name: string, signal: Abo
   const read = () => getOne(region, CLAIM, { namespace: MOVER_NAMESPACE, name }, signal);
   let claim = await read();
   const className = textAt(claim, 'spec', 'storageClassName') ?? '';
-  const itsClass =
+  const storageClass =
     className === '' ? undefined : await getOne(region, STORAGE_CLASS, { name: className }, signal);
-  if (textAt(itsClass, 'volumeBindingMode') === 'WaitForFirstConsumer') return;
+  if (textAt(storageClass, 'volumeBindingMode') === 'WaitForFirstConsumer') return;
   for (let poll = 0; poll < BIND_POLLS && textAt(claim, 'status', 'phase') === 'Pending'; poll += 1) {
     await mover.clock.sleep(BIND_POLL, signal);
     claim = await read();
