@@ -60,8 +60,8 @@ test('every check of an installed program asks for what the module pins', () => 
   }
 });
 
-test('the page of measurements names the versions that are run; with others, measure again', () => {
-  const page = readFileSync(new URL('../../docs/reference/performance.md', import.meta.url), 'utf8');
+test('the compatibility page lists the exact versions that tests and benchmarks run', () => {
+  const page = readFileSync(new URL('../../docs/reference/compatibility.md', import.meta.url), 'utf8');
   const rows = [...page.matchAll(/^\| .*?: (`.*`) \| (\S+) \|$/gm)];
   const named = rows.flatMap(([, programs = '', version]) =>
     programs.split(', ').map((program) => [program.replaceAll('`', ''), version]),
@@ -83,8 +83,8 @@ test.each([
   ['Velero', 'velero'],
   ['external-dns', 'external-dns'],
   ['CSI snapshot controller and sidecar', 'snapshot-controller'],
-])('the page of operations names the release of %s that is tested', (what, executable) => {
-  const page = readFileSync(new URL('../../docs/operate/sizing-and-ha.md', import.meta.url), 'utf8');
+])('the compatibility page lists the tested release of %s', (what, executable) => {
+  const page = readFileSync(new URL('../../docs/reference/compatibility.md', import.meta.url), 'utf8');
   const row = page.split('\n').find((line) => line.startsWith(`| ${what} |`));
   const named = /(\S+) \|$/.exec(row ?? '')?.[1];
 
