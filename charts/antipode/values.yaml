@@ -35,7 +35,7 @@ scenarioNamespaces: []
 
 store:
   # A PVC in this namespace for recovery points. Empty: an emptyDir, which is lost with the Pod and is only
-    # suitable for evaluation.
+  # suitable for evaluation.
   existingClaim: ""
   # Limit of the emptyDir, e.g. 10Gi.
   sizeLimit: ""
@@ -45,10 +45,10 @@ access:
   # Denies access to regions without spec.access, and allows only the stores and receivers listed below.
   closed: false
   # Directory and bucket prefixes that scenarios may use as their store, e.g. /points/team-shop,
-    # s3://bucket/folder, https://s3.example.com/bucket. Empty: any, unless closed is true.
+  # s3://bucket/folder, https://s3.example.com/bucket. Empty: any, unless closed is true.
   stores: []
   # URL prefixes that scenarios may send notifications to, e.g. https://hooks.example.com/team-shop.
-    # Empty: any, unless closed is true. The receivers in notify are always allowed.
+  # Empty: any, unless closed is true. The receivers in notify are always allowed.
   receivers: []
 
 # Limits on automatic failovers across all scenarios; 0 means no limit. Queued failovers start in order of
@@ -114,26 +114,26 @@ dashboard:
 # part=source
 source:
   # API groups of custom resources for which `get` is allowed, e.g. cert-manager.io. `list` and `watch` are
-    # allowed for all kinds. Do not use "*": it includes pods/exec and the proxy subresources of Pods, Services
-    # and nodes, which amount to write access.
+  # allowed for all kinds. Do not use "*": it includes pods/exec and the proxy subresources of Pods, Services
+  # and nodes, which amount to write access.
   customGroups: []
 
 tests:
   # Image of the Pods that check a DR test's network isolation. Any image that has `node` and can be pulled in
-    # the recovery region. Default: the operator's image.
+  # the recovery region. Default: the operator's image.
   probeImage: ""
 
 # part=recovery
 recovery:
   # API groups of custom resources that may be restored. The default is all, because a missing permission would
-    # only show during a failover. An explicit list also denies pods/exec and serviceaccounts/token.
+  # only show during a failover. An explicit list also denies pods/exec and serviceaccounts/token.
   customGroups: ["*"]
-  # Grants `delete`, for replication.standby: Warm and replication.conflicts: Recreate. Antipode deletes only
-    # objects that it created, but RBAC cannot restrict that by label. Without it, objects deleted from the
-    # source stay in the standby, inactive, and the scenario reports them.
+  # Grants `delete`, for replication.standby: Warm and replication.conflicts: Recreate. These delete only
+  # objects that Antipode created, but RBAC cannot restrict that by label. Without it, objects deleted from the
+  # source stay in the standby, inactive, and the scenario reports them.
   removal: false
   # Allows DR tests in this region: deleting test namespaces, and running commands and proxying to Services in
-    # them. An admission policy restricts these permissions to test namespaces.
+  # them. An admission policy restricts these permissions to test namespaces.
   tests: false
 
 # part=source, part=recovery: enables fencing, reverse replication, switchover and failback. Set it in both
@@ -144,7 +144,7 @@ bothWays: false
 # part=source, part=recovery: for scenarios with replication.engine velero.
 velero:
   # Allows creating and deleting Velero backups and restores. Antipode touches only its own, but RBAC cannot
-    # restrict that: the ServiceAccount has access to every backup of this Velero.
+  # restrict that: the ServiceAccount has access to every backup of this Velero.
   enabled: false
   # Must exist.
   namespace: velero
@@ -152,7 +152,7 @@ velero:
 # part=source, part=recovery: for scenarios with replication.hooks.
 hooks:
   # Grants pods/exec in all namespaces, which gives access to everything those Pods can access. Without it,
-    # hooks fail with a permission error.
+  # hooks fail with a permission error.
   enabled: false
 
 # part=source, part=recovery: the built-in mover, which copies volume data through the bucket. See docs/configure/mover.md.
@@ -174,7 +174,7 @@ mover:
 # Other methods of replicating volume data.
 volumes:
   # part=source: allows creating and deleting VolumeSnapshots, including those of others. Without it,
-    # snapshots are not used, and the scenario reports why. part=recovery always has this permission.
+  # snapshots are not used, and the scenario reports why. part=recovery always has this permission.
   snapshots: false
   # part=source, part=recovery: allows managing VolSync resources, and writing the Secrets with their TLS keys.
   volsync: false

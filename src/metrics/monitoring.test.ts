@@ -71,7 +71,7 @@ describe.each(alerts)('$name', ({ name, rule }) => {
   test('has a runbook, which the manual links to', () => {
     expect(note('runbook_url')).toBe(`https://antipode.dev/docs/runbooks/${name}.md`);
     expect(readFileSync(join(RUNBOOKS, `${name}.md`), 'utf8')).toContain(`# ${name}\n`);
-    expect(manual).toContain(`[\`${name}\`](runbooks/${name}.md)`);
+    expect(manual).toContain(`[\`${name}\`](../runbooks/${name}.md)`);
   });
 
   test('is tested', () => {
