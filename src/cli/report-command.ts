@@ -1,4 +1,5 @@
-/** `antipode report`: what came of an execution, from its status, or from the signed file that it left. */
+/** `antipode report`: shows the outcome of an execution, downloads its signed report, or verifies a report file. */
+import { downloadReport } from './download-report.ts';
 import { showReport } from './execution-report.ts';
 import { verifyReport } from './verify-report.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
@@ -7,20 +8,27 @@ export const addReportCommand: AddCommand = (program, around, ended) => {
   const report = withAnswerOptions(
     program
       .command('report')
-      .description('say what came of an execution; its signed report is for `report verify`')
-      .argument('<execution>', 'name of the DRExecution'),
-  ).action(async (name: string, options: AnswerOptions) => {
+      .description('Show the outcome of an execution, or download its signed report')
+      .argument('<execution>', 'name of the DRExecution')
+      .option(
+        '--download <directory>',
+        'save the signed report as EXECUTION.json and EXECUTION.html in an existing directory',
+      ),
+  ).action(async (name: string, options: AnswerOptions & { readonly download?: string }) => {
+    const { download: directory, output } = options;
     ended(
       await withObjective(options, around, (objective, namespace) =>
-        showReport(objective, { namespace, name }, options.output, around.signal),
+        directory === undefined
+          ? showReport(objective, { namespace, name }, output, around.signal)
+          : downloadReport(objective, { namespace, name }, { directory, output }, around),
       ),
     );
   });
   report
     .command('verify')
-    .description('say what a report is about, who signed it, and whether it was changed since')
-    .argument('<file>', 'the report, a .json; - for stdin')
-    .option('--key <file>', 'public key that it must be signed with, in PEM')
+    .description('Verify the signature of a report file and show its summary')
+    .argument('<file>', 'the signed JSON report, or - for stdin')
+    .option('--key <file>', 'PEM file with the public key that must have signed the report')
     .action(async (file: string, { key }: { readonly key?: string }) => {
       ended(await verifyReport(file, key, around.read));
     });

@@ -1,15 +1,28 @@
-/** The part of a DRExecution's status that says where the report is that is kept of it. */
+/** The schema of a DRExecution's `status.evidence`, which records where its signed report is. */
 import { z } from 'zod';
-import { sentence, timestamp } from './common.ts';
+import { objectName, sentence, timestamp } from './common.ts';
 
 export const evidence = z.object({
   state: z
     .enum(['Waiting', 'Written', 'None'])
-    .describe('`Waiting`: it is still to be written. `None`: there is no store to put it in.'),
-  json: z.string().max(1024).optional().describe('The signed report: its key in the store.'),
-  html: z.string().max(1024).optional().describe('The same as a page for people: its key in the store.'),
-  keyId: z.string().max(128).optional().describe('Fingerprint of the public key that the signature fits.'),
-  writtenAt: timestamp.optional().describe('When both were written.'),
-  message: sentence.optional().describe('What it waits for, or why there is none.'),
+    .describe(
+      '`Waiting`: the report is not complete yet. `Written`: it is in the store. `None`: there is no store for it.',
+    ),
+  json: z.string().max(1024).optional().describe('Key of the signed JSON report in the store.'),
+  html: z.string().max(1024).optional().describe('Key of the HTML version of the report in the store.'),
+  configMap: objectName
+    .optional()
+    .describe(
+      'ConfigMap in this namespace with a copy of both files, for `kubectl dr report --download` and the console.',
+    ),
+  keyId: z
+    .string()
+    .max(128)
+    .optional()
+    .describe('Fingerprint of the public key that verifies the signature.'),
+  writtenAt: timestamp.optional().describe('When both files were written.'),
+  message: sentence
+    .optional()
+    .describe('Why the report is delayed, missing, or not published in a ConfigMap.'),
 });
 export type EvidenceStatus = z.infer<typeof evidence>;

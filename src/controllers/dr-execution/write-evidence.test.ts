@@ -1,3 +1,4 @@
+import { randomBytes } from 'node:crypto';
 import { mkdtemp, readFile, rm } from 'node:fs/promises';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -14,8 +15,10 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant, minutes, seconds } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { makeKeyPair, readPublicKey } from '../../report/keys.ts';
+import { unpackReport } from '../../report/published-report.ts';
 import { readReport } from '../../report/signed-report.ts';
 import { type Store, StoreError } from '../../store/store.ts';
+import { publishReport } from './publish-report.ts';
 import { type EvidenceDeps, evidenceReconciler } from './write-evidence.ts';
 
 const KEY = { namespace: 'dr', name: 'fire' };
@@ -30,10 +33,10 @@ beforeEach(async () => {
 });
 afterEach(() => rm(directory, { recursive: true }));
 
-/** An objective with an execution that has ended, and who writes its report. */
+/** An objective cluster with a finished execution, and the reconciler that writes its report. */
 function aWorld(status: DRExecutionStatus = WAITING, changes: Partial<EvidenceDeps> = {}) {
   const objective = memoryCluster('objective', {
-    '': ['Secret'],
+    '': ['Secret', 'ConfigMap'],
     'antipode.dev': ['DRExecution', 'DRScenario'],
   });
   const ended = anEnded(status);
@@ -58,7 +61,7 @@ function aWorld(status: DRExecutionStatus = WAITING, changes: Partial<EvidenceDe
   return { objective, write: () => reconcile(KEY, never), evidence, publicKey };
 }
 
-test('the report is in the store as the status says, and fits the public key of the Secret', async () => {
+test('writes the report to the keys in the status, signed with the key in the Secret', async () => {
   const { write, evidence, publicKey } = aWorld();
 
   await write();
@@ -77,7 +80,74 @@ test('the report is in the store as the status says, and fits the public key of 
   expect(await readFile(join(directory, html), 'utf8')).toContain('Failover of shop succeeded');
 });
 
-test('what was written, and what ended before there were reports, is left alone', async () => {
+const CONFIG_MAP = 'ConfigMap/dr/antipode-report-fire-3fa85f64';
+
+test('publishes both files in a ConfigMap that the execution owns', async () => {
+  const { objective, write, evidence } = aWorld();
+
+  await write();
+
+  const configMap = objective.objects.get(CONFIG_MAP);
+  expect(evidence().configMap).toBe('antipode-report-fire-3fa85f64');
+  expect(configMap?.metadata.ownerReferences).toMatchObject([{ kind: 'DRExecution', name: 'fire' }]);
+  for (const format of ['json', 'html'] as const)
+    expect(await unpackReport(configMap, format, evidence())).toEqual({
+      kind: 'file',
+      text: await readFile(join(directory, evidence()[format]), 'utf8'),
+    });
+});
+
+test('never overwrites a ConfigMap of another owner', async () => {
+  const { objective, write, evidence } = aWorld();
+  objective.put(anObject('ConfigMap', 'dr/antipode-report-fire-3fa85f64'));
+
+  await write();
+
+  expect(evidence()).toMatchObject({ state: 'Written', message: expect.stringContaining('already exists') });
+  expect(evidence()).not.toHaveProperty('configMap');
+  expect(objective.calls).not.toContain('apply ConfigMap');
+});
+
+test.each([
+  ['Forbidden', 'Written'],
+  ['Unavailable', 'Waiting'],
+] as const)(
+  'if publishing fails with %s, the report is %s and the status has the error',
+  async (code, state) => {
+    const { objective, write, evidence } = aWorld();
+    const { apply } = objective.cluster;
+    const failing: typeof apply = async (object, ...rest) => {
+      if (object.kind === 'ConfigMap') throw new KubeError(code, 'no ConfigMaps', { cluster: 'objective' });
+      return apply(object, ...rest);
+    };
+    Object.assign(objective.cluster, { apply: failing });
+
+    const isRetried = await write().then(
+      () => false,
+      () => true,
+    );
+
+    expect(isRetried).toBe(state === 'Waiting');
+    expect(evidence()).toMatchObject({ state, message: expect.stringContaining('no ConfigMaps') });
+  },
+);
+
+test('does not publish a report that is too large for a ConfigMap', async () => {
+  const { objective } = aWorld();
+  const files = { json: randomBytes(2 ** 20), html: Buffer.from('') };
+
+  const result = await publishReport(
+    anEnded().object,
+    files,
+    { objective: objective.cluster, assertLeading: () => undefined },
+    never,
+  );
+
+  expect(result).toEqual({ message: expect.stringContaining('too large for a ConfigMap') });
+  expect(objective.calls).toEqual([]);
+});
+
+test('ignores a written report, and an execution that predates reports', async () => {
   for (const status of [{}, { evidence: { state: 'Written' } } as const]) {
     const { objective, write } = aWorld(status);
     await write();
@@ -85,7 +155,7 @@ test('what was written, and what ended before there were reports, is left alone'
   }
 });
 
-test('while the store cannot be reached it waits, says why, and is written when it can', async () => {
+test('reports an unreachable store, and writes the report once it is back', async () => {
   let isBroken = true;
   const put: Store['put'] = async (...args) => {
     if (isBroken) throw new StoreError('StoreUnavailable', 'the bucket does not answer');
@@ -101,7 +171,7 @@ test('while the store cannot be reached it waits, says why, and is written when 
   expect(evidence()).toMatchObject({ state: 'Written' });
 });
 
-test('two that make the key at once end with one', async () => {
+test('uses the existing key if another replica creates it concurrently', async () => {
   const { objective, write, evidence, publicKey } = aWorld();
   const other = makeKeyPair();
   const create = async (): Promise<never> => {
@@ -119,7 +189,7 @@ test('two that make the key at once end with one', async () => {
   expect(evidence()).toMatchObject({ state: 'Written', keyId: publicKey()?.id });
 });
 
-test('without the right to make the key nothing is written unsigned, and what to do is said', async () => {
+test('writes no unsigned report without permission to create the key, and reports the fix', async () => {
   const { objective, write, evidence } = aWorld();
   const create = async (): Promise<never> => {
     throw new KubeError('Forbidden', 'secrets is forbidden', { cluster: 'objective', denial: 'rbac' });
@@ -133,7 +203,7 @@ test('without the right to make the key nothing is written unsigned, and what to
   });
 });
 
-test('a Secret with something else in it is never replaced', async () => {
+test('never replaces a Secret that has other content', async () => {
   const { objective, write } = aWorld();
   objective.put(anObject('Secret', 'antipode-system/antipode-report-key', { data: {} }));
 
@@ -141,7 +211,7 @@ test('a Secret with something else in it is never replaced', async () => {
   expect(objective.calls).not.toContain('create Secret');
 });
 
-test('the report of a refused one goes to the store of its scenario, and nowhere without one', async () => {
+test('writes the report of a refused execution to the store of its scenario, if that exists', async () => {
   const [withScenario, without] = [aWorld(), aWorld()];
   for (const { objective } of [withScenario, without])
     objective.say(EXECUTION, { ...WAITING, phase: 'Refused', message: 'refused (Busy): wait' });
@@ -157,19 +227,19 @@ test('the report of a refused one goes to the store of its scenario, and nowhere
   ]);
 });
 
-test('an execution owes its report from its end on, and an operator that starts later has it written', async () => {
-  const told: string[] = [];
-  const deps = () => ({ evidence: { add: (key: string) => void told.push(key) } });
+test('marks the report as pending when the execution ends, and queues it again after a restart', async () => {
+  const queued: string[] = [];
+  const deps = () => ({ evidence: { add: (key: string) => void queued.push(key) } });
   const acceptedSpec = drScenarioSpec.parse({ ...scenarioSpec, dns: { records: [] } });
   const first = driven({ acceptedSpec, deps });
   const ended = await first.during(minutes(1));
   await first.stop();
-  told.length = 0;
+  queued.length = 0;
 
   const later = driven({ acceptedSpec, status: ended, deps });
   await later.during(seconds(1));
   await later.stop();
 
   expect(ended).toMatchObject({ phase: 'Succeeded', evidence: { state: 'Waiting' } });
-  expect(told).toEqual(['dr/failover-1']);
+  expect(queued).toEqual(['dr/failover-1']);
 });

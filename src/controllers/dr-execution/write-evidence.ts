@@ -1,15 +1,16 @@
 /**
- * Writes the report of an execution that has ended into the store of its
- * recovery point, beside everything else and never in its way. What is still to
- * be written is in the status, so a restart forgets nothing; the same execution
- * always gives the same files, so to write them again does no harm.
+ * Writes the signed report of a finished execution to the store of its recovery point, and publishes a copy in a
+ * ConfigMap. It is a separate reconciler, so it never delays an execution. Pending work is recorded in the status and
+ * survives a restart. An execution always produces the same files, so writing them again is harmless.
  */
+
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { EvidenceStatus } from '../../api/v1alpha1/dr-execution-evidence.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { type Clock, toRfc3339 } from '../../domain/time.ts';
+import { KubeError } from '../../kube/errors.ts';
 import { done, type Reconcile } from '../../kube/reconciler.ts';
 import { reportKey as keyInStore } from '../../replication/points/layout.ts';
 import { reportPage } from '../../report/page/page.ts';
@@ -18,6 +19,7 @@ import { signReport } from '../../report/signed-report.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import { resourceOf } from '../resources.ts';
 import { type Execution } from './gather.ts';
+import { publishReport } from './publish-report.ts';
 import { type ReportKeyDeps, ReportKeyError, reportKey } from './report-key.ts';
 import { scenarioOf } from './scenario-of.ts';
 import { publishEvidence } from './status.ts';
@@ -26,7 +28,7 @@ export interface EvidenceDeps extends ReportKeyDeps {
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
   readonly storeAt: (place: StoreSpec) => Store;
   readonly clock: Pick<Clock, 'now'>;
-  /** Of this operator. */
+  /** The version of this operator. */
   readonly version: string;
   readonly assertLeading: () => void;
 }
@@ -38,35 +40,36 @@ export function evidenceReconciler(deps: EvidenceDeps): Reconcile {
     const parsed = parseResource(object, { spec: drExecutionSpec, status: drExecutionStatus });
     const { status, generation } = parsed;
     if (status.evidence?.state !== 'Waiting') return done;
-    const tell = (evidence: EvidenceStatus) => publishEvidence(parsed, evidence, deps, signal);
+    const setEvidence = (evidence: EvidenceStatus) => publishEvidence(parsed, evidence, deps, signal);
     const { name, namespace = '' } = object.metadata;
     const execution =
       parsed.kind === 'invalid'
         ? undefined
         : { object, namespace, name, generation, spec: parsed.spec, status };
-    const place = execution && (await placeOf(execution, deps, signal));
+    const place = execution && (await storeSpecOf(execution, deps, signal));
     if (execution === undefined || place === undefined) {
-      await tell({
+      await setEvidence({
         state: 'None',
-        message: 'it was refused, and no scenario says in which store to put a report',
+        message: 'the execution was refused, and there is no accepted scenario that specifies a store',
       });
       return done;
     }
     try {
-      await tell(await write(execution, deps.storeAt(place), deps, signal));
+      await setEvidence(await write(execution, deps.storeAt(place), deps, signal));
     } catch (error) {
-      const isKnown = error instanceof StoreError || error instanceof ReportKeyError;
+      const isKnown =
+        error instanceof StoreError || error instanceof ReportKeyError || error instanceof KubeError;
       if (isKnown && error.message !== status.evidence.message)
-        await tell({ state: 'Waiting', message: error.message });
-      // The queue logs it, and tries again after longer and longer pauses.
+        await setEvidence({ state: 'Waiting', message: error.message });
+      // The queue logs the error and retries with backoff.
       throw error;
     }
     return done;
   };
 }
 
-/** Where its point is; of one that was refused, where those of its scenario are. */
-async function placeOf(
+/** The store of the execution's recovery point. A refused execution has none, and uses its scenario's store. */
+async function storeSpecOf(
   execution: Execution,
   { objective, storePlace }: EvidenceDeps,
   signal: AbortSignal,
@@ -90,8 +93,20 @@ async function write(
   const report = recordOf(execution, deps.version);
   const path = keyInStore({ namespace, name: spec.scenario }, { name, uid: object.metadata.uid ?? '' });
   const [json, html] = [`${path}.json`, `${path}.html`];
-  await store.put(html, Buffer.from(reportPage(report, { json, keyId: key.id })), signal);
+  const files = {
+    html: Buffer.from(reportPage(report, { json, keyId: key.id })),
+    json: Buffer.from(signReport(report, key)),
+  };
+  await store.put(html, files.html, signal);
   deps.assertLeading();
-  await store.put(json, Buffer.from(signReport(report, key)), signal);
-  return { state: 'Written', json, html, keyId: key.id, writtenAt: toRfc3339(deps.clock.now()) };
+  await store.put(json, files.json, signal);
+  const published = await publishReport(object, files, deps, signal);
+  return {
+    state: 'Written',
+    json,
+    html,
+    ...published,
+    keyId: key.id,
+    writtenAt: toRfc3339(deps.clock.now()),
+  };
 }

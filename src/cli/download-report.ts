@@ -1,0 +1,62 @@
+/** `antipode report EXECUTION --download DIRECTORY`: saves the signed JSON report and its HTML version. */
+import { join } from 'node:path';
+import { CONFIG_MAPS } from '../api/v1alpha1/graph-config-map.ts';
+import { hasEnded } from '../domain/execution/ended.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import { locateReport, reportForbidden, unpackReport } from '../report/published-report.ts';
+import { type Outcome, problem } from './outcome.ts';
+import { EXECUTIONS, executionOf } from './read-overview.ts';
+import type { ScenarioKey } from './read-scenario.ts';
+import type { Surroundings } from './surroundings.ts';
+import { json } from './terminal-escape.ts';
+import type { TextFormat } from './with-objective.ts';
+
+interface DownloadOptions {
+  readonly directory: string;
+  readonly output: TextFormat;
+}
+
+/** Never overwrites a file. @throws KubeError */
+export async function downloadReport(
+  objective: Cluster,
+  key: ScenarioKey,
+  { directory, output }: DownloadOptions,
+  { name: program, createPrivateFile, signal }: Surroundings,
+): Promise<Outcome> {
+  const { namespace, name } = key;
+  const object = await objective.get(EXECUTIONS, key, signal);
+  if (object === undefined)
+    return problem(
+      `DRExecution ${namespace}/${name} not found: list executions with kubectl get drx -A, and set the namespace with -n`,
+    );
+  const execution = executionOf(object);
+  if (execution === undefined)
+    return problem(`DRExecution ${namespace}/${name} cannot be read by this version of the CLI`);
+  if (!hasEnded(execution))
+    return problem(`DRExecution ${namespace}/${name} has not finished, so it has no signed report yet`);
+  const { evidence = { state: 'None' } } = execution.status;
+  const location = locateReport(execution.status.evidence);
+  if (location.kind === 'unavailable') return problem(location.message);
+  let configMap: unknown;
+  try {
+    configMap = await objective.get(CONFIG_MAPS, { namespace, name: location.configMap }, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    return problem(reportForbidden(namespace, location.configMap).message);
+  }
+  const paths = { json: join(directory, `${name}.json`), html: join(directory, `${name}.html`) };
+  let saved = '';
+  for (const format of ['json', 'html'] as const) {
+    const file = await unpackReport(configMap, format, evidence);
+    if (file.kind === 'unavailable') return problem(`${saved}${file.message}`);
+    const failure = await createPrivateFile(paths[format], file.text);
+    if (failure !== undefined) return problem(`${saved}${paths[format]} could not be created: ${failure}`);
+    saved = `Saved only ${paths[format]}. `;
+  }
+  const text =
+    output === 'json'
+      ? json(paths)
+      : `Saved ${paths.json} (signed) and ${paths.html}\nVerify the signature with: ${program} report verify ${paths.json} --key public.pem\n`;
+  return { kind: 'done', text, notes: [] };
+}
