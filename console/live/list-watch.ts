@@ -11,6 +11,7 @@ const item = z.object({
   kind: z.string().default(''),
   metadata: z.object({
     name: z.string(),
+    uid: z.string().default(''),
     namespace: z.string().default(''),
     creationTimestamp: z.string().default(''),
     resourceVersion: z.string().default(''),

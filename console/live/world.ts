@@ -1,4 +1,5 @@
 /** The live cluster state that the pages show, and the actions that they can perform. */
+
 import { z } from 'zod';
 import { API_VERSION } from '../../src/api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec, drExecutionStatus } from '../../src/api/v1alpha1/dr-execution.ts';
@@ -7,8 +8,15 @@ import { drScenarioSpec, drScenarioStatus } from '../../src/api/v1alpha1/dr-scen
 import { isDraft } from '../../src/api/v1alpha1/draft-name.ts';
 import { recoveryPointSpec, recoveryPointStatus } from '../../src/api/v1alpha1/recovery-point.ts';
 import { regionHealthSpec, regionHealthStatus } from '../../src/api/v1alpha1/region-health.ts';
-import type { OverviewFacts, RegionObject, ScenarioObject } from '../../src/domain/overview/facts.ts';
+import type { ReportFormat } from '../../src/api/v1alpha1/report-config-map.ts';
+import type {
+  ExecutionObject,
+  OverviewFacts,
+  RegionObject,
+  ScenarioObject,
+} from '../../src/domain/overview/facts.ts';
 import { fromRfc3339, type Instant, instant } from '../../src/domain/time.ts';
+import type { ReportFile } from '../../src/report/published-report.ts';
 import { collection } from './collection.ts';
 import { monitorConnection } from './connection.ts';
 import type { ConsoleExecution } from './executions.ts';
@@ -16,6 +24,7 @@ import { type GraphAnswer, graphOf } from './graph-record.ts';
 import { type FollowDeps, follow, type Item } from './list-watch.ts';
 import { pace } from './pace.ts';
 import { type Permission, permissionChecker } from './permissions.ts';
+import { fetchReport } from './report.ts';
 import { answered, post, RefusedError, write } from './requests.ts';
 import { type Scenarios, scenarios } from './scenarios.ts';
 import { whoAmI } from './who-am-i.ts';
@@ -39,6 +48,8 @@ export interface World extends OverviewFacts {
   /** Notices about incomplete or unreadable data. */
   readonly remarks: readonly string[];
   readonly isListed: boolean;
+  /** False while the DRExecutions cannot be listed or watched. */
+  readonly areExecutionsCurrent: boolean;
 }
 
 export interface Live {
@@ -58,6 +69,8 @@ export interface Live {
   readonly start: (namespace: string, execution: NewExecution, suffix?: string) => Promise<string>;
   /** Reads the last published dependency graph of a scenario. */
   readonly graphOf: (scenario: { readonly namespace: string; readonly name: string }) => Promise<GraphAnswer>;
+  /** Reads one file of an execution's signed report. */
+  readonly reportOf: (execution: ExecutionObject, format: ReportFormat) => Promise<ReportFile>;
 }
 
 export type NewExecution = z.input<typeof drExecutionSpec>;
@@ -95,7 +108,8 @@ function collections(onChange: () => void) {
     ),
     drscenarios: collection(
       { spec: drScenarioSpec, status: drScenarioStatus },
-      ({ metadata: { namespace, name } }, spec, status): ScenarioObject => ({
+      ({ metadata: { namespace, name, uid } }, spec, status): ScenarioObject => ({
+        uid,
         namespace,
         name,
         spec,
@@ -175,6 +189,7 @@ export function live(deps: LiveDeps, signal: AbortSignal): Live {
       }),
     start: (namespace, spec, suffix) => start(deps, namespace, spec, suffix),
     graphOf: (scenario) => graphOf(deps.fetch, scenario),
+    reportOf: (execution, format) => fetchReport(deps.fetch, execution, format),
   };
 }
 
@@ -193,6 +208,7 @@ function snapshot(kinds: ReturnType<typeof collections>, only: string | undefine
     executions: kinds.drexecutions.all(),
     points: kinds.recoverypoints.all(),
     isListed: all.every((one) => one.isListed() || one.problem() !== undefined),
+    areExecutionsCurrent: kinds.drexecutions.isListed() && kinds.drexecutions.problem() === undefined,
     remarks: [
       ...(only === undefined
         ? []

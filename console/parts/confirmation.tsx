@@ -11,17 +11,17 @@ interface Props {
 
 export const Confirmation = ({ reason, onReason, ask, typed, onTyped }: Props) => (
   <div class="confirm">
-    <Line label="Reason (recorded in the report)" value={reason} onValue={onReason} />
-    <Line label={ask} value={typed} onValue={onTyped} />
+    <TextInput label="Reason (recorded in the report)" value={reason} onValue={onReason} />
+    <TextInput label={ask} value={typed} onValue={onTyped} />
   </div>
 );
 
-interface LineProps {
+interface TextInputProps {
   readonly label: string;
   readonly value: string;
   readonly onValue: (value: string) => void;
 }
-const Line = ({ label, value, onValue }: LineProps) => (
+export const TextInput = ({ label, value, onValue }: TextInputProps) => (
   <label>
     <span>{label}</span>
     <input

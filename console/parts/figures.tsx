@@ -1,4 +1,5 @@
 /** Components that show a timestamp, or a duration against its objective. */
+import type { Figures } from '../../src/domain/overview/figures.ts';
 import { fromRfc3339, type Instant, type Millis, millis, toRfc3339 } from '../../src/domain/time.ts';
 import { span } from './duration.ts';
 import { exact, relative } from './timestamp.ts';
@@ -45,3 +46,20 @@ export const DurationVsTarget = ({
     </span>
   );
 };
+
+/** Without replication there is no meter: the loss is unbounded, however short it is so far. */
+export function DataAtRisk({ figures: { lossMillis, rpoMillis, unreplicated } }: { figures: Figures }) {
+  if (unreplicated !== true) return <DurationVsTarget value={lossMillis} target={rpoMillis} />;
+  return (
+    <span class="over-text">
+      All changes {lossMillis === undefined ? 'since the move' : `(${span(lossMillis)})`}
+    </span>
+  );
+}
+
+export const ExpectedRecoveryTime = ({ figures }: { figures: Figures }) =>
+  figures.unreplicated === true ? (
+    <span class="over-text">Not recoverable</span>
+  ) : (
+    <DurationVsTarget value={figures.recoveryMillis} target={figures.rtoMillis} />
+  );

@@ -32,3 +32,15 @@ it('includes the date and the year only if they differ from today', () => {
   expect(exact(instant(Date.UTC(2026, 11, 15, 2, 51)), now)).toBe('15 Dec 02:51');
   expect(exact(instant(Date.UTC(2025, 11, 15, 2, 51)), now)).toBe('15 Dec 2025 02:51');
 });
+
+it.each([
+  ['served since 2026-12-25T08:52:13.878Z', 'served since 25 Dec 2026 08:52:13 UTC.'],
+  [
+    '(2026-01-02T01:00:00+02:00 to 2026-01-02T00:00:00Z).',
+    '(1 Jan 2026 23:00:00 UTC to 2 Jan 2026 00:00:00 UTC).',
+  ],
+  ['annotate it with at=2026-12-25T08:52:13Z', 'annotate it with at=2026-12-25T08:52:13Z.'],
+  ['invalid: 2026-13-45T08:52:13Z', 'invalid: 2026-13-45T08:52:13Z.'],
+])('formats the timestamps in %j, except for values to copy', (message, formatted) => {
+  expect(formatMessage(message)).toBe(formatted);
+});

@@ -1,4 +1,5 @@
 /** Formats object keys, counts, sizes and messages for display. Pure. */
+import { formatTimestamps } from './timestamp.ts';
 
 /** Splits a key such as `Deployment.apps/shop/web`. The API group is dropped, because few kinds need it. */
 export function partsOf(key: string): {
@@ -29,8 +30,11 @@ export function size(bytes: number): string {
   return `${value < 10 && power > 0 ? value.toFixed(1) : Math.round(value)} ${UNITS[power]}`;
 }
 
-/** The cluster's words as they are, with the full stop that they lack. A name or field may come first, so nothing is made large. */
+/**
+ * Prepares a message from the cluster for display: formats its timestamps and adds a full stop. It does not capitalise
+ * the message, which may start with a name or a field.
+ */
 export function formatMessage(text: string): string {
-  const trimmed = text.trim();
+  const trimmed = formatTimestamps(text.trim());
   return /[.!?…]$/.test(trimmed) || trimmed === '' ? trimmed : `${trimmed}.`;
 }

@@ -1,14 +1,13 @@
 /** State icons and labels. Each state has a shape and a text, so it never depends on colour alone. */
 import type { ComponentChildren, JSX } from 'preact';
 
-export type Mark = 'act' | 'bad' | 'busy' | 'back' | 'warn' | 'ok' | 'fail' | 'wait' | 'skip' | 'none';
+export type Mark = 'act' | 'bad' | 'busy' | 'warn' | 'ok' | 'fail' | 'wait' | 'skip' | 'none';
 
 const TICK = <path d="M3 8.5l3.2 3.2L13 5" fill="none" stroke="currentColor" stroke-width="2" />;
 const OCTAGON = 'M5 1h6l4 4v6l-4 4H5l-4-4V5z';
 
 const SHAPES: Readonly<Record<Mark, JSX.Element>> = {
   ok: TICK,
-  back: TICK,
   warn: <path d="M8 1.8L15 14H1z M7.2 6v4h1.6V6z M7.2 11.2v1.5h1.6v-1.5z" fill-rule="evenodd" />,
   bad: <path d={`${OCTAGON} M7.1 4v5h1.8V4z M7.1 10.4v1.8h1.8v-1.8z`} fill-rule="evenodd" />,
   fail: (

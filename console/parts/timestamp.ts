@@ -1,5 +1,5 @@
 /** Formats timestamps in UTC, so that they can be compared with logs. Pure. */
-import { elapsed, type Instant, toRfc3339 } from '../../src/domain/time.ts';
+import { elapsed, fromRfc3339, type Instant, toRfc3339 } from '../../src/domain/time.ts';
 import { span } from './duration.ts';
 
 export const clock = (at: Instant): string => toRfc3339(at).slice(11, 19);
@@ -18,3 +18,13 @@ export function exact(at: Instant, now: Instant): string {
 export function relative(at: Instant, now: Instant): string {
   return at > now ? `in ${span(elapsed(now, at))}` : `${span(elapsed(at, now))} ago`;
 }
+
+/** An RFC 3339 timestamp in prose. After `=`, `/` or a quote it is a value that the user may need to copy. */
+const TIMESTAMP = /(?<![\w=/"'@-])\d{4}-\d\d-\d\dT\d\d:\d\d:\d\d(?:\.\d+)?(?:Z|[+-]\d\d:\d\d)/g;
+
+/** Rewrites the timestamps in a message from the cluster, for example as `25 Dec 2026 08:51:32 UTC`. */
+export const formatTimestamps = (text: string): string =>
+  text.replace(TIMESTAMP, (match) => {
+    const at = fromRfc3339(match);
+    return at === undefined ? match : `${date.format(at)} ${toRfc3339(at).slice(0, 4)} ${clock(at)} UTC`;
+  });

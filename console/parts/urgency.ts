@@ -6,7 +6,7 @@ export const URGENCY_MARKS: Readonly<Record<Urgency, Mark>> = {
   Act: 'act',
   Broken: 'bad',
   Busy: 'busy',
-  Moved: 'back',
+  Moved: 'warn',
   Look: 'warn',
   Fine: 'ok',
 };

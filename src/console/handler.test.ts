@@ -167,7 +167,7 @@ describe('the console', () => {
     const { status, text } = await ask(SCENARIOS);
 
     expect(status).toBe(502);
-    expect(JSON.parse(text)).toEqual({ message: expect.stringContaining('the connection was closed') });
+    expect(JSON.parse(text)).toEqual({ message: expect.stringContaining('connection closed') });
   });
 
   it('reports that the API server timed out', async () => {

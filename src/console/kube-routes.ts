@@ -2,7 +2,9 @@
  * The allowlist of requests that the console forwards to the API server: only those that its pages need.
  * Paths are compared exactly as sent. Nothing decodes or resolves them, so `..`, `%2f` and `//` match nothing.
  */
+
 import { DRAFT_PREFIX } from '../api/v1alpha1/draft-name.ts';
+import { REPORT_CONFIG_MAP_PREFIX } from '../api/v1alpha1/report-config-map.ts';
 import type { ApiRequest } from '../kube/api-request.ts';
 
 export type KubeRoute =
@@ -35,6 +37,7 @@ const ALLOWED: readonly Allowed[] = [
     allow('GET', `${ANTIPODE}/namespaces/*/${resource}/*`),
   ]),
   allow('GET', '/api/v1/namespaces/*/configmaps/antipode-graph-*'),
+  allow('GET', `/api/v1/namespaces/*/configmaps/${REPORT_CONFIG_MAP_PREFIX}*`),
   allow('POST', `${ANTIPODE}/namespaces/*/drscenarios`),
   allow('POST', `${ANTIPODE}/namespaces/*/drexecutions`),
   allow('PATCH', `${ANTIPODE}/namespaces/*/drscenarios/*`),

@@ -20,7 +20,7 @@ const open = async (hash: string) =>
 
 it('starts a test by keyboard and goes to its page', async () => {
   const page = await open('#/scenario/dr/shop');
-  await page.locator('button[aria-disabled=false]:text-is("Test")').focus();
+  await page.locator('button[aria-disabled=false]:text-is("Run DR test")').focus();
   await page.keyboard.press('Enter');
   await page.waitForURL('**/#/execution/dr/shop-test-x7k2p');
 
@@ -56,7 +56,7 @@ it('keeps a button focusable when the user lacks permission, and explains why', 
   cluster.behavior.isAllowed = false;
   const page = await open('#/scenario/dr/shop');
   await page.waitForSelector('text=You do not have permission to create DRExecutions in namespace dr.');
-  await page.getByRole('button', { name: 'Test', exact: true }).focus();
+  await page.getByRole('button', { name: 'Run DR test', exact: true }).focus();
   await page.keyboard.press('Enter');
 
   expect(cluster.created).toEqual([]);
@@ -67,7 +67,7 @@ it('reports a lost connection, blocks actions, and reconnects automatically', as
   cluster.behavior.isOffline = true;
   await page.waitForSelector('text=/Not live since \\d\\d:\\d\\d:\\d\\d UTC/');
   await page.waitForSelector('text=There is no connection to the cluster.');
-  await page.getByRole('button', { name: 'Test', exact: true }).click({ force: true });
+  await page.getByRole('button', { name: 'Run DR test', exact: true }).click({ force: true });
   cluster.behavior.isOffline = false;
   await page.waitForSelector('text=/^Live, /');
 

@@ -92,3 +92,9 @@ export async function problemsOnAllScreens(page: Page, name: string): Promise<re
     }
   return problems;
 }
+
+/** Expands every collapsed section of the page. */
+export async function expandSections(page: Page): Promise<void> {
+  for (const button of await page.locator('.collapsible h2 button').all())
+    if ((await button.getAttribute('aria-expanded')) === 'false') await button.press('Enter');
+}

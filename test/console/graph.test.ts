@@ -1,6 +1,6 @@
 /** Tests the dependency graph and the recovery point timeline on the scenario page. */
 import { afterEach, beforeEach, describe, expect, it } from 'vitest';
-import { openPage, picture, problemsOf, SIZES } from './browser.ts';
+import { expandSections, openPage, picture, problemsOf, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { graphOf, graphStatusOf, largeGraph, shopGraph } from './sample-graph.ts';
 import { ago, HOSTILE_TEXT, object } from './sample-object.ts';
@@ -35,8 +35,21 @@ beforeEach(async () => {
 });
 afterEach(() => cluster.close());
 
-const open = async (name: string, size: (typeof SIZES)[number] = WIDE) =>
-  (await openPage(shown.browser, `${cluster.url}#/scenario/dr/${name}`, { ...size, theme: 'light' })).page;
+async function open(name: string, size: (typeof SIZES)[number] = WIDE) {
+  const { page } = await openPage(shown.browser, `${cluster.url}#/scenario/dr/${name}`, {
+    ...size,
+    theme: 'light',
+  });
+  await expandSections(page);
+  return page;
+}
+
+it('highlights the slowest path, and states its basis', async () => {
+  const page = await open('shop');
+  await page.waitForSelector('.sheet .unit.on-path:has-text("StatefulSet")');
+
+  expect(await page.locator('.path-caption').innerText()).toMatch(/slowest path: about .*a few measurements/);
+});
 
 it('shows the dependencies of a unit and their reasons, by keyboard alone', async () => {
   const page = await open('shop');
@@ -108,7 +121,7 @@ it('moves from a marker on the timeline to its row, by keyboard', async () => {
 describe.each(SIZES)('on a screen of $width pixels', (size) => {
   it('shows hostile names as text, and reports a truncated graph', async () => {
     const page = await open('large', size);
-    await page.waitForSelector('text=The graph is too large to be published whole');
+    await page.waitForSelector('text=The graph is too large');
     await page.getByPlaceholder('Find a unit').fill('onerror');
     await page.locator('button:has-text("onerror")').last().click();
     await page.waitForSelector('.reasons h3:has-text("onerror")');

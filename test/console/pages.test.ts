@@ -1,7 +1,7 @@
 /** Checks every console page in a browser, in both themes and at both screen sizes. */
 import type { Page } from 'playwright-core';
 import { afterAll, beforeAll, expect, it } from 'vitest';
-import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
+import { expandSections, openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { LONG, odd } from './sample-hostile.ts';
 import { lost, quiet } from './samples.ts';
@@ -31,7 +31,10 @@ const VIEWS: readonly View[] = [
     name: 'scenario-proven',
     cluster: 'quiet',
     hash: '#/scenario/dr/shop',
-    act: async (page) => void (await page.waitForSelector('.sheet, .waves')),
+    act: async (page) => {
+      await expandSections(page);
+      await page.waitForSelector('.sheet, .waves');
+    },
   },
   { name: 'scenario-late', cluster: 'quiet', hash: '#/scenario/dr/search' },
   { name: 'scenario-new', cluster: 'quiet', hash: '#/scenario/dr/loyalty' },
@@ -68,6 +71,6 @@ it('a region shows the verdict of each observer, and reports a missing quorum', 
   const text = await page.locator('.place:has(.observers)').textContent();
 
   expect(text).toContain('1 of 3 observers can vote, and 2 must agree. Automatic failover is blocked.');
-  expect(text).toMatch(/this cluster.*reports Unreachable.*us-east.*is cut off.*cannot be read/);
+  expect(text).toMatch(/this cluster.*reports Unreachable.*us-east.*is isolated.*cannot be read/);
   await page.context().close();
 });

@@ -44,6 +44,7 @@ export const lostRegion = (name: string): KubeObject =>
 
 const point = (age: number, i: number) => ({
   name: `dr-shop-${i}`,
+  sequence: 100 - i * (i > 2 ? 10 : 1),
   capturedAt: ago(age),
   ...(i === 1 ? {} : { verifiedAt: ago(age - 2) }),
   ...(i > 2 ? { provenAt: ago(age - 60) } : {}),

@@ -1,4 +1,5 @@
 /** The checks that a DR test ran against the application, and their results. */
+
 import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { subjectOf } from '../../../src/domain/execution/step-kinds.ts';
 import { spanOf } from '../../../src/domain/execution/step-span.ts';
@@ -6,6 +7,7 @@ import { elapsed } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
 
 export const STEP_MARKS: Readonly<Record<StepStatus['phase'], Mark>> = {
   Pending: 'none',
@@ -32,7 +34,7 @@ export function Checks({ steps }: { steps: readonly StepStatus[] }) {
             </Cell>
             <Cell label="Duration">{durationOf(step)}</Cell>
             <Cell class="wide">
-              <bdi>{step.message ?? ''}</bdi>
+              <bdi>{formatTimestamps(step.message ?? '')}</bdi>
             </Cell>
           </Row>
         ))}

@@ -14,7 +14,7 @@ import { Fact, Facts } from '../../parts/facts.tsx';
 import { DurationVsTarget } from '../../parts/figures.tsx';
 import { count } from '../../parts/names.ts';
 import { State } from '../../parts/state.tsx';
-import { exact } from '../../parts/timestamp.ts';
+import { exact, formatTimestamps } from '../../parts/timestamp.ts';
 import { remaining } from './remaining.ts';
 import { placeOf, stepName } from './step-name.ts';
 import { timelineOf } from './timeline.ts';
@@ -55,7 +55,7 @@ export function Progress({ status, predicted, now }: Props) {
         <Fact term="Steps done">{progress?.replace('/', ' of ') ?? 'none'}</Fact>
       </Facts>
       <p class="hidden" role="status">
-        {status.message}
+        {formatTimestamps(status.message ?? '')}
       </p>
       <h2>In progress</h2>
       <RunningSteps status={status} now={now} />
@@ -83,7 +83,7 @@ function RunningSteps({ status, now }: Omit<Props, 'predicted'>) {
           <li key={key}>
             <WaitingStep step={first.step} others={others.length} />
             <span>
-              <bdi>{first.step.message ?? 'just started'}</bdi>
+              <bdi>{formatTimestamps(first.step.message ?? 'just started')}</bdi>
               {first.isCritical && <span class="quiet"> – on the critical path</span>}
             </span>
           </li>

@@ -1,5 +1,5 @@
 /** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
-import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
+
 import type { ClaimState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
@@ -7,11 +7,13 @@ import { formatMessage, partsOf } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
+import { DownloadReport } from './download-report.tsx';
 import { Lost, Outcome, RecoveryTime } from './outcome.tsx';
 
 export function Report({ execution }: { execution: ConsoleExecution }) {
   const { spec, status } = execution;
-  const { report, message = '', evidence } = status;
+  const { report, message = '' } = status;
   return (
     <Section id="report" title="Report">
       <div class="report">
@@ -34,14 +36,14 @@ export function Report({ execution }: { execution: ConsoleExecution }) {
             <Fact term="Objects restored">{report.objectsRestored}</Fact>
             {report.serving !== undefined && (
               <Fact term="Serving traffic">
-                <bdi>{report.serving}</bdi>
+                <bdi>{formatTimestamps(report.serving)}</bdi>
               </Fact>
             )}
           </Facts>
         )}
+        <DownloadReport execution={execution} />
         <Warnings warnings={report?.warnings ?? []} />
         <RestoredPvcs claims={report?.claims ?? []} />
-        {evidence !== undefined && <Evidence evidence={evidence} />}
       </div>
     </Section>
   );
@@ -91,11 +93,3 @@ const RestoredPvcs = ({ claims }: { claims: readonly ClaimState[] }) =>
       </Body>
     </Table>
   );
-
-/** The console does not read the store: it says where the signed report is. */
-const Evidence = ({ evidence }: { evidence: NonNullable<DRExecutionStatus['evidence']> }) => (
-  <p class="quiet">
-    {evidence.state === 'Written' ? 'Its signed report is in the store: ' : 'No signed report yet: '}
-    <bdi>{formatMessage(evidence.html ?? evidence.json ?? evidence.message ?? 'it is to be written')}</bdi>
-  </p>
-);

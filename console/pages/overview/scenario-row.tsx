@@ -1,11 +1,13 @@
 /** One row of the scenario list: state, data loss, recovery time, last DR test and next action. */
+
 import { useMemo } from 'preact/hooks';
 import { directionOf } from '../../../src/domain/overview/facts.ts';
 import type { Judged, ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
-import { Ago, DurationVsTarget } from '../../parts/figures.tsx';
+import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
 import { State } from '../../parts/state.tsx';
 import { Cell, Row, RowName } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
 import { URGENCY_MARKS } from '../../parts/urgency.ts';
 import { executionHref, failoverHref, scenarioHref } from '../../route.ts';
 
@@ -32,10 +34,10 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
       {line.urgency === 'Act' && line.next !== undefined && <Reason text={`Next: ${line.next}`} />}
     </Cell>
     <Cell label="Data at risk" class="figure">
-      <DurationVsTarget value={line.lossMillis} target={line.rpoMillis} />
+      <DataAtRisk figures={line} />
     </Cell>
     <Cell label="Recovery time" class="figure">
-      <DurationVsTarget value={line.recoveryMillis} target={line.rtoMillis} />
+      <ExpectedRecoveryTime figures={line} />
     </Cell>
     <Cell label="Last DR test" class="figure">
       <Ago at={line.provenAt} now={now} />
@@ -48,7 +50,7 @@ const Columns = ({ one: { scenario, line }, now }: Props) => (
 
 const Reason = ({ text }: { text: string }) => (
   <span class="reason">
-    <bdi>{text}</bdi>
+    <bdi>{formatTimestamps(text)}</bdi>
   </span>
 );
 

@@ -1,9 +1,9 @@
-/** The conditions of a scenario with their own words, those that do not hold first. */
+/** The conditions of a scenario. Those that need attention are shown, and the healthy ones are collapsed. */
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
 import { isWell } from '../../../src/domain/overview/well.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { formatMessage } from '../../parts/names.ts';
+import { count, formatMessage } from '../../parts/names.ts';
 import { Section } from '../../parts/section.tsx';
 import { type Mark, State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
@@ -13,38 +13,50 @@ const ORDER: readonly Mark[] = ['warn', 'none', 'ok'];
 const markOf = (condition: Condition): Mark =>
   condition.status === 'True' ? 'ok' : condition.status === 'Unknown' || isWell(condition) ? 'none' : 'warn';
 
-export function Conditions({ conditions, now }: { conditions: readonly Condition[]; now: Instant }) {
+interface Props {
+  readonly conditions: readonly Condition[];
+  readonly now: Instant;
+}
+
+export function Conditions({ conditions, now }: Props) {
   const sorted = conditions.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)));
+  const healthy = sorted.filter(isWell);
+  const unhealthy = sorted.filter((condition) => !isWell(condition));
   return (
     <Section id="conditions" title="Conditions">
-      {sorted.length === 0 ? (
-        <p class="empty">The operator has not looked at it yet.</p>
-      ) : (
-        <Table
-          label="Conditions"
-          class="compact conditions"
-          head={['Condition', 'Reason', 'Since', 'Message']}
-        >
-          <Body>
-            {sorted.map((condition) => (
-              <Row key={condition.type}>
-                <RowName>
-                  <State mark={markOf(condition)}>
-                    {condition.type}: {condition.status}
-                  </State>
-                </RowName>
-                <Cell label="Reason">{condition.reason}</Cell>
-                <Cell label="Since">
-                  <Ago at={condition.lastTransitionTime} now={now} />
-                </Cell>
-                <Cell class="wide">
-                  <bdi>{formatMessage(condition.message)}</bdi>
-                </Cell>
-              </Row>
-            ))}
-          </Body>
-        </Table>
+      {sorted.length === 0 && <p class="empty">The operator has not reconciled this scenario yet.</p>}
+      {unhealthy.length > 0 && (
+        <ConditionTable label="Conditions that need attention" conditions={unhealthy} now={now} />
+      )}
+      {healthy.length > 0 && (
+        <details>
+          <summary>{count(healthy.length, 'condition needs', 'conditions need')} no attention</summary>
+          <ConditionTable label="Conditions that need no attention" conditions={healthy} now={now} />
+        </details>
       )}
     </Section>
   );
 }
+
+const ConditionTable = ({ label, conditions, now }: Props & { readonly label: string }) => (
+  <Table label={label} class="compact conditions" head={['Condition', 'Reason', 'Since', 'Message']}>
+    <Body>
+      {conditions.map((condition) => (
+        <Row key={condition.type}>
+          <RowName>
+            <State mark={markOf(condition)}>
+              {condition.type}: {condition.status}
+            </State>
+          </RowName>
+          <Cell label="Reason">{condition.reason}</Cell>
+          <Cell label="Since">
+            <Ago at={condition.lastTransitionTime} now={now} />
+          </Cell>
+          <Cell class="wide">
+            <bdi>{formatMessage(condition.message)}</bdi>
+          </Cell>
+        </Row>
+      ))}
+    </Body>
+  </Table>
+);

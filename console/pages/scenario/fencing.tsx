@@ -1,13 +1,15 @@
 /** The fencing state after a move: which region is fenced, and its unreplicated changes. */
+
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { isWell } from '../../../src/domain/overview/well.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
-import { Section } from '../../parts/section.tsx';
+import { CollapsibleSection } from '../../parts/section.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
 const FENCE_STATES = { Closing: 'Fencing in progress', Closed: 'Fenced' } as const;
@@ -17,7 +19,14 @@ export function Fencing({ scenario: { spec, status }, now }: { scenario: Scenari
   const fenced = findCondition(conditions, 'Fenced');
   if (fenced === undefined) return null;
   return (
-    <Section id="gates" title="Fencing">
+    <CollapsibleSection
+      summary={
+        fenced.status === 'True' ? 'the inactive region is fenced' : 'the inactive region is not fenced'
+      }
+      needsAttention={!isWell(fenced) || divergence !== undefined}
+      id="gates"
+      title="Fencing"
+    >
       <Notice mark={fenced.status === 'True' ? 'ok' : 'warn'}>
         <p>
           <bdi>{formatMessage(fenced.message)}</bdi>
@@ -35,7 +44,7 @@ export function Fencing({ scenario: { spec, status }, now }: { scenario: Scenari
         ))}
       </Facts>
       {divergence !== undefined && <Divergence divergence={divergence} now={now} />}
-    </Section>
+    </CollapsibleSection>
   );
 }
 

@@ -1,11 +1,13 @@
 /** The executions of a scenario, newest first. */
+
 import { useState } from 'preact/hooks';
 import type { Instant } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
-import { Section } from '../../parts/section.tsx';
+import { CollapsibleSection } from '../../parts/section.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 import { Lost, Outcome, RecoveryTime } from '../execution/outcome.tsx';
 
@@ -16,7 +18,11 @@ export function History({ executions, now }: { executions: readonly ConsoleExecu
   const [isAll, setAll] = useState(false);
   const shown = isAll ? executions : executions.slice(0, INITIAL_ROWS);
   return (
-    <Section id="history" title="Executions">
+    <CollapsibleSection
+      summary={executions.length === 0 ? 'none' : `${executions.length} recorded`}
+      id="history"
+      title="Executions"
+    >
       {shown.length === 0 ? (
         <p class="empty">None yet.</p>
       ) : (
@@ -31,7 +37,7 @@ export function History({ executions, now }: { executions: readonly ConsoleExecu
       {shown.length < executions.length && (
         <Button variant="plain" onClick={() => setAll(true)}>{`Show all ${executions.length}`}</Button>
       )}
-    </Section>
+    </CollapsibleSection>
   );
 }
 
@@ -53,7 +59,7 @@ const Execution = ({ execution, now }: { execution: ConsoleExecution; now: Insta
       <RecoveryTime status={execution.status} />
     </Cell>
     <Cell class="wide">
-      <bdi>{execution.spec.reason}</bdi>
+      <bdi>{formatTimestamps(execution.spec.reason)}</bdi>
     </Cell>
   </Row>
 );

@@ -1,63 +1,77 @@
-/** What the loss of its region would cost a scenario now, against what was promised. */
-import { isLost, isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
-import { lineOf } from '../../../src/domain/overview/overview.ts';
+/** The key figures of a scenario: the data loss and recovery time if its region failed now, against the objectives. */
+import { isLost, type ScenarioObject, type Surveyed } from '../../../src/domain/overview/facts.ts';
+import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
-import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
-import { Ago, DurationVsTarget } from '../../parts/figures.tsx';
-import { exact } from '../../parts/timestamp.ts';
+import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
+import { exact, formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
-export function IfLostNow({ scenario, world }: { scenario: ScenarioObject; world: World }) {
+export function KeyFigures({ facts, line }: { facts: Surveyed; line: ScenarioLine }) {
+  const { now, scenario } = facts;
   const { namespace, status } = scenario;
   const { recoveryPoint, proven, data } = status;
-  const facts = survey(scenario, world);
-  const line = lineOf(facts);
+  const { region, unreplicated = false, lastFailover } = line;
   const asOf = recoveryPoint && currentAsOf(recoveryPoint);
-  const [lost, back] = termsOf(isMoved(scenario), isLost(facts.active), line.region);
   return (
-    <section aria-label="If its region were lost now">
+    <section aria-label="Key figures">
       <Facts>
-        <Fact term={lost} note={asOf && `the newest verified copy is as of ${exact(asOf, world.now)}`}>
-          <DurationVsTarget value={line.lossMillis} target={line.rpoMillis} />
-        </Fact>
-        <Fact term={back} note={isMoved(scenario) ? undefined : basisOf(status.rto)}>
-          <DurationVsTarget value={line.recoveryMillis} target={line.rtoMillis} />
-        </Fact>
         <Fact
-          term="Last proven"
-          note={proven && <a href={executionHref({ namespace, name: proven.execution })}>by a test</a>}
+          term={isLost(facts.active) ? `Data lost with ${region}` : `Data lost if ${region} failed now`}
+          note={
+            unreplicated
+              ? `nothing is replicated from ${region}`
+              : asOf && `the latest verified recovery point is as of ${exact(asOf, now)}`
+          }
         >
-          <Ago at={proven?.at} now={world.now} />
+          <DataAtRisk figures={line} />
         </Fact>
-        <Fact term="Pvcs with data" note={data === undefined ? undefined : 'in the newest verified copy'}>
-          {data?.replace('/', ' of ') ?? <span class="quiet">none that has any</span>}
+        <Fact term="Expected recovery time" note={unreplicated ? undefined : basisOf(status.rto)}>
+          <ExpectedRecoveryTime figures={line} />
         </Fact>
-        <NextCopy status={status} now={world.now} />
+        {lastFailover !== undefined && (
+          <Fact term="Last failover" note={`recovered in ${span(lastFailover.recoveryMillis)}`}>
+            {span(lastFailover.lossMillis)} of data lost
+          </Fact>
+        )}
+        <Fact
+          term="Last successful DR test"
+          note={proven && <a href={executionHref({ namespace, name: proven.execution })}>View report</a>}
+        >
+          <Ago at={proven?.at} now={now} />
+        </Fact>
+        {!unreplicated && (
+          <Fact
+            term="PVCs with data"
+            note={data === undefined ? undefined : 'in the latest verified recovery point'}
+          >
+            {data?.replace('/', ' of ') ?? <span class="quiet">none</span>}
+          </Fact>
+        )}
+        <NextCapture status={status} now={now} />
       </Facts>
     </section>
   );
 }
 
-function termsOf(hasMoved: boolean, isDown: boolean, region: string): readonly [lost: string, back: string] {
-  if (hasMoved) return ['Lost with its failover', 'Back after'];
-  return [isDown ? `Lost with ${region}` : `Lost, if ${region} went now`, 'Back within'];
-}
-
 function basisOf(rto: ScenarioObject['status']['rto']): string | undefined {
   if (rto?.predictedP50Millis === undefined) return undefined;
-  const basis = rto.basis === 'measured' ? 'by what earlier runs took' : 'estimated, little was measured yet';
-  return `typically ${span(millis(rto.predictedP50Millis))}, ${basis}`;
+  const basis =
+    rto.basis === 'measured' ? 'measured in earlier executions' : 'estimated, with few measurements';
+  return `typically ${span(millis(rto.predictedP50Millis))}; ${basis}`;
 }
 
-function NextCopy({ status: { replication }, now }: { status: ScenarioObject['status']; now: Instant }) {
+function NextCapture({ status: { replication }, now }: { status: ScenarioObject['status']; now: Instant }) {
   const next = fromRfc3339(replication?.nextAt ?? '');
   return (
-    <Fact term="Next copy" note={replication?.nextReason && <bdi>{replication.nextReason}</bdi>}>
+    <Fact
+      term="Next capture"
+      note={replication?.nextReason && <bdi>{formatTimestamps(replication.nextReason)}</bdi>}
+    >
       {next === undefined ? (
-        <span class="quiet">none is planned</span>
+        <span class="quiet">none scheduled</span>
       ) : next > now ? (
         `in ${span(elapsed(now, next))}`
       ) : (

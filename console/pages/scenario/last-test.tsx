@@ -5,7 +5,7 @@ import type { Instant } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { formatMessage } from '../../parts/names.ts';
-import { Section } from '../../parts/section.tsx';
+import { CollapsibleSection } from '../../parts/section.tsx';
 import { executionHref } from '../../route.ts';
 import { Checks } from '../execution/checks.tsx';
 import { Outcome } from '../execution/outcome.tsx';
@@ -13,7 +13,12 @@ import { Outcome } from '../execution/outcome.tsx';
 export function LastTest({ executions, now }: { executions: readonly ConsoleExecution[]; now: Instant }) {
   const last = executions.find((execution) => execution.spec.kind === 'Test' && hasEnded(execution));
   return (
-    <Section id="last-test" title="Last DR test">
+    <CollapsibleSection
+      summary={last === undefined ? 'none' : <Outcome execution={last} />}
+      needsAttention={last?.status.phase === 'Failed'}
+      id="last-test"
+      title="Last DR test"
+    >
       {last === undefined ? (
         <p class="empty">
           No DR test has run yet. A DR test restores the latest recovery point into isolated namespaces, runs
@@ -22,13 +27,13 @@ export function LastTest({ executions, now }: { executions: readonly ConsoleExec
       ) : (
         <>
           <p class="outcome">
-            <Outcome execution={last} /> <Ago at={last.status.finishedAt} now={now} />{' '}
+            Finished <Ago at={last.status.finishedAt} now={now} />{' '}
             <a href={executionHref(last)}>View report</a>{' '}
             <bdi class="quiet">{formatMessage(last.status.message ?? '')}</bdi>
           </p>
           {last.status.phase !== 'Refused' && <Checks steps={last.status.steps ?? []} />}
         </>
       )}
-    </Section>
+    </CollapsibleSection>
   );
 }

@@ -2,11 +2,13 @@
  * Positions recovery points on a timeline by the data loss that restoring each would cause. The scale is logarithmic,
  * because the last minutes matter as much as the oldest weeks. Pure.
  */
+
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, type Instant, type Millis, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { count } from '../../parts/names.ts';
+import { formatTimestamps } from '../../parts/timestamp.ts';
 
 export interface Mark {
   /** The position in percent, from the oldest point to now. */
@@ -98,7 +100,7 @@ export function describeMark(
   return [
     `Recovery point, ${STATES[stateOf(newest)]}.`,
     ...(lacksData(newest) ? [`It has the data of ${claimsWithData} of ${count(claims, 'PVC')}.`] : []),
-    ...(keep === undefined ? [] : [`Kept: ${keep}.`]),
+    ...(keep === undefined ? [] : [`Kept: ${formatTimestamps(keep)}.`]),
     `Restoring it loses the last ${lost}.`,
   ].join(' ');
 }

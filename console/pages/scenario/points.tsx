@@ -1,4 +1,5 @@
 /** The recovery points of a scenario, newest first, with their age, verification state and PVC data. */
+
 import { useEffect, useState } from 'preact/hooks';
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { firstFew } from '../../../src/domain/first-few.ts';
@@ -9,9 +10,10 @@ import type { ConsolePoint, World } from '../../live/world.ts';
 import { Button } from '../../parts/button.tsx';
 import { Ago } from '../../parts/figures.tsx';
 import { count, size } from '../../parts/names.ts';
-import { Section } from '../../parts/section.tsx';
+import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
+import { formatTimestamps } from '../../parts/timestamp.ts';
 import { PointLegend, PointLine } from './point-line.tsx';
 
 const INITIAL_ROWS = 6;
@@ -32,7 +34,13 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
         ({ name }, i) => i < INITIAL_ROWS || kept.get(name)?.keep !== undefined || chosen.includes(name),
       );
   return (
-    <Section id="points" title="Recovery points" aside={points.length > 0 && <PointLegend />}>
+    <CollapsibleSection
+      summary={`${points.length} retained`}
+      needsAttention={missingPoints.length > 0}
+      id="points"
+      title="Recovery points"
+      aside={points.length > 0 && <PointLegend />}
+    >
       {points.length === 0 ? (
         <p class="empty">None yet.</p>
       ) : (
@@ -72,7 +80,7 @@ export function Points({ scenario, world }: { scenario: ScenarioObject; world: W
           )}
         </p>
       )}
-    </Section>
+    </CollapsibleSection>
   );
 }
 
@@ -114,7 +122,7 @@ function Point({ point, known, isChosen, now }: PointProps) {
         {known?.keep === undefined ? (
           <span class="quiet">per retention policy</span>
         ) : (
-          <bdi>{known.keep}</bdi>
+          <bdi>{formatTimestamps(known.keep)}</bdi>
         )}
       </Cell>
     </Row>

@@ -4,8 +4,8 @@ import { describeProgress } from '../../../src/domain/mover/progress.ts';
 import type { VolumeLine } from '../../../src/domain/overview/volume-lines.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
-import { formatMessage, partsOf } from '../../parts/names.ts';
-import { Section } from '../../parts/section.tsx';
+import { count, formatMessage, partsOf } from '../../parts/names.ts';
+import { CollapsibleSection } from '../../parts/section.tsx';
 import { State } from '../../parts/state.tsx';
 import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 
@@ -16,8 +16,21 @@ const CONSISTENCY: Readonly<Record<Consistency, string>> = {
   None: 'Live copy, not consistent',
 };
 
+const isAtRisk = ({ strategy, hasData, unprotected }: VolumeLine): boolean =>
+  hasData !== false && (strategy === 'Exclude' || unprotected !== undefined);
+
+function summarize(volumes: readonly VolumeLine[]): string {
+  const atRisk = volumes.filter(isAtRisk).length;
+  return `${count(volumes.length, 'PVC')}${atRisk === 0 ? '' : `, ${atRisk} not protected`}`;
+}
+
 export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: Instant }) => (
-  <Section id="claims" title="PVCs">
+  <CollapsibleSection
+    summary={summarize(volumes)}
+    needsAttention={volumes.some((volume) => isAtRisk(volume) || volume.transfers.length > 0)}
+    id="claims"
+    title="PVCs"
+  >
     {volumes.length === 0 ? (
       <p class="empty">The latest recovery point has no PVCs.</p>
     ) : (
@@ -33,7 +46,7 @@ export const Pvcs = ({ volumes, now }: { volumes: readonly VolumeLine[]; now: In
         </Body>
       </Table>
     )}
-  </Section>
+  </CollapsibleSection>
 );
 
 function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
@@ -57,7 +70,7 @@ function Claim({ volume, now }: { volume: VolumeLine; now: Instant }) {
           </div>
         )}
       </Cell>
-      <Cell label="Details" class="wide">
+      <Cell class="wide">
         {why !== undefined && <bdi>{formatMessage(why)}</bdi>}
         {transfers.map((transfer) => (
           <div key={transfer.operation}>

@@ -1,12 +1,11 @@
-/** One scenario: what would be lost now, what there is to recover from, and what proves it. */
-
+/** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
 import { oriented } from '../../../src/domain/fencing/reverse.ts';
-import { isMoved, type ScenarioObject, survey } from '../../../src/domain/overview/facts.ts';
+import { isMoved, type ScenarioObject, type Surveyed, survey } from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
-import { type World } from '../../live/world.ts';
+import type { World } from '../../live/world.ts';
 import { formatMessage } from '../../parts/names.ts';
 import { Notice } from '../../parts/notice.tsx';
 import { Title } from '../../parts/section.tsx';
@@ -16,12 +15,14 @@ import { changeHref, executionHref, failoverHref } from '../../route.ts';
 import { Failover } from '../failover/failover.tsx';
 import { Order } from '../graph/order.tsx';
 import { Missing } from '../missing.tsx';
+import { ActivateButton } from './activate-button.tsx';
 import { Conditions } from './conditions.tsx';
 import { Fencing } from './fencing.tsx';
 import { History } from './history.tsx';
-import { IfLostNow } from './key-figures.tsx';
+import { KeyFigures } from './key-figures.tsx';
 import { LastTest } from './last-test.tsx';
 import { MoveButton } from './move-button.tsx';
+import { Plots } from './plots.tsx';
 import { Points } from './points.tsx';
 import { Pvcs } from './pvcs.tsx';
 import { TestButton } from './test-button.tsx';
@@ -29,85 +30,87 @@ import { TestButton } from './test-button.tsx';
 interface Props {
   readonly namespace: string;
   readonly name: string;
-  /** Whether it is to be failed over. */
+  /** Whether the failover dialog is open. */
   readonly isDialogOpen: boolean;
 }
 
 export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const world = useWorld();
-  const scenario = world.scenarios.find((one) => one.namespace === namespace && one.name === name);
+  const { now } = world;
+  const scenario = world.scenarios.find((other) => other.namespace === namespace && other.name === name);
   if (scenario === undefined) return <Missing what="DRScenario" namespace={namespace} name={name} />;
-  const line = lineOf(survey(scenario, world));
+  const facts = survey(scenario, world);
+  const line = lineOf(facts);
   const executions = executionsOf(scenario, world.executions);
   return (
     <>
-      <Head world={world} scenario={scenario} line={line} executions={executions} />
+      <header class="page-head">
+        <div class="scenario-title">
+          <Title>{name}</Title>
+          <State mark={URGENCY_MARKS[line.urgency]}>
+            <b>{line.state}</b>
+          </State>
+        </div>
+        <p>{describeSetup(scenario, line)}</p>
+      </header>
       {isDialogOpen && <Failover scenario={scenario} world={world} />}
-      <Trouble scenario={scenario} line={line} />
-      <IfLostNow scenario={scenario} world={world} />
-      <Fencing scenario={scenario} now={world.now} />
-      <Points scenario={scenario} world={world} />
-      <Pvcs volumes={volumeLines(scenario)} now={world.now} />
-      <Order
-        key={`${namespace}/${name}`}
-        scenario={scenario}
-        isOffline={world.connectionError !== undefined}
-      />
-      <LastTest executions={executions} now={world.now} />
-      <History executions={executions} now={world.now} />
-      <Conditions conditions={scenario.status.conditions ?? []} now={world.now} />
+      <NextAction scenario={scenario} line={line} />
+      <Actions world={world} facts={facts} line={line} executions={executions} />
+      <KeyFigures facts={facts} line={line} />
+      <Plots scenario={scenario} line={line} executions={executions} now={now} />
+      <Conditions conditions={scenario.status.conditions ?? []} now={now} />
+      <div class="collapsibles">
+        <Fencing scenario={scenario} now={now} />
+        <Points scenario={scenario} world={world} />
+        <Pvcs volumes={volumeLines(scenario)} now={now} />
+        <Order scenario={scenario} world={world} />
+        <LastTest executions={executions} now={now} />
+        <History executions={executions} now={now} />
+      </div>
     </>
   );
 }
 
-interface HeadProps {
+interface ActionsProps {
   readonly world: World;
-  readonly scenario: ScenarioObject;
+  readonly facts: Surveyed;
   readonly line: ScenarioLine;
   readonly executions: readonly ConsoleExecution[];
 }
 
-function Head({ world, scenario, line, executions }: HeadProps) {
+function Actions({ world, facts, line, executions }: ActionsProps) {
+  const { scenario } = facts;
   return (
-    <header class="page-head with-buttons">
-      <div>
-        <Title>{scenario.name}</Title>
-        <p>
-          <State mark={URGENCY_MARKS[line.urgency]}>
-            <b>{line.state}</b>
-          </State>{' '}
-          {about(scenario, line)}
-        </p>
-      </div>
-      <div class="buttons">
-        <a class="button" href={changeHref(scenario)}>
-          Change
+    <div class="buttons actions">
+      {!isMoved(scenario) && (
+        <a
+          class={`button ${line.remedy === 'Failover' ? 'danger' : 'careful'}`}
+          href={failoverHref(scenario)}
+        >
+          Fail over…
         </a>
-        {!isMoved(scenario) && (
-          <a
-            class={`button ${line.remedy === 'Failover' ? 'danger' : 'careful'}`}
-            href={failoverHref(scenario)}
-          >
-            Fail over…
-          </a>
-        )}
-        <MoveButton facts={survey(scenario, world)} />
-        <TestButton scenario={scenario} executions={executions} />
-      </div>
-    </header>
+      )}
+      <TestButton scenario={scenario} executions={executions} isRecommended={line.remedy === 'Test'} />
+      <MoveButton facts={facts} />
+      <ActivateButton scenario={scenario} world={world} />
+      <a class="button" href={changeHref(scenario)}>
+        Edit
+      </a>
+    </div>
   );
 }
 
-function about(scenario: ScenarioObject, { region }: ScenarioLine): string {
-  const spec = oriented(scenario.spec, scenario.status.placement);
-  const mode = spec.failover.mode === 'Automatic' ? 'automatic' : 'by hand';
-  return `runs in ${region}, ${spec.source.region} → ${spec.recovery.region}, namespaces ${spec.resources.namespaces.join(', ')}, failover ${mode}`;
+function describeSetup(scenario: ScenarioObject, { region, unreplicated }: ScenarioLine): string {
+  const { recovery, resources, failover } = oriented(scenario.spec, scenario.status.placement);
+  const replication = unreplicated ? 'without replication' : `with ${recovery.region} as its recovery region`;
+  return `Runs in ${region}, ${replication}. Namespaces: ${resources.namespaces.join(', ')}. Failover mode: ${failover.mode}.`;
 }
 
-/** What needs somebody, in the cluster's words, and what to do about it. */
-function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; line: ScenarioLine }) {
+/** The cause of the current state and the next action, followed by the findings of the preflight checks. */
+function NextAction({ scenario, line }: { scenario: ScenarioObject; line: ScenarioLine }) {
   const { namespace, urgency, why, next, execution } = line;
-  const findings = status.feasibility?.findings ?? [];
+  // After a move, the findings describe the failover that has already happened.
+  const findings = isMoved(scenario) ? [] : (scenario.status.feasibility?.findings ?? []);
   return (
     <>
       {why !== undefined && (
@@ -115,11 +118,11 @@ function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; lin
           <p>
             <bdi>{formatMessage(why)}</bdi>{' '}
             {execution !== undefined && (
-              <a href={executionHref({ namespace, name: execution })}>See its steps</a>
+              <a href={executionHref({ namespace, name: execution })}>View execution</a>
             )}
           </p>
-          {/* Of a finding it stands there. */}
-          {!findings.some(({ remedy }) => remedy === next) && <ToDo text={next} />}
+          {/* A finding shows its own remedy below. */}
+          {!findings.some(({ remedy }) => remedy === next) && <Remedy text={next} />}
         </Notice>
       )}
       {findings.map(({ object, message, remedy }) => (
@@ -127,16 +130,16 @@ function Trouble({ scenario: { status }, line }: { scenario: ScenarioObject; lin
           <p>
             <bdi>{object}</bdi>: <bdi>{formatMessage(message)}</bdi>
           </p>
-          <ToDo text={remedy} />
+          <Remedy text={remedy} />
         </Notice>
       ))}
     </>
   );
 }
 
-const ToDo = ({ text }: { text: string | undefined }) =>
+const Remedy = ({ text }: { text: string | undefined }) =>
   text === undefined ? null : (
     <p>
-      <b>To do:</b> <bdi>{formatMessage(text)}</bdi>
+      <b>Next:</b> <bdi>{formatMessage(text)}</bdi>
     </p>
   );

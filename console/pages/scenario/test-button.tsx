@@ -11,9 +11,11 @@ interface Props {
   readonly scenario: ScenarioObject;
   /** The executions of this scenario. */
   readonly executions: readonly ConsoleExecution[];
+  /** Whether a DR test is the next action for the scenario. */
+  readonly isRecommended: boolean;
 }
 
-export function TestButton({ scenario, executions }: Props) {
+export function TestButton({ scenario, executions, isRecommended }: Props) {
   const { whyDisabled } = useLive();
   const { start, isStarting, refusal } = useStart(scenario.namespace);
   const running = executions.find((execution) => !hasEnded(execution));
@@ -27,11 +29,11 @@ export function TestButton({ scenario, executions }: Props) {
   return (
     <>
       <Button
-        variant="main"
+        variant={isRecommended ? 'main' : ''}
         disabledReason={disabledReason}
         onClick={() => start({ scenario: scenario.name, kind: 'Test', reason: 'requested in the console' })}
       >
-        Test
+        Run DR test
       </Button>
       {refusal !== undefined && (
         <span class="error" role="alert">

@@ -32,7 +32,7 @@ it.each<[what: string, Partial<Form>, Problems]>([
   ['an objective is no number', { rpo: { number: 'five', unit: 'minutes' } }, { rpo: 'above zero' }],
   ['the name is taken', { name: 'crm' }, { name: 'Scenario crm already exists in namespace dr.' }],
   ['the name has capitals', { name: 'Shop' }, { name: 'Lower-case' }],
-  ['the name is long', { name: 'a'.repeat(53) }, { name: 'these are 53' }],
+  ['the name is long', { name: 'a'.repeat(53) }, { name: 'this name has 53' }],
   [
     'too much is left out by name',
     { exclude: Array.from({ length: 257 }, String) },

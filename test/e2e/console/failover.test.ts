@@ -86,7 +86,7 @@ it('creates a scenario for a shop', async () => {
 
 it('tests a shop, and shows it as protected from then on', async () => {
   const { page } = ours;
-  await tabTo(page.locator('button[aria-disabled=false]:text-is("Test")'));
+  await tabTo(page.locator('button[aria-disabled=false]:text-is("Run DR test")'));
   await page.keyboard.press('Enter');
   await page.waitForSelector(`h1:focus:text("Test of ${KEY.name}")`);
   await page.waitForSelector('#report :text("Test succeeded")', { timeout: 3 * MINUTES });
@@ -105,7 +105,7 @@ it('shows everything to a read-only user, and names the permission that the API 
   await tabTo(page.getByRole('link', { name: KEY.name, exact: true }));
   await page.keyboard.press('Enter');
   await page.getByText(missing).waitFor();
-  await tabTo(page.getByRole('button', { name: 'Test', exact: true }));
+  await tabTo(page.getByRole('button', { name: 'Run DR test', exact: true }));
   await page.keyboard.press('Enter');
   expect(await problemsOnAllScreens(page, 'live-reader')).toEqual([]);
   expect(await page.locator('h2').allInnerTexts()).toEqual(await ours.page.locator('h2').allInnerTexts());

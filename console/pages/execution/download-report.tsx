@@ -1,0 +1,58 @@
+/** The buttons that download an execution's signed report, or the reason why it cannot be downloaded. */
+import { useState } from 'preact/hooks';
+import type { ReportFormat } from '../../../src/api/v1alpha1/report-config-map.ts';
+import type { ExecutionObject } from '../../../src/domain/overview/facts.ts';
+import { locateReport } from '../../../src/report/published-report.ts';
+import { useLive } from '../../live/use-live.ts';
+import { Button } from '../../parts/button.tsx';
+import { formatMessage } from '../../parts/names.ts';
+
+/** How long the browser has to start a download before its object URL is released. */
+const OBJECT_URL_LIFETIME = 60_000;
+
+export function DownloadReport({ execution }: { execution: ExecutionObject }) {
+  const { reportOf } = useLive();
+  const [error, setError] = useState<string>();
+  const location = locateReport(execution.status.evidence);
+  if (location.kind === 'unavailable')
+    return (
+      <p class="quiet">
+        <bdi>{formatMessage(location.message)}</bdi>
+      </p>
+    );
+  const download = async (format: ReportFormat): Promise<void> => {
+    setError(undefined);
+    const file = await reportOf(execution, format);
+    if (file.kind === 'file') saveFile(`${execution.name}.${format}`, file.text);
+    else setError(file.message);
+  };
+  return (
+    <div>
+      <div class="buttons">
+        <Button onClick={() => void download('json')}>Download signed report (JSON)</Button>
+        <Button onClick={() => void download('html')}>Download report (HTML)</Button>
+        <span class="why">
+          Verify the signature with{' '}
+          <code>kubectl dr report verify {execution.name}.json --key public.pem</code>
+        </span>
+      </div>
+      {error !== undefined && (
+        <p class="error" role="alert">
+          <bdi>{formatMessage(error)}</bdi>
+        </p>
+      )}
+    </div>
+  );
+}
+
+/**
+ * Anyone who can write ConfigMaps in the namespace controls `text`. The opaque content type ensures that the browser
+ * saves it, and never renders it in the console's origin.
+ */
+function saveFile(name: string, text: string): void {
+  const link = document.createElement('a');
+  link.href = URL.createObjectURL(new Blob([text], { type: 'application/octet-stream' }));
+  link.download = name;
+  link.click();
+  setTimeout(() => URL.revokeObjectURL(link.href), OBJECT_URL_LIFETIME);
+}

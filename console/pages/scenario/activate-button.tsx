@@ -1,0 +1,125 @@
+/** The console's equivalent of `kubectl dr open`: makes one region the active one, and fences the other. */
+import { useState } from 'preact/hooks';
+import {
+  type ActivationPreview,
+  activationConsequences,
+  previewActivation,
+} from '../../../src/domain/overview/activation-preview.ts';
+import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
+import { executionsOf } from '../../live/executions.ts';
+import { messageOf } from '../../live/requests.ts';
+import { useLive } from '../../live/use-live.ts';
+import type { World } from '../../live/world.ts';
+import { Button } from '../../parts/button.tsx';
+import { TextInput } from '../../parts/confirmation.tsx';
+import { Dialog } from '../../parts/dialog.tsx';
+import { formatMessage } from '../../parts/names.ts';
+
+export function ActivateButton({ scenario, world }: { scenario: ScenarioObject; world: World }) {
+  const { whyDisabled } = useLive();
+  const [isOpen, setOpen] = useState(false);
+  const [requested, setRequested] = useState<{ readonly region: string; readonly epoch: number }>();
+  const preview = previewActivation(scenario, executionsOf(scenario, world.executions));
+  if (preview.regions.length === 0) return null;
+  const disabledReason =
+    whyDisabled(scenario.namespace, 'patch DRScenarios') ??
+    // Without the executions, a running move would be missed and the epoch could be too low.
+    (world.areExecutionsCurrent ? undefined : 'The DRExecutions of this scenario cannot be read.') ??
+    (preview.blocker && formatMessage(preview.blocker));
+  return (
+    <>
+      <Button disabledReason={disabledReason} onClick={() => setOpen(true)}>
+        Set active region…
+      </Button>
+      {/* The epoch advances when the operator applies the request. */}
+      {requested?.epoch === preview.epoch && (
+        <span class="why" role="status">
+          Requested {requested.region} as the active region.
+        </span>
+      )}
+      {isOpen && (
+        <ActivateDialog
+          scenario={scenario}
+          preview={preview}
+          blocker={disabledReason}
+          onClose={() => setOpen(false)}
+          onRequested={(region) => setRequested({ region, epoch: preview.epoch })}
+        />
+      )}
+    </>
+  );
+}
+
+interface DialogProps {
+  readonly scenario: ScenarioObject;
+  readonly preview: ActivationPreview;
+  readonly blocker: string | undefined;
+  readonly onClose: () => void;
+  readonly onRequested: (region: string) => void;
+}
+
+function ActivateDialog({ scenario, preview, blocker, onClose, onRequested }: DialogProps) {
+  const { scenarios } = useLive();
+  const { namespace, name } = scenario;
+  // Fixed when the dialog opens: the confirmation must not apply after another move.
+  const [epoch] = useState(preview.epoch);
+  const [region, setRegion] = useState('');
+  const [typed, setTyped] = useState('');
+  const [error, setError] = useState<string>();
+  const disabledReason =
+    blocker ??
+    (epoch === preview.epoch
+      ? undefined
+      : `${name} has moved since you opened this dialog. Cancel and review its state.`) ??
+    (region === '' ? 'Choose a region first.' : undefined) ??
+    (typed.trim() === name ? undefined : `Type ${name} first.`);
+  const activate = async (): Promise<void> => {
+    if (disabledReason !== undefined) return;
+    try {
+      await scenarios.activate(namespace, name, region, epoch);
+      onRequested(region);
+      onClose();
+    } catch (failure) {
+      setError(messageOf(failure));
+    }
+  };
+  return (
+    <Dialog title={`Set the active region of ${name}`} onLeave={onClose} onConfirm={() => void activate()}>
+      <p>
+        Use this when it is unclear where the application should run, or when its region is fenced. To move it
+        with its data, use a switchover, failback or failover instead.
+      </p>
+      <label class="field">
+        <span>Active region</span>
+        <select value={region} onChange={(event) => setRegion(event.currentTarget.value)}>
+          <option value="">Choose…</option>
+          {preview.regions.toSorted().map((option) => (
+            <option key={option}>{option}</option>
+          ))}
+        </select>
+      </label>
+      <ul aria-live="polite" aria-label="Consequences">
+        {region !== '' &&
+          activationConsequences(scenario, preview, region).map((text) => (
+            <li key={text}>
+              <bdi>{formatMessage(text)}</bdi>
+            </li>
+          ))}
+      </ul>
+      <div class="confirm">
+        <TextInput label={`Type ${name} to confirm`} value={typed} onValue={setTyped} />
+      </div>
+      {error !== undefined && (
+        <p class="error" role="alert">
+          <bdi>{formatMessage(error)}</bdi>
+        </p>
+      )}
+      <footer>
+        <Button type="submit" variant="danger" disabledReason={disabledReason}>
+          {region === '' ? 'Activate' : `Activate ${region}`}
+        </Button>
+        <Button onClick={onClose}>Cancel</Button>
+      </footer>
+    </Dialog>
+  );
+}
