@@ -1,4 +1,4 @@
-/** The notification events. A test checks that the table in docs/notifications.md matches this list. */
+/** The notification events. A test checks that the table in docs/configure/notifications.md matches this list. */
 import type { NotifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 
 interface EventFacts {

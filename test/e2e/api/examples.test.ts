@@ -1,11 +1,14 @@
-/** Every example that people may copy from the documentation is accepted by the API server as it stands. */
+/** The API server accepts every manifest in the documentation and in examples/ unchanged. */
 import { beforeAll, describe, expect, it } from 'vitest';
 import type { LabCluster } from '../../../hack/lab/types.ts';
+import { textAt } from '../../../src/api/fields.ts';
 import { getLab } from '../lab.ts';
-import { documentedExamples } from './examples.ts';
+import { documentedExamples, exampleFiles } from './examples.ts';
 import { applyCrds } from './kubectl.ts';
 
-const examples = await documentedExamples();
+const documented = await documentedExamples();
+const files = await exampleFiles();
+const examples = [...documented, ...files];
 let objective: LabCluster;
 
 beforeAll(async () => {
@@ -15,9 +18,17 @@ beforeAll(async () => {
 
 describe('The documentation', () => {
   it('shows an example of each kind', () => {
-    const shown = new Set(examples.map(({ kind }) => kind));
+    const shown = new Set(documented.map(({ kind }) => kind));
 
     expect([...shown].toSorted()).toEqual(['DRExecution', 'DRScenario', 'RegionHealth']);
+  });
+});
+
+describe('examples/', () => {
+  it('has a DRExecution of each kind', () => {
+    const kinds = new Set(files.flatMap(({ object }) => textAt(object, 'spec', 'kind') ?? []));
+
+    expect([...kinds].toSorted()).toEqual(['Failback', 'Failover', 'Restore', 'Switchover', 'Test']);
   });
 });
 

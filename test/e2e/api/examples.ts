@@ -1,4 +1,4 @@
-/** Finds the manifests of Antipode's kinds in the fenced yaml blocks of the documentation. */
+/** Finds the manifests that users may copy: the YAML blocks in the documentation, and the files in examples/. */
 import { readdir, readFile } from 'node:fs/promises';
 import path from 'node:path';
 import { loadAll } from 'js-yaml';
@@ -6,36 +6,61 @@ import { textAt } from '../../../src/api/fields.ts';
 import { GROUP } from '../../../src/api/v1alpha1/common.ts';
 
 const ROOT = path.join(import.meta.dirname, '../../..');
-const FENCED = /^```ya?ml\n([\s\S]*?)^```/gm;
+/** Also matches the indented blocks in list items. */
+const YAML_BLOCK = /^( *)```ya?ml\n([\s\S]*?)^\1```/gm;
 
 export interface Example {
-  /** `README.md:12`, the line of its block. */
+  /** The file, and for a page the line of the block: `README.md:12`. */
   readonly where: string;
   readonly kind: string;
   readonly namespace: string | undefined;
   readonly object: unknown;
 }
 
-/** @throws YAMLException when a block is not YAML */
+/**
+ * Returns the manifests of Antipode's kinds in the documentation.
+ * @throws YAMLException if a block is not valid YAML
+ */
 export async function documentedExamples(): Promise<readonly Example[]> {
-  const inDocs = await readdir(path.join(ROOT, 'docs'), { recursive: true });
-  const pages = ['README.md', ...inDocs.map((name) => path.join('docs', name))];
-  const found: Example[] = [];
-  for (const page of pages.filter((name) => name.endsWith('.md')).toSorted())
-    found.push(...examplesIn(page, await readFile(path.join(ROOT, page), 'utf8')));
-  return found;
+  const pages = ['README.md', ...(await filesIn('docs', '.md'))];
+  const examples = await Promise.all(pages.map(async (page) => examplesInPage(page, await read(page))));
+  return examples.flat();
 }
 
-function examplesIn(page: string, text: string): readonly Example[] {
-  return [...text.matchAll(FENCED)].flatMap((block) => {
-    const line = text.slice(0, block.index).split('\n').length;
-    return loadAll(block[1] ?? '')
-      .filter((object) => textAt(object, 'apiVersion')?.startsWith(`${GROUP}/`))
-      .map((object) => ({
-        where: `${page}:${line}`,
-        kind: textAt(object, 'kind') ?? '',
-        namespace: textAt(object, 'metadata', 'namespace'),
-        object,
-      }));
+/**
+ * Returns every manifest in examples/, so that a mistyped API group is not skipped.
+ * @throws YAMLException if a file is not valid YAML
+ */
+export async function exampleFiles(): Promise<readonly Example[]> {
+  const files = await filesIn('examples', '.yaml');
+  const examples = await Promise.all(files.map(async (file) => parseExamples(file, await read(file))));
+  return examples.flat();
+}
+
+const read = (file: string): Promise<string> => readFile(path.join(ROOT, file), 'utf8');
+
+async function filesIn(directory: string, extension: string): Promise<readonly string[]> {
+  const names = await readdir(path.join(ROOT, directory), { recursive: true });
+  return names
+    .filter((name) => name.endsWith(extension))
+    .map((name) => path.join(directory, name))
+    .toSorted();
+}
+
+function examplesInPage(page: string, text: string): readonly Example[] {
+  return [...text.matchAll(YAML_BLOCK)].flatMap(({ index, 1: indent = '', 2: block = '' }) => {
+    const line = text.slice(0, index).split('\n').length;
+    const yaml = block.replaceAll(new RegExp(`^${indent}`, 'gm'), '');
+    return parseExamples(`${page}:${line}`, yaml).filter(({ object }) =>
+      textAt(object, 'apiVersion')?.startsWith(`${GROUP}/`),
+    );
   });
 }
+
+const parseExamples = (where: string, yaml: string): readonly Example[] =>
+  loadAll(yaml).map((object) => ({
+    where,
+    kind: textAt(object, 'kind') ?? '',
+    namespace: textAt(object, 'metadata', 'namespace'),
+    object,
+  }));

@@ -294,6 +294,7 @@ export const executionStatus: Whole<DRExecutionStatus> = {
     json: 'antipode/reports/dr.shop/fire-00000000.json',
     html: 'antipode/reports/dr.shop/fire-00000000.html',
     keyId: `sha256:${'0'.repeat(64)}`,
+    configMap: 'antipode-report-fire-00000000',
     writtenAt: time,
     message: 'Written.',
   },

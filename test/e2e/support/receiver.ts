@@ -40,7 +40,7 @@ export async function receiveOn(port: number, key: Buffer): Promise<WebhookRecei
   return { events, close: () => new Promise((resolve) => server.close(() => resolve())) };
 }
 
-/** A Secret with the key, and the right of the operator to read it, as docs/notifications.md has it. */
+/** A Secret with the key, and the right of the operator to read it, as docs/configure/notifications.md has it. */
 export function signingKey(namespace: string, name: string, key: Buffer): readonly object[] {
   const metadata = { name, namespace };
   const rbac = 'rbac.authorization.k8s.io';

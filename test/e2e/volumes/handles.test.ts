@@ -277,7 +277,7 @@ test('the snapshots of a scenario that was deleted can be removed by hand, by th
   const kubectl = (args: readonly string[]) => world.lab.source.kubectl(args);
   const ofPoints = `antipode.dev/scenario=dr.${namespace},antipode.dev/volume-purpose=point`;
 
-  // As docs/stores.md has it.
+  // As docs/configure/storage.md has it.
   const listed = await kubectl(['get', 'volumesnapshotcontents', '-l', ofPoints, '-o', 'name']);
   const contents = listed.split(/\s+/).filter((name) => name !== '');
   const patch = ['--type=merge', '-p', '{"spec":{"deletionPolicy":"Delete"}}'];
