@@ -12,12 +12,12 @@
 {{- end -}}
 {{- end -}}
 
-{{/* Not empty for the parts that run Antipode; the others only let it in. */}}
+{{/* Non-empty for the parts that run Antipode. The other parts only grant it access. */}}
 {{- define "antipode.runs" -}}
 {{- if has .Values.part (list "operator" "observer") }}true{{ end -}}
 {{- end -}}
 
-{{/* One account per cluster, whatever the part: a source that becomes a recovery region keeps its token. */}}
+{{/* One ServiceAccount per cluster for all parts, so a source that becomes a recovery region keeps its token. */}}
 {{- define "antipode.serviceAccount" -}}
 {{- $default := include "antipode.fullname" . -}}
 {{- if not (include "antipode.runs" .) }}{{ $default = printf "%s-region" $default }}{{ end -}}
@@ -37,7 +37,7 @@ app.kubernetes.io/component: {{ .Values.part }}
 helm.sh/chart: {{ printf "%s-%s" .Chart.Name .Chart.Version }}
 {{- end -}}
 
-{{/* Its Pods are not those of the operator, whose Service and Deployment select by name. */}}
+{{/* The console needs its own name label, because the operator's Service and Deployment select Pods by name. */}}
 {{- define "antipode.consoleSelector" -}}
 app.kubernetes.io/name: {{ include "antipode.name" . }}-console
 app.kubernetes.io/instance: {{ .Release.Name }}

@@ -1,8 +1,8 @@
-{{- /* In parentheses: an upgrade with --reuse-values knows no group that the release did not have. */}}
+{{- /* The parentheses tolerate a missing values group after `helm upgrade --reuse-values` from an older chart. */}}
 {{- if and (eq .Values.part "operator") (.Values.console).enabled }}
 {{- $console := .Values.console }}
 {{- $name := printf "%s-console" (include "antipode.fullname" .) }}
-# It has no rights: whoever opens the console brings a token.
+# This ServiceAccount has no RBAC permissions. Each console user supplies their own token.
 apiVersion: v1
 kind: ServiceAccount
 metadata:
@@ -68,7 +68,7 @@ spec:
             {{- toYaml . | nindent 12 }}
           {{- end }}
           volumeMounts:
-            # Where a ServiceAccount would be, with the CA of the API server and no token.
+            # The standard ServiceAccount path, with the API server's CA but no token.
             - { name: ca, mountPath: /var/run/secrets/kubernetes.io/serviceaccount, readOnly: true }
       volumes:
         - name: ca

@@ -8,7 +8,7 @@ metadata:
     {{- include "antipode.labels" . | nindent 4 }}
 spec:
   replicas: {{ .Values.replicas }}
-  # A claim that only one node may mount would keep a new Pod waiting for the old one forever.
+  # With a ReadWriteOnce PVC, a rolling update could leave the new Pod waiting for the old one indefinitely.
   strategy:
     type: {{ if and .Values.store.existingClaim (lt (int .Values.replicas) 2) }}Recreate{{ else }}RollingUpdate{{ end }}
   selector:
@@ -36,7 +36,7 @@ spec:
       {{- with .Values.priorityClassName }}
       priorityClassName: {{ . }}
       {{- end }}
-      # Time to finish the write in hand and give up the lease.
+      # Allows time to finish the current write and release the Lease.
       terminationGracePeriodSeconds: 30
       securityContext:
         runAsNonRoot: true
@@ -52,7 +52,7 @@ spec:
           args:
             - --namespace={{ .Release.Namespace }}
             - --store-dir=/var/lib/antipode/points
-            # Every address, of IPv6 too: on clusters without IPv4 a Pod has no other.
+            # Listen on all addresses, including IPv6, to support IPv6-only clusters.
             - --listen=:8080
             - --identity=$(POD_NAME)
             - --log-level={{ .Values.logLevel }}
@@ -60,7 +60,7 @@ spec:
             - --observer
             {{- end }}
             - --probe-image={{ default (include "antipode.image" .) (.Values.tests).probeImage }}
-            {{- /* In parentheses: an upgrade with --reuse-values knows no group that the release did not have. */}}
+            {{- /* The parentheses tolerate a values group that is missing after `helm upgrade --reuse-values`. */}}
             {{- if (.Values.access).closed }}
             - --closed-regions
             {{- end }}

@@ -1,7 +1,7 @@
 {{- if include "antipode.hasMover" . }}
 {{- $name := printf "%s-mover" (include "antipode.fullname" .) }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
-{{- /* An account that restores applications may create any Pod and any PersistentVolume already. */}}
+{{- /* A ServiceAccount that restores applications can already create any Pod and any PersistentVolume. */}}
 {{- $readsOnly := and (eq .Values.part "source") (not .Values.bothWays) }}
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy

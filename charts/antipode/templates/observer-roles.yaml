@@ -1,6 +1,6 @@
 {{- if eq .Values.part "observer" }}
 {{- $name := include "antipode.fullname" . }}
-# In its own namespace: the kubeconfigs of the regions, and the lease of the replica that works.
+# Namespaced permissions: the regions' kubeconfigs and the leader election Lease.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -32,7 +32,7 @@ subjects:
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
 ---
-# Nothing of scenarios and executions: an observer could not act if it wanted to.
+# An observer has no access to scenarios or executions, so it cannot start a failover.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:
@@ -52,7 +52,7 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
-  # Which cluster this is.
+  # Identifies this cluster.
   - apiGroups: [""]
     resources: [namespaces]
     resourceNames: [kube-system]

@@ -1,7 +1,7 @@
 {{- if eq .Values.part "operator" }}
 {{- $name := include "antipode.fullname" . }}
-# In its own namespace: the kubeconfigs of the regions, the key that signs reports, which is made once, the lease of
-# the replica that works, and what people were told (ConfigMap antipode-notifications).
+# Namespaced permissions: the regions' kubeconfigs, the report signing key (created once), the leader election
+# Lease, and the record of sent notifications (ConfigMap antipode-notifications).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -43,15 +43,15 @@ metadata:
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
 rules:
-  # What people ask is read, and the status written. Of executions, only the records of old tests by
-  # schedule are deleted; objects of recovery points come and go with the points.
+  # The operator reads specs and writes status. The only executions it deletes are old scheduled DR tests.
+  # RecoveryPoint objects are created and deleted together with their recovery points.
   - apiGroups: [antipode.dev]
     resources: [regionhealths, drscenarios, recoverypoints, drexecutions]
     verbs: [get, list, watch]
   - apiGroups: [antipode.dev]
     resources: [drexecutions]
     verbs: [create, delete]
-  # For the finalizer by which gates are settled before either goes.
+  # For the finalizer that settles fencing before a scenario or execution is deleted.
   - apiGroups: [antipode.dev]
     resources: [drscenarios, drexecutions]
     verbs: [patch]
@@ -61,7 +61,7 @@ rules:
   - apiGroups: [antipode.dev]
     resources: [regionhealths/status, drscenarios/status, recoverypoints/status, drexecutions/status]
     verbs: [get, update, patch]
-  # Whether a recovery point is deleted with all else of its namespace, or with the definition: then its data stays.
+  # Detects that a RecoveryPoint is being deleted with its namespace or CRD, in which case its data is kept.
   - apiGroups: [apiextensions.k8s.io]
     resources: [customresourcedefinitions]
     resourceNames: [recoverypoints.antipode.dev]
@@ -69,16 +69,16 @@ rules:
   - apiGroups: ["", events.k8s.io]
     resources: [events]
     verbs: [create, patch]
-  # A name held by another scenario is found wherever that is.
+  # Finds DNS records that another scenario owns, in any namespace.
   - apiGroups: [""]
     resources: [services]
     verbs: [get, list, watch]
-  # Which cluster this is: on a bucket that several use, each removes its own recovery points only. And whether
-  # the namespace of a recovery point is being deleted.
+  # Identifies this cluster, so that it deletes only its own recovery points from a shared bucket. Also detects
+  # that a recovery point's namespace is being deleted.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [get]
-  # Which region this cluster itself is in: it must be none of those that it protects.
+  # Finds this cluster's own region, which must not be one of the protected regions.
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
@@ -98,8 +98,8 @@ subjects:
     name: {{ include "antipode.serviceAccount" . }}
     namespace: {{ .Release.Namespace }}
 ---
-# Written beside scenarios: the ExternalName Services that own the global DNS names, and the graph
-# of each scenario for those who may see it (ConfigMap antipode-graph-<scenario>).
+# Objects written in each scenario's namespace: the ExternalName Services that own the global DNS records, and the
+# dependency graph for users who can view the scenario (ConfigMap antipode-graph-<scenario>).
 apiVersion: rbac.authorization.k8s.io/v1
 kind: ClusterRole
 metadata:

@@ -1,4 +1,4 @@
-{{- /* The account that is handed to another cluster for a quorum: by an observer to the operator, by a region to observers. */}}
+{{- /* The ServiceAccount for quorum access: the operator uses an observer's, and observers use a region's. */}}
 {{- $observes := eq .Values.part "observer" }}
 {{- if or $observes (and (ne .Values.part "operator") (.Values.observers).enabled) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) ($observes | ternary "reader" "nodes") }}
@@ -26,7 +26,7 @@ rules:
   - apiGroups: [""]
     resources: [nodes]
     verbs: [get, list, watch]
-  # Which cluster this is.
+  # Identifies this cluster.
   - apiGroups: [""]
     resources: [namespaces]
     resourceNames: [kube-system]

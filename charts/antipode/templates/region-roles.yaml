@@ -11,11 +11,11 @@ metadata:
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
 rules:
-  # Every kind that is served may have to be copied. This covers no subresource: they are never listed.
+  # Any served kind may need to be replicated. This grants no subresource access, as subresources are never listed.
   - apiGroups: ["*"]
     resources: ["*"]
     verbs: [list, watch]
-  # The core group by name: `get` on all of it would allow pods/exec and the proxies.
+  # Core resources are named explicitly, because `get` on all of them would allow pods/exec and the proxies.
   - apiGroups: [""]
     resources: {{ concat $core (list "nodes") | toJson }}
     verbs: [get]
@@ -23,15 +23,15 @@ rules:
     resources: ["*"]
     verbs: [get]
   {{- if .Values.hooks.enabled }}
-  # For the hooks of scenarios. An exec over a WebSocket is a GET, so `get` is asked for, and by newer
-  # API servers `create` too.
+  # For scenario hooks. An exec over WebSocket is a GET, so it requires `get`. Newer API servers also
+  # require `create`.
   - apiGroups: [""]
     resources: [pods/exec]
     verbs: [get, create]
   {{- end }}
   {{- if and (or .Values.volumes.snapshots (include "antipode.hasMover" .)) (not $restores) }}
-  # Snapshots of the volumes of scenarios: taken, kept from being deleted along with their namespace
-  # (patch), and deleted with their recovery point.
+  # Volume snapshots are created, protected from deletion with their namespace (patch), and deleted with their
+  # recovery point.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots]
     verbs: [create, delete]
@@ -53,7 +53,7 @@ rules:
     verbs: [create]
   {{- end }}
   {{- if .Values.volumes.volsync }}
-  # Copies by VolSync. The key of a connection is made in the recovery region and given to the source.
+  # For VolSync replication. The connection key is created in the recovery region and copied to the source.
   - apiGroups: [volsync.backube]
     resources: [replicationsources, replicationdestinations]
     verbs: [create, patch, delete]
@@ -62,17 +62,16 @@ rules:
     verbs: [create, patch]
   {{- end }}
   {{- if $restores }}
-  # Snapshots are imported to look whether they can be read, and to restore from them: what is deleted
-  # then stands for them only, and the snapshots themselves stay. Once this region is copied from, the
-  # snapshots of its own volumes go with their recovery points; whoever may create them, as below,
-  # must be able to.
+  # Snapshots are imported to verify and restore them. Deleting the imported objects keeps the underlying
+  # snapshots. After replication is reversed, this region's own snapshots are deleted with their recovery
+  # points, so the permission to create them (below) requires the permission to delete them.
   - apiGroups: [snapshot.storage.k8s.io]
     resources: [volumesnapshots, volumesnapshotcontents]
     verbs: [delete]
   - apiGroups: [groupsnapshot.storage.k8s.io]
     resources: [volumegroupsnapshots, volumegroupsnapshotcontents]
     verbs: [delete]
-  # What was copied is created again, and brought to the state of the point when it is ours already.
+  # A restore creates the replicated objects, and patches those that Antipode already owns to match the recovery point.
   - apiGroups: [""]
     resources: {{ $core | toJson }}
     verbs: [create, patch]
@@ -80,7 +79,7 @@ rules:
     resources: ["*"]
     verbs: [create, patch]
   {{- if .Values.bothWays }}
-  # The gate is changed by compare-and-swap. On a return, claims make way and their volumes are kept.
+  # The fence is updated by compare-and-swap. Failback replaces PVCs and retains their volumes.
   - apiGroups: [admissionregistration.k8s.io]
     resources: [validatingadmissionpolicies]
     verbs: [update]
@@ -89,7 +88,7 @@ rules:
     verbs: [delete]
   {{- end }}
   {{- if or .Values.recovery.removal .Values.bothWays }}
-  # A standby, and a region on a return, lose what the source has no more. Namespaces and volumes are never deleted.
+  # A standby or failback removes objects that no longer exist in the source. Namespaces and volumes are never deleted.
   - apiGroups: [""]
     resources: {{ without $core "namespaces" "persistentvolumeclaims" "persistentvolumes" | toJson }}
     verbs: [delete]
@@ -98,8 +97,8 @@ rules:
     verbs: [delete]
   {{- end }}
   {{- if .Values.recovery.tests }}
-  # For tests: what they make is removed with its namespace, and their checks ask Services and run
-  # commands. The policies below hold this to the namespaces of tests.
+  # For DR tests, which clean up by deleting their namespaces, and whose checks query Services and run
+  # commands. The policies in test-policies.yaml restrict this to DR test namespaces.
   - apiGroups: [""]
     resources: [namespaces]
     verbs: [delete]
@@ -107,15 +106,15 @@ rules:
     resources: [services/proxy, pods/exec]
     verbs: [get, create, update, delete]
   {{- end }}
-  # Asked for by the admission plugin OwnerReferencesPermissionEnforcement, which e.g. OpenShift has, of
-  # whoever creates what holds up the deletion of its owner. Kubernetes itself has nothing at such a path.
+  # The OwnerReferencesPermissionEnforcement admission plugin (enabled on OpenShift, for example) requires this
+  # to create objects with blockOwnerDeletion. Kubernetes serves nothing at this path.
   - apiGroups: ["*"]
     resources: ["*/finalizers"]
     verbs: [update]
-  # The API server lets nobody create a role that allows more than its creator may do. The roles of
-  # the applications that are restored allow things that Antipode must not do itself, e.g. deleting:
-  # `escalate` lets it recreate such a role, `bind` its binding. Whoever holds this account can
-  # therefore become administrator of this cluster: keep its kubeconfig accordingly.
+  # The API server rejects a role that grants more than its creator holds. Restored applications have roles with
+  # permissions that Antipode itself must not have, such as delete. `escalate` lets it recreate such a role, and
+  # `bind` its binding. Anyone with this ServiceAccount's credentials can therefore become cluster
+  # administrator, so protect its kubeconfig accordingly.
   - apiGroups: [rbac.authorization.k8s.io]
     resources: [roles, clusterroles]
     verbs: [escalate, bind]
@@ -137,7 +136,7 @@ subjects:
     namespace: {{ .Release.Namespace }}
 {{- if $restores }}
 ---
-# Now and then a volume is restored here, to see that it can be, and deleted again.
+# Antipode periodically verifies a volume by restoring it here and then deleting it.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -168,7 +167,7 @@ subjects:
 {{- end }}
 {{- if .Values.velero.enabled }}
 ---
-# For `replication.engine: velero`: Antipode asks the Velero of this cluster to do its work.
+# For `replication.engine: velero`, where Antipode delegates to this cluster's Velero.
 apiVersion: rbac.authorization.k8s.io/v1
 kind: Role
 metadata:
@@ -180,11 +179,11 @@ rules:
   - apiGroups: [velero.io]
     resources: [backupstoragelocations]
     verbs: [get, list]
-  # What a data mover is to move, and whether it has taken that up.
+  # Shows which volumes the data mover must transfer, and whether it has started.
   - apiGroups: [velero.io]
     resources: [datauploads, datadownloads]
     verbs: [get, list]
-  # `delete` is for the records of its own: backups are deleted by Velero, on request.
+  # `delete` is for Antipode's own request records. Velero deletes the backups on request.
   - apiGroups: [velero.io]
     resources: [backups, restores, deletebackuprequests]
     verbs: [get, list, create, update, delete]

@@ -1,6 +1,6 @@
 {{- if and (include "antipode.runs" .) (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $name := printf "%s-requested-by" (include "antipode.fullname" .) }}
-# So that reports can be believed when they say who asked for a failover.
+# Ensures that the requester named in a failover report is authentic.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
@@ -8,7 +8,7 @@ metadata:
   labels:
     {{- include "antipode.labels" . | nindent 4 }}
 spec:
-  # No failover is to be held up by this, whatever is wrong with it.
+  # An error in this policy must never block a failover.
   failurePolicy: Ignore
   matchConstraints:
     resourceRules:

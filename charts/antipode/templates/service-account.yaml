@@ -9,5 +9,5 @@ metadata:
   annotations:
     {{- toYaml . | nindent 4 }}
   {{- end }}
-# The operator's Deployment asks for its token itself; nothing else should get one.
+# The operator's Deployment requests its token explicitly. No other Pod should receive one.
 automountServiceAccountToken: false

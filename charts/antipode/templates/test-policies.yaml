@@ -1,7 +1,7 @@
 {{- if and (or (eq .Values.part "recovery") (and (eq .Values.part "source") .Values.bothWays)) .Values.recovery.tests (semverCompare ">=1.30.0-0" .Capabilities.KubeVersion.Version) }}
 {{- $name := printf "%s-%s" (include "antipode.fullname" .) .Values.part }}
 {{- $user := printf "system:serviceaccount:%s:%s" .Release.Namespace (include "antipode.serviceAccount" .) }}
-# Rights know no labels, so these hold the account of this region to the namespaces that tests have made.
+# RBAC cannot select by label, so these policies restrict the region's ServiceAccount to DR test namespaces.
 apiVersion: admissionregistration.k8s.io/v1
 kind: ValidatingAdmissionPolicy
 metadata:
