@@ -1,5 +1,5 @@
-# The image of the operator, the console and the mover: Node, one bundled file for each, restic, the certificates and
-# time zones of a distroless base, and no shell. It runs as an unprivileged user on a read-only root file system.
+# The image for the operator, console and mover: Node, one bundle for each, and restic, on a distroless base with CA
+# certificates and time zones but no shell. It runs as an unprivileged user on a read-only root file system.
 ARG NODE_IMAGE=node:24-bookworm-slim
 ARG BASE_IMAGE=gcr.io/distroless/cc-debian12
 ARG RESTIC_IMAGE=restic/restic:0.19.1
@@ -25,8 +25,8 @@ LABEL org.opencontainers.image.title="antipode" \
       org.opencontainers.image.version="${VERSION}" \
       org.opencontainers.image.revision="${REVISION}"
 ENV NODE_ENV=production
-# A directory of recovery points whose volume does not answer keeps threads for ever; host names are looked
-# up on the same ones, of which Node has four unless it is told.
+# An unresponsive recovery point volume blocks libuv threads indefinitely. DNS lookups share that thread pool,
+# which has only four threads by default.
 ENV UV_THREADPOOL_SIZE=32
 WORKDIR /app
 COPY --from=build /usr/local/bin/node /usr/local/bin/node
@@ -36,12 +36,12 @@ COPY --from=build /app/dist/mover ./dist/mover
 # The mover runs these two. Node cannot flush a whole file system.
 COPY --from=restic /usr/bin/restic /usr/local/bin/restic
 COPY --from=build /bin/sync /usr/local/bin/sync
-# package.json says that the files of dist are modules.
+# package.json marks the files in dist as ES modules.
 COPY package.json LICENSE ./
-# The user of the chart's Pod security context: a volume mounted at the store belongs to it.
+# This user matches the chart's Pod security context, so it owns a volume mounted at the store path.
 COPY --from=build --chown=65532:65532 /points /var/lib/antipode
 USER 65532:65532
 EXPOSE 8080
-# Node is process 1 and handles SIGTERM itself; it waits for the only children it starts.
+# Node runs as PID 1. It handles SIGTERM and reaps the child processes that it starts, so no init is needed.
 ENTRYPOINT ["/usr/local/bin/node", "dist/main.js"]
 CMD ["--help"]

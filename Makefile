@@ -5,22 +5,22 @@
 help: ## Show this list
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "  make %-18s %s\n", $$1, $$2 }' $(MAKEFILE_LIST)
 
-# Installed once per lock file: the stamp is inside what it describes.
+# Reinstalls when the lock file changes. The stamp is inside node_modules, so it is removed with it.
 node_modules/.installed: package.json package-lock.json
 	@npm ci --no-audit --no-fund >&2
 	@touch $@
 
-demo: node_modules/.installed ## Protect a shop, lose its region, watch it come back elsewhere (ENGINE=velero, ON=containers|processes)
+demo: node_modules/.installed ## Protect a sample shop, kill its region and fail over (ENGINE=velero, ON=containers|processes)
 	@ENGINE=$(ENGINE) ON=$(ON) npx tsx hack/demo/demo.ts
 
-demo-down: node_modules/.installed ## Stop the demo's clusters and remove all they left
+demo-down: node_modules/.installed ## Stop the demo's clusters and remove their files
 	@npx tsx hack/lab/cli.ts down
 	@hack/kind/down.sh
 
-lab: node_modules/.installed ## The lab with Antipode installed, to try manifests on: make lab > lab.env && . ./lab.env
+lab: node_modules/.installed ## Start the lab with Antipode installed: make lab > lab.env && . ./lab.env
 	@npx tsx hack/installed-lab.ts
 
-lab-down: demo-down ## Stop the lab and remove all it left
+lab-down: demo-down ## Stop the lab and remove its files
 
 test: node_modules/.installed ## Static checks, unit and console tests, and the core end-to-end tests (under 15 minutes)
 	@npx tsx hack/test/run.ts core
@@ -34,36 +34,36 @@ test-changed: node_modules/.installed ## make test, and the areas affected by yo
 test-all: node_modules/.installed ## make test and every area, with a random seed (SEED=1 fixes it)
 	@npx tsx hack/test/run.ts all
 
-test-unit: node_modules/.installed ## The fast part, without any cluster
+test-unit: node_modules/.installed ## Unit tests only; needs no cluster
 	@npx vitest run --project unit
 
-test-kind: node_modules/.installed ## What needs real Pods, on kind: the quick start, the mover, hooks, Velero, VolSync; needs Docker or podman (an hour)
+test-kind: node_modules/.installed ## Tests with real Pods on kind: quick start, mover, hooks, Velero, VolSync; needs Docker or podman (an hour)
 	@npx vitest run --project kind
 
-bench: node_modules/.installed ## Measure the promises of the README and print them
+bench: node_modules/.installed ## Measure the performance figures in the README
 	@node --expose-gc --import tsx test/bench/failover.ts
 
 bench-timing: node_modules/.installed ## Compare the times that tests record with their limits (ARGS="kube" selects files)
 	@node --import tsx test/bench/timing.ts $(ARGS)
 
-bench-data: node_modules/.installed ## Measure the mover beside VolSync and Velero, on kind (ARGS="live peers large pruning" selects parts)
+bench-data: node_modules/.installed ## Compare the mover with VolSync and Velero, on kind (ARGS="live peers large pruning" selects parts)
 	@node --import tsx test/bench/data.ts $(ARGS)
 
-bench-dr-test: node_modules/.installed ## Measure tests of a recovery point beside a failover of it (ARGS="500" for 500 objects)
+bench-dr-test: node_modules/.installed ## Compare a DR test with a failover from the same recovery point (ARGS="500" for 500 objects)
 	@node --import tsx test/bench/dr-test.ts $(ARGS)
 
 bench-drill: bench-dr-test
 
-bench-region: node_modules/.installed ## Measure the loss of a region with 100 shops beside kubectl apply (ARGS="20" for 20)
+bench-region: node_modules/.installed ## Compare a regional failover of 100 shops with kubectl apply (ARGS="20" for 20)
 	@node --import tsx test/bench/region.ts $(ARGS)
 
-bench-replication: node_modules/.installed ## Measure copies and restores beside Velero (ARGS="--large" for 10,000 objects)
+bench-replication: node_modules/.installed ## Compare captures and restores with Velero (ARGS="--large" for 10,000 objects)
 	@node --import tsx test/bench/replication.ts $(ARGS)
 
 bench-scenarios: node_modules/.installed ## Measure one operator with 50 scenarios that keep changing (ARGS="--minutes 10")
 	@node --import tsx test/bench/scenarios.ts $(ARGS)
 
-lab-binaries: node_modules/.installed ## Build every program of the lab, also Velero, S3 and CSI (first time: about 30 minutes)
+lab-binaries: node_modules/.installed ## Build all lab programs, including Velero, S3 and CSI (first time: about 30 minutes)
 	@npx tsx hack/lab/build-binaries.ts
 
 crds: node_modules/.installed ## Regenerate CRDs, chart CRDs and reference docs from the schemas

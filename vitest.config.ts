@@ -1,12 +1,12 @@
 import { defineConfig } from 'vitest/config';
 import { fileReporter } from './hack/test/reporter.ts';
 
-/** Workers of e2e tests, each with a lab of its own; a lab that runs already is one. */
+/** The number of e2e workers. Each has its own lab, so attaching to a running lab allows only one. */
 const LABS = process.env['ANTIPODE_E2E_LAB'] === 'attach' ? 1 : Number(process.env['ANTIPODE_E2E_LABS'] ?? 2);
-/** The default leaves one to the test runner itself, which has little to do. */
+/** By default Vitest reserves a core for the test runner, which is mostly idle. */
 const ALL_CORES = '100%';
 
-/** A message that is cut off says nothing of a failure that nobody can repeat. */
+/** Never truncate assertion messages: they may be the only record of a failure that cannot be reproduced. */
 const chaiConfig = { truncateThreshold: 0 };
 
 /** Set by `hack/test/commands.ts`. */
@@ -39,7 +39,7 @@ export default defineConfig({
         test: {
           chaiConfig,
           globalSetup: ['test/e2e/setup.ts'],
-          // More than the deadlines of all that one waits for: those say what did not come.
+          // Longer than the timeouts inside the tests, whose errors name the condition that was not met.
           testTimeout: 480_000,
           hookTimeout: 480_000,
           name: 'e2e',

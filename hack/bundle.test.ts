@@ -5,9 +5,9 @@ import { gzipSync } from 'node:zlib';
 import { expect, it } from 'vitest';
 import { bundleConsole } from './bundle.ts';
 
-const MOST = 200_000;
+const MAX_GZIPPED_BYTES = 200_000;
 
-it('keeps what the first page loads small enough for a phone at night', async () => {
+it('keeps the first page load small enough for a mobile connection', async () => {
   const folder = mkdtempSync(join(tmpdir(), 'antipode-console-'));
   await bundleConsole(folder);
   const sizes = ['index.html', 'console.css', 'console.js'].map(
@@ -15,5 +15,5 @@ it('keeps what the first page loads small enough for a phone at night', async ()
   );
   rmSync(folder, { recursive: true });
 
-  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(MOST);
+  expect(sizes.reduce((sum, size) => sum + size)).toBeLessThan(MAX_GZIPPED_BYTES);
 });

@@ -1,7 +1,7 @@
 /**
- * Bundles the operator and the command line, each with all that it needs into one
- * file: what is installed needs Node and nothing else. So is the web console, for browsers. Used by `npm run build`, so
- * also by the image and by whoever installs the package from a file or from Git.
+ * Bundles the operator, CLI, console server and mover into one file each, so that they need only Node, and
+ * bundles the web console for browsers. `npm run build` runs this, as do the image build and installations
+ * from a file or from Git.
  */
 import { copyFileSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -11,7 +11,7 @@ import { textAt } from '../src/api/fields.ts';
 const ROOT = join(import.meta.dirname, '..');
 const DIST = join(ROOT, 'dist');
 
-/** Libraries that are CommonJS ask for these, which a module does not have. */
+/** Defines the globals that CommonJS libraries need and that ES modules lack. */
 const COMMON_JS = `import { createRequire as __createRequire } from 'node:module';
 const require = __createRequire(import.meta.url);
 const __filename = import.meta.filename;
@@ -29,7 +29,7 @@ export async function bundle(): Promise<void> {
     format: 'esm',
     target: 'node20.19',
     banner: { js: COMMON_JS },
-    // Kept in a file of their own, see below.
+    // Licence texts are written to LICENSES.txt instead.
     legalComments: 'none',
     logLevel: 'warning',
     metafile: true,
@@ -39,7 +39,7 @@ export async function bundle(): Promise<void> {
   writeFileSync(join(DIST, 'LICENSES.txt'), licensesOf(Object.keys(inputs)));
 }
 
-/** The library of the schemas brings its messages in fifty languages, which would be half of the console. We use English. */
+/** Drops Zod's fifty translations, which would be half of the console bundle. Only English is used. */
 const withoutTranslations: Plugin = {
   name: 'without-translations',
   setup: (building) =>
@@ -48,7 +48,7 @@ const withoutTranslations: Plugin = {
     })),
 };
 
-/** The pages of the console, without scripts or styles in the first file. @throws with esbuild's messages */
+/** Bundles the web console. index.html has no inline scripts or styles. @throws with esbuild's messages */
 export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inputs'>> {
   const common = {
     absWorkingDir: ROOT,
@@ -72,7 +72,7 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
     jsxImportSource: 'preact',
     plugins: [withoutTranslations],
   });
-  // Loaded by itself when the first graph is drawn.
+  // The layout worker is loaded on demand, when the first graph is drawn.
   const layout = await build({
     ...common,
     entryPoints: [{ in: 'console/pages/graph/layout-worker.ts', out: 'graph-layout' }],
@@ -81,16 +81,18 @@ export async function bundleConsole(outdir: string): Promise<Pick<Metafile, 'inp
   return { inputs: { ...pages.metafile.inputs, ...layout.metafile.inputs } };
 }
 
-/** The texts that the licences of bundled packages want to be passed on. */
+/** Collects the licence texts that must be distributed with the bundled packages. */
 function licensesOf(inputs: readonly string[]): string {
   const folders = new Set(inputs.flatMap((path) => /^.*node_modules\/(?:@[^/]+\/)?[^/]+/.exec(path) ?? []));
   return [...folders]
     .toSorted()
     .map((folder) => {
       const path = join(ROOT, folder);
-      const about: unknown = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'));
-      const [name, version, license] = ['name', 'version', 'license'].map((field) => textAt(about, field));
-      const file = readdirSync(path).find((one) => /^licen[cs]e/i.test(one));
+      const packageJson: unknown = JSON.parse(readFileSync(join(path, 'package.json'), 'utf8'));
+      const [name, version, license] = ['name', 'version', 'license'].map((field) =>
+        textAt(packageJson, field),
+      );
+      const file = readdirSync(path).find((entry) => /^licen[cs]e/i.test(entry));
       const text = file === undefined ? '' : `\n${readFileSync(join(path, file), 'utf8').trim()}\n`;
       return `${name} ${version} (${license})\n${text}`;
     })

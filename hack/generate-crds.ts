@@ -1,7 +1,6 @@
 /**
- * Writes crds/*.yaml, and the chart's copies of them, from the schemas in
- * src/api/v1alpha1. With --check nothing is written: exit code 1 says that a
- * committed file is stale.
+ * Generates crds/*.yaml and the chart's copies from the schemas in src/api/v1alpha1. With --check, it writes
+ * nothing and exits with 1 if a committed file is stale.
  */
 import path from 'node:path';
 import { dump } from 'js-yaml';

@@ -1,7 +1,6 @@
 /**
- * Writes docs/reference: a page for each kind from its schemas, the page of
- * reasons from their catalogues, that of readiness from its rules, and the JSON schema of reports. With --check nothing is written: exit code 1
- * says that a committed page is stale.
+ * Generates docs/reference: a page for each kind, the reasons page, the readiness page and the JSON schema
+ * of reports. With --check, it writes nothing and exits with 1 if a committed page is stale.
  */
 import path from 'node:path';
 import { z } from 'zod';
@@ -22,7 +21,7 @@ const PAGES = 'docs/reference';
 function kindPages(): readonly GeneratedFile[] {
   return kinds.map((kind) => {
     const schemas = schemasOf(kind);
-    // What is refused is said by the generator of the CRDs, at length.
+    // generate-crds.ts reports the details of a rejected schema.
     if (schemas.kind === 'refused') throw new Error(`${kind.kind} is not structural: run \`make crds\``);
     return { path: `${PAGES}/${kind.kind.toLowerCase()}.md`, text: referencePage(kind, schemas) };
   });
@@ -45,7 +44,7 @@ process.exitCode = await writeOrCheck(
     },
     {
       path: `${PAGES}/report.v${REPORT_FORMAT}.schema.json`,
-      // Of what is read: a later version of the same format may have more fields.
+      // Use the input schema, because a later release may add fields to the same format.
       text: `${JSON.stringify(z.toJSONSchema(executionReport, { io: 'input' }), undefined, 2)}\n`,
     },
   ],

@@ -1,7 +1,7 @@
 /**
- * `make lab`: the lab with Antipode installed and both regions declared, for
- * whoever wants to try a manifest. Prints where everything is as lines for a
- * shell, and nothing else on standard output; once it runs, only prints them again.
+ * Implements `make lab`: starts the lab with Antipode installed and both regions registered, for trying
+ * manifests. Standard output contains only shell `export` lines with paths and addresses. If the lab is
+ * already set up, it just prints them again.
  */
 import { existsSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,18 +14,18 @@ import { waitFor } from './harness/wait.ts';
 import { upLab } from './lab/detached.ts';
 import type { Lab, LabCluster } from './lab/types.ts';
 
-/** Of scenarios: the one that the examples of the documentation use. */
+/** The namespace for scenarios, as used in the documentation's examples. */
 const NAMESPACE = 'dr';
 
 const lab = await upLab({ environment: process.env, progress: (line) => console.error(line) });
 const file = join(lab.objective.directory, 'installed.env');
-if (!existsSync(file)) writeFileSync(file, linesOf(await install(lab)));
+if (!existsSync(file)) writeFileSync(file, exportLines(await install(lab)));
 process.stdout.write(readFileSync(file, 'utf8'));
 
-async function install(on: Lab): Promise<Record<string, string>> {
-  const { source, recovery, objective, dns } = on;
+async function install(target: Lab): Promise<Record<string, string>> {
+  const { source, recovery, objective, dns } = target;
   await bundle();
-  const { kubeconfig } = await installAntipode(on, objective.directory, {
+  const { kubeconfig } = await installAntipode(target, objective.directory, {
     regionValues: process.env['VALUES']?.split(',').filter(Boolean) ?? [],
   });
   const port = await freePort();
@@ -37,12 +37,12 @@ async function install(on: Lab): Promise<Record<string, string>> {
     identity: 'lab',
     storeDir,
   });
-  const { logFile } = await on.run('operator', [...command, ...PATIENT_LEASE]);
+  const { logFile } = await target.run('operator', [...command, ...PATIENT_LEASE]);
   await waitFor({ what: `the operator to be ready (${logFile})`, seconds: 120 }, async () =>
     (await fetch(`http://127.0.0.1:${port}/readyz`)).ok ? true : undefined,
   );
   const namespace = { apiVersion: 'v1', kind: 'Namespace', metadata: { name: NAMESPACE } };
-  const items = [namespace, aRegion(source), aRegion(recovery)];
+  const items = [namespace, regionHealthFor(source), regionHealthFor(recovery)];
   const input = JSON.stringify({ apiVersion: 'v1', kind: 'List', items });
   await objective.kubectl(['apply', '--server-side', '-f', '-'], { input });
   return {
@@ -56,14 +56,14 @@ async function install(on: Lab): Promise<Record<string, string>> {
   };
 }
 
-/** @param place where a lab has a folder of its own, its commands need that too */
-function labCommand(place: string | undefined): string {
+/** @param labDirectory a custom `ANTIPODE_LAB_DIR`, which lab commands also need */
+function labCommand(labDirectory: string | undefined): string {
   const command = `npm --prefix ${join(import.meta.dirname, '..')} run -s lab --`;
-  return place === undefined ? command : `env ANTIPODE_LAB_DIR=${place} ${command}`;
+  return labDirectory === undefined ? command : `env ANTIPODE_LAB_DIR=${labDirectory} ${command}`;
 }
 
-/** Judged within seconds, for people who try out the loss of one. */
-function aRegion(cluster: LabCluster): object {
+/** Builds a RegionHealth that detects an outage within seconds, for interactive use. */
+function regionHealthFor(cluster: LabCluster): object {
   return {
     apiVersion: 'antipode.dev/v1alpha1',
     kind: 'RegionHealth',
@@ -78,7 +78,7 @@ function aRegion(cluster: LabCluster): object {
   };
 }
 
-function linesOf(values: Readonly<Record<string, string>>): string {
+function exportLines(values: Readonly<Record<string, string>>): string {
   return Object.entries(values)
     .map(([name, value]) => `export ${name}='${value.replaceAll("'", `'\\''`)}'\n`)
     .join('');

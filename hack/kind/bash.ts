@@ -1,21 +1,21 @@
-/** Commands as a user types them, with the programs that the scripts beside this file have built or found. */
+/** Runs shell commands as a user would, with the programs that the scripts in this folder built or found. */
 import { spawn } from 'node:child_process';
 import { homedir } from 'node:os';
 import { join } from 'node:path';
 import { createInterface } from 'node:readline';
 
 const HERE = import.meta.dirname;
-/** Lines of a failed command that its error ends with. */
-const SHOWN = 40;
+/** How many lines of a failed command's output its error includes. */
+const ERROR_TAIL_LINES = 40;
 
 export interface BashOptions {
   /** @default the checkout */
   readonly cwd?: string;
-  /** Receives each line that is printed, also to standard error, as it comes. */
+  /** Receives each line of standard output and standard error as it is printed. */
   readonly say?: (line: string) => void;
 }
 
-/** @returns what it printed to standard output. @throws Error with the last lines that it printed */
+/** @returns the command's standard output. @throws Error with the tail of its output if it fails */
 export async function bash(command: string, { cwd, say }: BashOptions = {}): Promise<string> {
   const home = kindDirectory(process.env);
   const environment = {
@@ -24,7 +24,7 @@ export async function bash(command: string, { cwd, say }: BashOptions = {}): Pro
     KUBECONFIG: join(home, 'kubeconfig', 'all'),
     // The quick start installs the CLI globally.
     npm_config_prefix: home,
-    // The keys of s3.yaml, never those of the user.
+    // Use the credentials from s3.yaml, never the user's.
     AWS_ACCESS_KEY_ID: 'points',
     AWS_SECRET_ACCESS_KEY: 'correct-horse',
   };
@@ -47,15 +47,16 @@ export async function bash(command: string, { cwd, say }: BashOptions = {}): Pro
   });
   await Promise.all([read(child.stdout, printed), read(child.stderr, [])]);
   const code = await ended;
-  if (code !== 0) throw new Error(`${command.trim()}\nended with ${code}:\n${all.slice(-SHOWN).join('\n')}`);
+  if (code !== 0)
+    throw new Error(`${command.trim()}\nexited with ${code}:\n${all.slice(-ERROR_TAIL_LINES).join('\n')}`);
   return printed.join('\n');
 }
 
-/** With the functions and variables of `lib.sh`. */
+/** Runs a command with the functions and variables of `lib.sh`. */
 export const bashWithLibrary = (command: string): Promise<string> =>
   bash(`. ${join(HERE, 'lib.sh')}; ${command}`);
 
-/** `$ANTIPODE_KIND`, by default in the user's cache; `lib.sh` says the same. */
+/** Returns `$ANTIPODE_KIND`, which defaults to the user's cache. Must match `lib.sh`. */
 export function kindDirectory(environment: NodeJS.ProcessEnv): string {
   const cache = environment['XDG_CACHE_HOME'] ?? join(homedir(), '.cache');
   return environment['ANTIPODE_KIND'] ?? join(cache, 'antipode', 'kind');

@@ -1,21 +1,21 @@
-/** The clusters that the scripts beside this file make, as the demo and the tests hold them. */
+/** Gives the demo and the tests access to the kind clusters that the scripts in this folder create. */
 import { join } from 'node:path';
 import { runKubectl } from '../lab/kubectl.ts';
 import type { Cluster, Clusters } from '../lab/types.ts';
 import { bash, bashWithLibrary, kindDirectory } from './bash.ts';
 
 const SCRIPTS = import.meta.dirname;
-/** Of dns.yaml. */
+/** Must match dns.yaml. */
 const DNS = { zone: 'dr.test', port: 5353 };
-/** Of app/shop.yaml. */
+/** Must match app/shop.yaml. */
 const SHOP_PORT = 30080;
-/** Of s3.yaml. */
+/** Must match s3.yaml. */
 const S3_PORT = 30900;
 
 /**
- * Clusters, storage, and a shop that nobody protects yet; what is there already is kept.
+ * Creates the clusters, their storage and an unprotected shop. Idempotent.
  * @param storage whether both regions see each other's volumes and snapshots
- * @throws Error with what the script that failed has printed
+ * @throws Error with the output of the script that failed
  */
 export async function upClusters(
   say: (line: string) => void,
@@ -31,7 +31,7 @@ export async function upClusters(
   };
 }
 
-/** The zone, and external-dns in the objective cluster to write to it. */
+/** Starts the DNS server and external-dns in the objective cluster. */
 export async function startDns(say: (line: string) => void): Promise<void> {
   await bash(join(SCRIPTS, 'dns.sh'), { say });
 }
@@ -54,7 +54,7 @@ function clusterOf(name: string, kubectl: string): Cluster {
   };
 }
 
-/** Of a cluster's node, as the other clusters and this machine reach it. */
+/** Returns the address at which the other clusters and this machine reach a cluster's node. */
 export const addressOf = (name: string): Promise<string> => bashWithLibrary(`address ${name}`);
 
 export const shopIn = async (name: string): Promise<string> =>
@@ -62,7 +62,7 @@ export const shopIn = async (name: string): Promise<string> =>
 
 export const s3Endpoint = async (): Promise<string> => `http://${await addressOf('objective')}:${S3_PORT}`;
 
-/** Starts a killed node again. Docker gives it its old address; podman has to be told. */
+/** Restarts a killed node. Docker keeps its old address, but podman needs it set explicitly. */
 export async function startNode(name: string, address: string): Promise<void> {
   const node = `${name}-control-plane`;
   await bashWithLibrary(`

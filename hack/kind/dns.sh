@@ -1,5 +1,5 @@
 #!/bin/bash
-# A DNS zone, dr.test, at port 5353 of the objective cluster's node, and external-dns for it.
+# Serves the DNS zone dr.test on port 5353 of the objective cluster's node, and runs external-dns for it.
 . "$(dirname "$0")/lib.sh"
 external_dns=$(from registry.k8s.io/external-dns/external-dns:v0.21.0)
 if has_image "$external_dns"; then timed 'load images: external-dns' load "$external_dns" objective; fi

@@ -1,5 +1,5 @@
-# The provider of the zone dr.test, and external-dns, which writes to it what the objective cluster says.
-# hack/kind/dns.sh fills in the images; etcd and CoreDNS are those of the cluster itself.
+# The DNS provider for the zone dr.test, and external-dns, which publishes the objective cluster's records to it.
+# hack/kind/dns.sh fills in the images, reusing the cluster's own etcd and CoreDNS images.
 apiVersion: v1
 kind: Namespace
 metadata: { name: dns }

@@ -1,12 +1,12 @@
-/** Doing what a page of the documentation says, word for word. */
+/** Runs the commands on a documentation page verbatim. */
 import { readFile, writeFile } from 'node:fs/promises';
 import { join } from 'node:path';
 import { type BashOptions, bash } from './bash.ts';
 
 export interface Reader extends BashOptions {
-  /** A checkout: commands are given and files are saved there. */
+  /** The checkout in which commands run and files are saved. */
   readonly cwd: string;
-  /** The addresses of the shop and of the S3 server, which are never as written. */
+  /** The real addresses of the shop and the S3 server, which replace the examples on the page. */
   readonly shop: string;
   readonly s3: string;
   /** Receives each command and each file before it is used. */
@@ -14,11 +14,11 @@ export interface Reader extends BashOptions {
 }
 
 /**
- * Runs the commands of a section, and saves what is YAML under the name in its first line.
- * @param page in docs, without `.md`
- * @param heading with which that of the section begins, e.g. `1.`
- * @param change what is written otherwise than on the page, in any command or file
- * @throws Error of `bash`, or where the page has no such section
+ * Runs a section's shell blocks, and saves each YAML block under the file name in its first line.
+ * @param page the path in docs, without `.md`
+ * @param heading a prefix of the section's heading, e.g. `1.`
+ * @param change rewrites each command and file before it is used
+ * @throws Error if a command fails or the page has no such section
  */
 export async function follow(
   { shop, s3, show, ...options }: Reader,

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The images of the application and of its storage.
+# Builds the images of the shop and the CSI driver.
 . "$(dirname "$0")/lib.sh"
 
 shop() { image -q -t localhost/antipode-kind/shop:1 --build-arg DEBIAN="$(from "$DEBIAN")" -f "$HERE/images/shop.Containerfile" "$HERE/app"; }

@@ -1,36 +1,36 @@
-# Sourced by every script here. Where things go, and the few helpers that all of them need.
-#   ANTIPODE_KIND          folder of all that is made (programs, storage, kubeconfigs)
-#   ANTIPODE_KIND_RUNTIME  docker or podman; where it is not set, docker if that answers
+# Paths and helper functions, sourced by every script in this folder.
+#   ANTIPODE_KIND          directory for generated files (programs, storage, kubeconfigs)
+#   ANTIPODE_KIND_RUNTIME  docker or podman; defaults to docker if its daemon responds
 set -euo pipefail
 HERE=$(cd "$(dirname "${BASH_SOURCE[0]}")" && pwd)
 LAB=${ANTIPODE_KIND:-${XDG_CACHE_HOME:-$HOME/.cache}/antipode/kind}
 ANTIPODE=$(cd "$HERE/../.." && pwd)
 mkdir -p "$LAB"/{bin,log,kubeconfig}
-# The stand-in for docker is for the quick start alone.
+# Remove the docker wrapper from PATH. It is only for the quick start.
 PATH=$LAB/bin:${PATH//"$HERE/bin:"/}
 
 RUNTIME=${ANTIPODE_KIND_RUNTIME:-$(docker info >/dev/null 2>&1 && echo docker || echo podman)}
 export KIND_EXPERIMENTAL_PROVIDER=$RUNTIME
-# One network for the three nodes. The names of the clusters are those of the README's regions.
+# The three nodes share one network. The cluster names match the regions in the README.
 KIND=0.33.0
 LOCAL_PATH=v0.0.37
 NETWORK=kind
 CLUSTERS=(eu-west eu-north objective)
 
 has_image() { "$RUNTIME" image inspect "$1" >/dev/null 2>&1; }
-# from IMAGE: what without-registry/make.sh has made in its place, where that has run
+# from IMAGE: prints the replacement built by without-registry/make.sh if it exists, otherwise IMAGE
 MADE=localhost/antipode-kind
 from() { if has_image "$MADE/${1##*/}"; then echo "$MADE/${1##*/}"; else echo "$1"; fi; }
 MADE_NODE=$MADE/node:1.35.4
 NODE_BASE=docker.io/library/node:24-bookworm-slim
 DEBIAN=docker.io/library/debian:12
-# Builds fetch packages, as this machine does.
+# Builds use the host network to fetch packages.
 image() {
   local pull=(); [ "$RUNTIME" = docker ] || pull=(--pull=missing)
   nice -n 10 "$RUNTIME" build --network=host "${pull[@]}" "$@"
 }
 
-# lab_program NAME: one of the programs that the lab of processes has, too
+# lab_program NAME: links one of the lab's programs into $LAB/bin, building it if necessary
 lab_program() {
   local version path
   read -r _ version path < <(cd "$ANTIPODE" && npx tsx hack/lab/program.ts "$1")
@@ -39,11 +39,11 @@ lab_program() {
 }
 
 say() { printf '== %s  %s\n' "$(date +%T)" "$*"; }
-# k CLUSTER ARGUMENTS...: kubectl in that cluster
+# k CLUSTER ARGUMENTS...: runs kubectl against the cluster
 k() { local cluster=$1; shift; kubectl --kubeconfig="$LAB/kubeconfig/$cluster" "$@"; }
-# address CLUSTER: where the other clusters reach its node
+# address CLUSTER: prints the address at which the other clusters reach its node
 address() { "$RUNTIME" inspect -f "{{.NetworkSettings.Networks.$NETWORK.IPAddress}}" "$1-control-plane"; }
-# load IMAGE CLUSTER...: into the nodes of those that do not have it
+# load IMAGE CLUSTER...: loads the image into each cluster that lacks it
 load() {
   local archive image=$1 cluster; shift
   archive=$(mktemp -u "$LAB/image.XXXX.tar")
@@ -54,14 +54,14 @@ load() {
   done
   rm -f "$archive"
 }
-# timed NAME COMMAND...: writes how long it took to log/times
+# timed NAME COMMAND...: runs the command and appends its duration to log/times
 timed() {
   local name=$1 began took; shift; began=$(date +%s%3N)
   "$@"
   took=$(($(date +%s%3N) - began))
   printf '%s\t%d.%01d s\n' "$name" $((took / 1000)) $((took % 1000 / 100)) | tee -a "$LAB/log/times"
 }
-# Root that may not raise its limits (no CAP_SYS_RESOURCE), as in some sandboxes: podman has to be told.
+# In some sandboxes root cannot raise its limits (no CAP_SYS_RESOURCE), so podman needs explicit ones.
 if [ "$RUNTIME" = podman ] && [ "$(id -u)" = 0 ] && ! (($(awk '/^CapEff/ { print "0x" $2 }' /proc/self/status) >> 24 & 1)); then
   export CONTAINERS_CONF=$LAB/containers.conf
   limit=$(ulimit -Hn); [ "$limit" = unlimited ] && limit=65536

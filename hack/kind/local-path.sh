@@ -1,5 +1,5 @@
 #!/bin/bash
-# Rancher's local-path provisioner in both regions, from its own manifest, with the StorageClass `local-path`.
+# Installs Rancher's local-path provisioner in both regions, from the upstream manifest, with the StorageClass `local-path`.
 # It replaces the older one that kind's node image may have.
 . "$(dirname "$0")/lib.sh"
 IMAGE=$(from "docker.io/rancher/local-path-provisioner:$LOCAL_PATH")

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
 import { compareOrders } from './orders.ts';
 
-const said = (...orders: readonly string[]): string =>
+const customerLog = (...orders: readonly string[]): string =>
   orders.map((order) => `2026-01-01T10:00:00.1Z stdout F ${order}\n`).join('');
 
-it('counts as missing what the customer was told is taken, also when its number was given again', () => {
-  const log = said(
+it('counts an acknowledged order as missing even if its ID was reused', () => {
+  const log = customerLog(
     '11|2026-01-01 10:00:01.5+00',
     '12|2026-01-01 10:00:02.5+00',
     '13|2026-01-01 10:00:03.25+00',
@@ -19,10 +19,10 @@ it('counts as missing what the customer was told is taken, also when its number 
   expect(compareOrders(log, table)).toEqual({ first: 1, taken: 3, missing: 2, missingMillis: 750 });
 });
 
-it('misses nothing when all is there', () => {
+it('reports no loss when all orders were recovered', () => {
   const order = '11|2026-01-01 10:00:01.5+00';
 
-  expect(compareOrders(said(order), [`${order}|later`])).toEqual({
+  expect(compareOrders(customerLog(order), [`${order}|later`])).toEqual({
     first: 0,
     taken: 1,
     missing: 0,

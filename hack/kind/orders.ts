@@ -1,18 +1,18 @@
 /**
- * The orders of the shop in app/shop.yaml, counted on both sides of a loss: those of which
- * its customer was told that they are taken, and those that are there again.
+ * Measures data loss in the shop (app/shop.yaml) by comparing the orders acknowledged to the customer
+ * before an outage with the orders recovered afterwards.
  */
 import type { Cluster } from '../lab/types.ts';
 import { bashWithLibrary } from './bash.ts';
 
 export interface Orders {
-  /** Of the orders with which the shop began (app/rows.sql), those that are there. */
+  /** How many of the initial orders (app/rows.sql) were recovered. */
   readonly first: number;
-  /** By the customer, until the region was lost. */
+  /** How many orders were acknowledged to the customer before the outage. */
   readonly taken: number;
-  /** Of these, the ones that are not there. */
+  /** How many acknowledged orders were not recovered. */
   readonly missing: number;
-  /** From the first one that is missing to the last that was taken; 0 when none is. */
+  /** The time from the first missing order to the last acknowledged one, or 0 if none is missing. */
   readonly missingMillis: number;
 }
 
@@ -22,7 +22,7 @@ export async function sql(region: Cluster, query: string): Promise<readonly stri
   return (await region.kubectl(psql)).split('\n').filter((row) => row !== '');
 }
 
-/** @param source its node was killed, and has its disk still */
+/** @param source a cluster whose node was killed but still has its disk */
 export async function countOrders(source: Cluster, recovery: Cluster): Promise<Orders> {
   const log = await bashWithLibrary(
     `"$RUNTIME" cp ${source.name}-control-plane:/var/log/pods - | tar -xO --wildcards 'pods/shop_orders-*/customer/*.log'`,
@@ -31,13 +31,13 @@ export async function countOrders(source: Cluster, recovery: Cluster): Promise<O
 }
 
 /**
- * @param log of the customer, with a line for each order that was taken
- * @param table rows of the database that came back, where numbers are given again to other orders
+ * @param log the customer's log, with one line per acknowledged order
+ * @param table the rows of the recovered database, in which IDs may have been reused for new orders
  */
 export function compareOrders(log: string, table: readonly string[]): Orders {
-  const there = new Set([...ordersIn(table.join('\n'))].map(({ order }) => order));
+  const recovered = new Set([...ordersIn(table.join('\n'))].map(({ order }) => order));
   const taken = [...ordersIn(log)];
-  const missing = taken.filter(({ order }) => !there.has(order));
+  const missing = taken.filter(({ order }) => !recovered.has(order));
   const [begin, end] = [missing.at(0), taken.at(-1)];
   return {
     first: table.filter((line) => line.endsWith('|first')).length,
@@ -47,7 +47,7 @@ export function compareOrders(log: string, table: readonly string[]): Orders {
   };
 }
 
-/** `number|instant`, as PostgreSQL prints it. */
+/** Parses `id|timestamp` pairs as PostgreSQL prints them. */
 function* ordersIn(text: string): Iterable<{ readonly order: string; readonly at: number }> {
   for (const [order, instant = ''] of text.matchAll(/\b\d+\|(\d{4}-\d\d-\d\d \S+?[+-]\d\d)\b/g))
     yield { order, at: Date.parse(`${instant.replace(' ', 'T')}:00`) };

@@ -1,5 +1,5 @@
 #!/bin/bash
-# kind and Helm, built with Go (>= 1.26) where they are not installed.
+# Builds kind and Helm with Go (>= 1.26) if they are not installed.
 . "$(dirname "$0")/lib.sh"
 install_kind() { CGO_ENABLED=0 GOBIN=$LAB/bin nice -n 10 go install -trimpath -ldflags '-s -w' "sigs.k8s.io/kind@v$KIND"; }
 command -v kind >/dev/null || timed 'build kind' install_kind

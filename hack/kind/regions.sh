@@ -1,6 +1,6 @@
 #!/bin/bash
-# What a cloud and an application have before Antipode comes: storage with snapshots, nodes that say where they
-# are, a shop with 10,000 orders in eu-west, and one kubeconfig with a context for each cluster.
+# Sets up the environment that exists before Antipode is installed: storage with snapshots, node topology labels,
+# a shop with 10,000 orders in eu-west, and one kubeconfig with a context for each cluster.
 . "$(dirname "$0")/lib.sh"
 
 storage() {
@@ -21,7 +21,7 @@ shop() {
   k eu-west -n shop-data exec -i db-0 -- psql -h 127.0.0.1 -v ON_ERROR_STOP=1 <"$HERE/app/rows.sql"
   k eu-west -n shop rollout status deployment/web --timeout=120s
 }
-# The server of kind's kubeconfigs is on loopback, where the objective cluster finds itself.
+# kind's kubeconfigs point to loopback, which inside the objective cluster would not reach the regions.
 contexts() {
   local cluster file all=$LAB/kubeconfig/all; local files=()
   for cluster in "${CLUSTERS[@]}"; do

@@ -1,5 +1,5 @@
 #!/bin/bash
-# The bucket `points` on an S3 server in the objective cluster.
+# Runs an S3 server with the bucket `points` in the objective cluster.
 . "$(dirname "$0")/lib.sh"
 IMAGE=localhost/antipode-kind/s3:1
 

@@ -1,4 +1,4 @@
-# The bucket `points`, as a cloud has it in a third place: the regions reach it at port 30900 of this node.
+# An S3 server for the bucket `points`, outside both regions. The regions reach it on port 30900 of this node.
 apiVersion: v1
 kind: Namespace
 metadata: { name: s3 }

@@ -1,3 +1,3 @@
 #!/bin/bash
-# Everything up to an application that nobody protects yet; what is there already is kept.
+# Creates the clusters and an unprotected application. Idempotent.
 for step in programs clusters images regions s3; do "$(dirname "$0")/$step.sh" || exit; done

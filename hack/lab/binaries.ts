@@ -1,8 +1,7 @@
 /**
- * The programs a lab is made of, in the order in which they are needed, and
- * where each comes from: the user's own installation when its version fits,
- * else a pinned Go module in `hack/lab/binaries/`, built once and cached.
- * What builds and finds them is in `build/`.
+ * Lists the lab's programs in the order they are needed. Each comes from the user's own installation if
+ * the version is compatible, and otherwise from a pinned Go module in `hack/lab/binaries/` that is built
+ * once and cached. The code that builds and finds them is in `build/`.
  */
 import { fileURLToPath } from 'node:url';
 import type { VersionRule } from './build/versions.ts';
@@ -31,7 +30,7 @@ export const BINARY_NAMES = [
 ] as const;
 export type BinaryName = (typeof BINARY_NAMES)[number];
 
-/** Programs of add-ons, which only who asks for them builds and waits for. */
+/** Add-on programs, which are built only on request. */
 const ADD_ON_NAMES: readonly BinaryName[] = [
   'versitygw',
   'restic',
@@ -43,27 +42,27 @@ const ADD_ON_NAMES: readonly BinaryName[] = [
   'promtool',
   'prometheus',
 ];
-/** What every lab needs. */
+/** The programs that every lab needs. */
 export const CORE_NAMES: readonly BinaryName[] = BINARY_NAMES.filter((name) => !ADD_ON_NAMES.includes(name));
 
-/** What is built from a Go module, and when something already installed serves as well. */
+/** Describes how to build a program from a Go module, and when an installed copy can be used instead. */
 export interface BinaryModule {
   /** Folder in hack/lab/binaries. Most programs come from `tools`, so that their libraries are compiled once. */
   readonly module: string;
-  /** Of what the module wraps, for people and for `-X` flags. */
+  /** The upstream version, for messages and `-X` flags. */
   readonly version: string;
   readonly purpose: string;
-  /** Package to build; `.` is the module's own main.go, `./x` that in its folder x. */
+  /** The package to build: `.` for the module's own main.go, `./x` for the one in its folder x. */
   readonly package: string;
   readonly executable: string;
-  /** What callers ask for. Names other than `executable` become links to it. */
+  /** The names that callers request. Names other than `executable` become symlinks to it. */
   readonly names: readonly BinaryName[];
   readonly linkerFlags?: readonly string[];
-  /** Build tags, which leave out parts of a program that the lab has no use for. */
+  /** Build tags that exclude features the lab does not need. */
   readonly tags?: readonly string[];
-  /** The Go module of which packages are replaced by those in the folder `instead`, see `build/partial-module.ts`. */
+  /** The Go module whose packages are replaced by those in the folder `instead`. See `build/partial-module.ts`. */
   readonly replaces?: string;
-  /** How to tell that installed programs fit; all of `names` must. Absent: always built. */
+  /** Version checks for installed programs. All of `names` must pass. If absent, the module is always built. */
   readonly installed?: { readonly [name in BinaryName]?: InstalledCheck };
 }
 
@@ -80,7 +79,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   {
     module: 'tether',
     version: '0.1.0',
-    purpose: 'ends every server of the lab when the lab itself dies',
+    purpose: 'kills the lab servers when their owner exits',
     package: '.',
     executable: 'tether',
     names: ['tether'],
@@ -116,7 +115,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   {
     module: 'tools',
     version: '0.8.0',
-    purpose: 'nodes, and pods that become ready on them',
+    purpose: 'simulates nodes and Pods',
     package: 'sigs.k8s.io/kwok/cmd/kwok',
     executable: 'kwok',
     names: ['kwok'],
@@ -177,7 +176,7 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   {
     module: 'velero',
     version: VELERO,
-    purpose: 'Velero, whose points and ours must be of one kind',
+    purpose: 'Velero server and CLI',
     package: '.',
     executable: 'velero',
     names: ['velero'],
@@ -186,20 +185,20 @@ export const BINARY_MODULES: readonly BinaryModule[] = [
   {
     module: 'velero',
     version: '1.14.3',
-    purpose: "Velero's way to S3",
+    purpose: 'S3 plugin for Velero',
     package: 'github.com/vmware-tanzu/velero-plugin-for-aws/velero-plugin-for-aws',
     executable: 'velero-plugin-for-aws',
     names: ['velero-plugin-for-aws'],
   },
-  csiSidecar('external-provisioner/v6', 'csi-provisioner', '6.3.0', 'makes volumes of claims'),
-  csiSidecar('external-snapshotter/v8', 'csi-snapshotter', '8.6.0', 'has the driver take snapshots'),
+  csiSidecar('external-provisioner/v6', 'csi-provisioner', '6.3.0', 'provisions volumes for PVCs'),
+  csiSidecar('external-snapshotter/v8', 'csi-snapshotter', '8.6.0', 'requests snapshots from the driver'),
   csiSidecar('external-snapshotter/v8', 'snapshot-controller', '8.6.0', 'binds snapshots to their contents'),
-  ofPrometheus('promtool', 'tests alerts'),
-  ofPrometheus('prometheus', 'answers the queries of the dashboard'),
+  prometheusProgram('promtool', 'tests alerts'),
+  prometheusProgram('prometheus', 'evaluates the dashboard queries'),
 ];
 
-/** Version 3.16 is 0.316 as a Go module. What finds targets in clouds is left out. */
-function ofPrometheus(name: 'promtool' | 'prometheus', purpose: string): BinaryModule {
+/** Prometheus 3.16 is version 0.316 as a Go module. Cloud service discovery is excluded. */
+function prometheusProgram(name: 'promtool' | 'prometheus', purpose: string): BinaryModule {
   return {
     module: 'prometheus',
     version: '0.316.0',

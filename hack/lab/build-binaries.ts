@@ -6,8 +6,8 @@ import { LabError } from './errors.ts';
 
 const wanted = process.argv.slice(2);
 const started = performance.now();
-console.log(`Programs of the lab, cached in ${cacheDirectory(process.env)}.`);
-console.log('The first build takes up to 30 minutes on two cores; later ones a second.');
+console.log(`Lab programs are cached in ${cacheDirectory(process.env)}.`);
+console.log('The first build takes up to 30 minutes on two cores. Cached builds take a second.');
 try {
   await provideBinaries(
     {
@@ -18,7 +18,7 @@ try {
     },
     BINARY_NAMES.filter((name) => wanted.length === 0 || wanted.includes(name)),
   ).all();
-  console.log(`Complete after ${((performance.now() - started) / 1000).toFixed(0)} s.`);
+  console.log(`Finished in ${((performance.now() - started) / 1000).toFixed(0)} s.`);
 } catch (error) {
   if (!(error instanceof LabError)) throw error;
   console.error(error.message);

@@ -1,4 +1,4 @@
-/** `npm run lab -- VERB`: the lab by hand. Each verb is a line of the table below. */
+/** The lab's command line, `npm run lab -- VERB`. The table below defines the verbs. */
 import { join } from 'node:path';
 import { fetchStatus, readLiveFacts } from './control-client.ts';
 import { downLab, upLab } from './detached.ts';
@@ -10,50 +10,54 @@ import type { LabCluster } from './types.ts';
 
 interface Verb {
   readonly usage: string;
-  readonly does: string;
+  readonly description: string;
   readonly run: (args: readonly string[]) => Promise<void>;
 }
 
 const VERBS: Readonly<Record<string, Verb>> = {
-  up: { usage: 'up', does: 'start the lab, or show the one that runs', run: up },
-  down: { usage: 'down', does: 'stop it and remove everything it left', run: down },
-  status: { usage: 'status', does: 'show clusters, zones and DNS', run: status },
+  up: { usage: 'up', description: 'start the lab, or show the running one', run: up },
+  down: { usage: 'down', description: 'stop the lab and remove its files', run: down },
+  status: { usage: 'status', description: 'show clusters, zones and DNS', run: status },
   kubeconfig: {
     usage: 'kubeconfig [CLUSTER]',
-    does: 'print the path of a kubeconfig, or of all',
+    description: 'print the kubeconfig path of one cluster, or of all',
     run: kubeconfig,
   },
-  kill: { usage: 'kill CLUSTER', does: 'lose a whole region at once', run: onCluster((it) => it.kill()) },
+  kill: { usage: 'kill CLUSTER', description: 'simulate a region outage', run: onCluster((it) => it.kill()) },
   'stop-control-plane': {
     usage: 'stop-control-plane CLUSTER',
-    does: 'stop its API server; its zones go on serving',
+    description: 'stop the control plane; the zones keep serving',
     run: onCluster((it) => it.stopControlPlane()),
   },
   start: {
     usage: 'start CLUSTER',
-    does: 'bring back what was killed or stopped',
+    description: 'restart a killed or stopped cluster',
     run: onCluster((it) => it.start()),
   },
-  cut: { usage: 'cut CLUSTER', does: 'black-hole the link to it', run: onCluster((it) => it.link.cut()) },
-  heal: { usage: 'heal CLUSTER', does: 'undo cut', run: onCluster((it) => it.link.heal()) },
+  cut: {
+    usage: 'cut CLUSTER',
+    description: 'black-hole the link to the cluster',
+    run: onCluster((it) => it.link.cut()),
+  },
+  heal: { usage: 'heal CLUSTER', description: 'undo cut', run: onCluster((it) => it.link.heal()) },
   delay: {
     usage: 'delay CLUSTER MILLISECONDS',
-    does: 'add latency to the link, each way; 0 removes it',
+    description: 'add latency to the link in each direction; 0 removes it',
     run: onCluster((it, amount) => it.link.delay(number(amount))),
   },
   throttle: {
     usage: 'throttle CLUSTER KIB',
-    does: 'limit the link in KiB per second; 0 removes it',
+    description: 'limit the link in KiB per second; 0 removes it',
     run: onCluster((it, amount) => it.link.throttle(number(amount))),
   },
   'zone-fail': {
     usage: 'zone-fail CLUSTER ZONE',
-    does: 'lose one zone: its nodes and its endpoint',
+    description: 'fail the nodes and the endpoint of one zone',
     run: onCluster((it, zone) => it.zone(zone ?? '').fail()),
   },
   'zone-heal': {
     usage: 'zone-heal CLUSTER ZONE',
-    does: 'undo zone-fail',
+    description: 'undo zone-fail',
     run: onCluster((it, zone) => it.zone(zone ?? '').heal()),
   },
 };
@@ -82,7 +86,7 @@ async function up(): Promise<void> {
 
 async function down(): Promise<void> {
   const stopped = await downLab({ environment: process.env });
-  console.log(stopped ? 'The lab is stopped; nothing is left.' : 'No lab was running.');
+  console.log(stopped ? 'Stopped the lab and removed its files.' : 'No lab was running.');
 }
 
 async function status(): Promise<void> {
@@ -92,28 +96,28 @@ async function status(): Promise<void> {
 
 async function kubeconfig([cluster]: readonly string[]): Promise<void> {
   const { source, recovery, objective } = await attachLab();
-  const chosen = cluster === undefined ? [source, recovery, objective] : [await clusterCalled(cluster)];
+  const chosen = cluster === undefined ? [source, recovery, objective] : [await findCluster(cluster)];
   for (const { kubeconfig: path } of chosen) console.log(path);
 }
 
 function onCluster(act: (cluster: LabCluster, argument: string | undefined) => Promise<void>): Verb['run'] {
   return async ([cluster, argument]) => {
-    await act(await clusterCalled(cluster ?? ''), argument);
+    await act(await findCluster(cluster ?? ''), argument);
     await status();
   };
 }
 
-/** By its name or by its role. */
-async function clusterCalled(wanted: string): Promise<LabCluster> {
+/** Finds a cluster by name or by role. */
+async function findCluster(wanted: string): Promise<LabCluster> {
   const { source, recovery, objective } = await attachLab();
   const byRole = { source, recovery, objective };
   const found = Object.entries(byRole).find(([role, cluster]) => role === wanted || cluster.name === wanted);
   if (found !== undefined) return found[1];
   const known = Object.values(byRole).map((cluster) => cluster.name);
-  throw new LabError('UnknownName', `there is no cluster '${wanted}', only ${known.join(', ')}`);
+  throw new LabError('UnknownName', `unknown cluster '${wanted}'; use one of: ${known.join(', ')}`);
 }
 
-/** What a killed lab left is cleared away on the way. */
+/** Also removes the files of killed labs. */
 function liveFacts(): ReturnType<typeof readLiveFacts> {
   const labs = labsDirectory(process.env);
   sweep(labs);
@@ -123,11 +127,11 @@ function liveFacts(): ReturnType<typeof readLiveFacts> {
 function number(text: string | undefined): number {
   const value = Number(text);
   if (text !== undefined && Number.isFinite(value) && value >= 0) return value;
-  throw new LabError('UnknownName', `'${text ?? ''}' is not a number of 0 or more`);
+  throw new LabError('UnknownName', `'${text ?? ''}' is not a non-negative number`);
 }
 
 function usage(): string {
   const width = Math.max(...Object.values(VERBS).map((each) => each.usage.length));
-  const lines = Object.values(VERBS).map((each) => `  ${each.usage.padEnd(width)}  ${each.does}`);
+  const lines = Object.values(VERBS).map((each) => `  ${each.usage.padEnd(width)}  ${each.description}`);
   return ['usage: npm run lab -- VERB', ...lines].join('\n');
 }

@@ -1,4 +1,4 @@
-/** A lab that another process owns, reached by its control socket. */
+/** Controls a lab that another process owns, through its control socket. */
 import { existsSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { z } from 'zod';
@@ -12,7 +12,7 @@ import { send } from './processes/http.ts';
 import { isAlive } from './processes/process-identity.ts';
 import type { Lab } from './types.ts';
 
-/** A cluster that starts on a busy machine takes its time. */
+/** Starting a cluster on a busy machine can be slow. */
 const DEADLINE_MS = 180_000;
 const STOP_DEADLINE_MS = 60_000;
 const POLL_MS = 100;
@@ -24,7 +24,7 @@ export async function attachTo(directory: string): Promise<Lab> {
   return labHandle(facts, remoteControl(facts));
 }
 
-/** @throws LabError 'NotRunning', also when the owner of what is there is dead */
+/** @throws LabError 'NotRunning' if the lab does not exist or its owner is dead */
 export function readLiveFacts(directory: string): LabFacts {
   const owner = ownerOf(directory);
   if (owner === undefined || !isAlive(owner)) {
@@ -34,48 +34,51 @@ export function readLiveFacts(directory: string): LabFacts {
 }
 
 export async function fetchStatus(facts: LabFacts): Promise<readonly ClusterStatus[]> {
-  return z.array(clusterStatusSchema).parse(await ask(facts, { verb: 'status' }));
+  return z.array(clusterStatusSchema).parse(await sendControlRequest(facts, { verb: 'status' }));
 }
 
 function remoteControl(facts: LabFacts): Control {
-  const tell = async (request: ControlRequest) => {
-    await ask(facts, request);
+  const sendCommand = async (request: ControlRequest) => {
+    await sendControlRequest(facts, request);
   };
   return {
-    kill: (cluster) => tell({ verb: 'kill', cluster }),
-    stopControlPlane: (cluster) => tell({ verb: 'stopControlPlane', cluster }),
-    start: (cluster) => tell({ verb: 'start', cluster }),
-    failZone: (cluster, zone) => tell({ verb: 'failZone', cluster, zone }),
-    healZone: (cluster, zone) => tell({ verb: 'healZone', cluster, zone }),
+    kill: (cluster) => sendCommand({ verb: 'kill', cluster }),
+    stopControlPlane: (cluster) => sendCommand({ verb: 'stopControlPlane', cluster }),
+    start: (cluster) => sendCommand({ verb: 'start', cluster }),
+    failZone: (cluster, zone) => sendCommand({ verb: 'failZone', cluster, zone }),
+    healZone: (cluster, zone) => sendCommand({ verb: 'healZone', cluster, zone }),
     run: async ({ name, command, environment }) =>
-      startedSchema.parse(await ask(facts, { verb: 'run', name, command: [...command], environment })),
-    startProgram: async (name) => startedSchema.parse(await ask(facts, { verb: 'startProgram', name })),
-    stopProgram: (name) => tell({ verb: 'stopProgram', name }),
-    killProgram: (name) => tell({ verb: 'killProgram', name }),
+      startedSchema.parse(
+        await sendControlRequest(facts, { verb: 'run', name, command: [...command], environment }),
+      ),
+    startProgram: async (name) =>
+      startedSchema.parse(await sendControlRequest(facts, { verb: 'startProgram', name })),
+    stopProgram: (name) => sendCommand({ verb: 'stopProgram', name }),
+    killProgram: (name) => sendCommand({ verb: 'killProgram', name }),
     stop: async () => {
-      await tell({ verb: 'stop' });
-      await untilGone(facts.directory);
+      await sendCommand({ verb: 'stop' });
+      await waitForRemoval(facts.directory);
     },
   };
 }
 
-async function ask(facts: LabFacts, request: ControlRequest): Promise<unknown> {
-  const answer = await send({
+async function sendControlRequest(facts: LabFacts, request: ControlRequest): Promise<unknown> {
+  const response = await send({
     url: 'http://lab/',
     socketPath: facts.socket,
     method: 'POST',
     body: request,
     deadline: DEADLINE_MS,
   }).catch((cause: unknown) => {
-    throw new LabError('NotRunning', `the lab in ${facts.directory} does not answer`, { cause });
+    throw new LabError('NotRunning', `the lab in ${facts.directory} is not responding`, { cause });
   });
-  const body: unknown = JSON.parse(answer.text);
-  if (answer.status === 200) return body;
+  const body: unknown = JSON.parse(response.text);
+  if (response.status === 200) return body;
   throw new LabError('SupervisorFailed', controlErrorSchema.parse(body).message);
 }
 
 /** The folder is the last thing that a lab removes. */
-async function untilGone(directory: string): Promise<void> {
+async function waitForRemoval(directory: string): Promise<void> {
   const end = performance.now() + STOP_DEADLINE_MS;
   while (existsSync(directory)) {
     if (performance.now() > end) {

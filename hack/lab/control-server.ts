@@ -1,7 +1,6 @@
 /**
- * The socket through which other processes ask the owner of a lab to kill,
- * start and stop. A unix socket in the lab's folder: the folder's permissions
- * decide who may, and nothing listens on the network.
+ * Serves the control socket, through which other processes kill, start and stop parts of a lab. It is a
+ * Unix socket in the lab's directory, so file permissions control access and nothing listens on the network.
  */
 import { createServer, type IncomingMessage, type ServerResponse } from 'node:http';
 import { z } from 'zod';
@@ -30,14 +29,14 @@ export interface ControlServer {
   close(): Promise<void>;
 }
 
-/** @param socket path; its folder exists */
+/** @param socket the socket path, in an existing directory */
 export async function serveControl(
   socket: string,
   control: Control,
   status: () => readonly ClusterStatus[],
 ): Promise<ControlServer> {
   const server = createServer((request, response) => {
-    void answer(request, response, control, status);
+    void handleRequest(request, response, control, status);
   });
   await new Promise<void>((resolve, reject) => {
     server.once('error', reject);
@@ -47,13 +46,13 @@ export async function serveControl(
     close: () =>
       new Promise((resolve) => {
         server.close(() => resolve());
-        // The one who asked for the stop is still waiting for its answer.
+        // Close only idle connections: the client that requested the stop is still waiting for its response.
         server.closeIdleConnections();
       }),
   };
 }
 
-async function answer(
+async function handleRequest(
   request: IncomingMessage,
   response: ServerResponse,
   control: Control,
@@ -64,7 +63,7 @@ async function answer(
   try {
     const command = controlRequestSchema.parse(JSON.parse(await bodyOf(request)));
     if (command.verb === 'stop') {
-      // Answered first: stopping takes this server down.
+      // Respond first, because stopping shuts down this server.
       response.end('{}', () => void control.stop());
       return;
     }

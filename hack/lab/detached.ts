@@ -1,6 +1,6 @@
 /**
- * A lab that goes on running after the command that started it: started as a
- * process of its own, found again by its folder, ended from anywhere.
+ * Manages a lab that outlives the command that started it. The lab runs in its own process, and any other
+ * process can find it by its directory and stop it.
  */
 import { spawn } from 'node:child_process';
 import { closeSync, existsSync, mkdirSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -16,7 +16,7 @@ import { isAlive } from './processes/process-identity.ts';
 import type { Lab } from './types.ts';
 
 const POLL_MS = 150;
-/** After this long without an orderly end the owner is killed; its servers end with it. */
+/** If the owner has not stopped after this long, it is killed, and its servers exit with it. */
 const STOP_GRACE_MS = 20_000;
 const GONE_DEADLINE_MS = 10_000;
 
@@ -28,60 +28,64 @@ export interface DetachedOptions {
 }
 
 /**
- * The running lab of that name, started first when there is none. Repeating it is harmless.
- * @throws LabError 'SupervisorFailed' with what the lab printed when it could not start
+ * Returns the running lab with this name, starting it if necessary. Idempotent.
+ * @throws LabError 'SupervisorFailed' with the lab's output if it fails to start
  */
 export async function upLab(options: DetachedOptions): Promise<Lab> {
-  const place = placeOf(options);
-  mkdirSync(place.labs, { recursive: true, mode: 0o700 });
-  for (const name of sweep(place.labs)) options.progress(`removed what a killed lab left: ${name}`);
-  const starting = isOwned(place.directory) ? existing(place) : spawnSupervisor(place, options.environment);
+  const paths = labPaths(options);
+  mkdirSync(paths.labs, { recursive: true, mode: 0o700 });
+  for (const name of sweep(paths.labs)) options.progress(`removed the files of a killed lab: ${name}`);
+  const starting = isOwned(paths.directory) ? existing(paths) : spawnSupervisor(paths, options.environment);
   let shown = 0;
   for (;;) {
     const running = starting.running();
-    const lines = readLog(place.log);
+    const lines = readLog(paths.log);
     for (const line of lines.slice(shown)) options.progress(line);
     shown = lines.length;
-    if (existsSync(factsPath(place.directory))) return attachTo(place.directory);
+    if (existsSync(factsPath(paths.directory))) return attachTo(paths.directory);
     if (!running) {
-      const why = lines.length === 0 ? 'it was stopped while it was starting' : lines.slice(-20).join('\n');
-      throw new LabError('SupervisorFailed', `the lab did not start:\n${why}`);
+      const reason =
+        lines.length === 0 ? 'it was stopped while it was starting' : lines.slice(-20).join('\n');
+      throw new LabError('SupervisorFailed', `the lab did not start:\n${reason}`);
     }
     await pause(POLL_MS);
   }
 }
 
 /**
- * Ends the lab of that name and removes everything it left, also after it was killed. Repeating it is harmless.
+ * Stops the lab with this name and removes its files, even if it was killed. Idempotent.
  * @returns false when none was running
  */
 export async function downLab(options: Pick<DetachedOptions, 'environment' | 'name'>): Promise<boolean> {
-  const place = placeOf(options);
-  const owner = ownerOf(place.directory);
+  const paths = labPaths(options);
+  const owner = ownerOf(paths.directory);
   const running = owner !== undefined && isAlive(owner);
   if (owner !== undefined && running) {
     process.kill(owner.pid, 'SIGTERM');
-    const ended = () => !existsSync(place.directory) || !isAlive(owner);
+    const ended = () => !existsSync(paths.directory) || !isAlive(owner);
     if (!(await within(STOP_GRACE_MS, ended))) process.kill(owner.pid, 'SIGKILL');
     await within(GONE_DEADLINE_MS, () => !isAlive(owner));
   }
-  sweep(place.labs);
-  rmSync(place.log, { force: true });
-  if (existsSync(place.directory)) {
-    throw new LabError('SupervisorFailed', `${place.directory} could not be removed; its owner still runs`);
+  sweep(paths.labs);
+  rmSync(paths.log, { force: true });
+  if (existsSync(paths.directory)) {
+    throw new LabError(
+      'SupervisorFailed',
+      `${paths.directory} could not be removed; its owner is still running`,
+    );
   }
-  removeWhenEmpty(place.labs);
+  removeWhenEmpty(paths.labs);
   return running;
 }
 
-interface Place {
+interface LabPaths {
   readonly name: string;
   readonly labs: string;
   readonly directory: string;
   readonly log: string;
 }
 
-function placeOf(options: Pick<DetachedOptions, 'environment' | 'name'>): Place {
+function labPaths(options: Pick<DetachedOptions, 'environment' | 'name'>): LabPaths {
   const name = options.name ?? DEFAULT_LAB;
   const labs = labsDirectory(options.environment);
   return { name, labs, directory: join(labs, name), log: join(labs, `${name}.log`) };
@@ -92,20 +96,20 @@ function isOwned(directory: string): boolean {
   return owner !== undefined && isAlive(owner);
 }
 
-function existing(place: Place): { running(): boolean } {
-  return { running: () => isOwned(place.directory) };
+function existing(paths: LabPaths): { running(): boolean } {
+  return { running: () => isOwned(paths.directory) };
 }
 
-function spawnSupervisor(place: Place, environment: NodeJS.ProcessEnv): { running(): boolean } {
-  const log = openSync(place.log, 'w', 0o600);
+function spawnSupervisor(paths: LabPaths, environment: NodeJS.ProcessEnv): { running(): boolean } {
+  const log = openSync(paths.log, 'w', 0o600);
   const supervisor = fileURLToPath(new URL('./supervisor.ts', import.meta.url));
   const child = spawn(
     process.execPath,
-    ['--import', import.meta.resolve('tsx'), supervisor, place.name, place.log],
+    ['--import', import.meta.resolve('tsx'), supervisor, paths.name, paths.log],
     {
       detached: true,
       env: environment,
-      cwd: place.labs,
+      cwd: paths.labs,
       stdio: ['ignore', log, log],
     },
   );
@@ -113,7 +117,7 @@ function spawnSupervisor(place: Place, environment: NodeJS.ProcessEnv): { runnin
   let running = true;
   child.once('error', () => (running = false));
   child.once('exit', () => (running = false));
-  // It must not keep the command that started it from ending.
+  // Let the starting command exit while the supervisor keeps running.
   child.unref();
   return { running: () => running };
 }

@@ -17,7 +17,7 @@ describe('claimDirectory', () => {
     expect(ownerOf(directory)?.pid).toBe(process.pid);
   });
 
-  test('refuses a name whose owner lives, and leaves no draft behind', () => {
+  test('refuses a name whose owner is alive, and leaves no draft behind', () => {
     claimDirectory(labs, 'mine');
 
     expect(() => claimDirectory(labs, 'mine')).toThrow(/running already/);
@@ -58,7 +58,7 @@ describe('sweep', () => {
     expect(existsSync(join(labs, 'not-a-lab'))).toBe(true);
   });
 
-  test('finds nothing where no lab ever was', () => {
+  test('finds nothing if the labs directory does not exist', () => {
     expect(sweep(join(labs, 'nowhere'))).toEqual([]);
   });
 });
@@ -70,7 +70,7 @@ test('labsDirectory prefers what the user configured', () => {
 
 function dead(name: string): void {
   mkdirSync(join(labs, name));
-  // The pid lives, but as another process: it started at another time.
+  // The PID exists, but with a different start time.
   writeFileSync(join(labs, name, 'owner.json'), JSON.stringify({ pid: process.pid, started: '1' }));
   writeFileSync(join(labs, name, 'data'), 'old');
 }

@@ -1,7 +1,6 @@
 /**
- * Where labs live on disk, and the clearing away of those whose owner was
- * killed. One folder per lab, named after it; the folder's existence is the
- * claim to the name, and `owner.json` in it says which process holds it.
+ * Manages lab directories and removes those whose owner was killed. Each lab has one directory. Creating it
+ * reserves the lab's name, and its `owner.json` identifies the owning process.
  */
 import {
   existsSync,
@@ -25,12 +24,12 @@ import {
 } from './processes/process-identity.ts';
 
 const OWNER_FILE = 'owner.json';
-/** Half made and half removed labs; never a lab's name. */
+/** The prefix of directories that are being created or removed. No lab name starts with it. */
 const DRAFT = '.draft-';
 /** Servers of a killed lab end within moments, but may still write while their files are removed. */
 const REMOVE_RETRIES = 20;
 
-/** `$ANTIPODE_LAB_DIR`, else a folder of the user's own in the system's temporary one. */
+/** Returns `$ANTIPODE_LAB_DIR`, or a per-user directory in the system's temporary directory. */
 export function labsDirectory(environment: NodeJS.ProcessEnv): string {
   const configured = environment['ANTIPODE_LAB_DIR'];
   if (configured !== undefined && configured !== '') return configured;
@@ -38,7 +37,7 @@ export function labsDirectory(environment: NodeJS.ProcessEnv): string {
 }
 
 /**
- * Makes the folder of a new lab owned by this process, after removing what dead owners left.
+ * Creates the directory of a new lab owned by this process, after removing the labs of dead owners.
  * @throws LabError 'AlreadyRunning'
  */
 export function claimDirectory(labs: string, name: string): string {
@@ -56,13 +55,13 @@ export function claimDirectory(labs: string, name: string): string {
   return directory;
 }
 
-/** Removes a lab's folder, and the one of all labs when it was the last. */
+/** Removes a lab's directory, and the parent directory if that is then empty. */
 export function removeDirectory(directory: string): void {
   rmSync(directory, { recursive: true, force: true, maxRetries: REMOVE_RETRIES, retryDelay: 100 });
   removeWhenEmpty(dirname(directory));
 }
 
-/** Other labs, or a log somebody wants to read, keep the folder. */
+/** Keeps the directory if it still contains other labs or a log. */
 export function removeWhenEmpty(labs: string): void {
   try {
     rmdirSync(labs);
@@ -72,8 +71,8 @@ export function removeWhenEmpty(labs: string): void {
 }
 
 /**
- * Gives up a folder but leaves its files, so that the logs of a lab that could
- * not start can be read; the next command that starts or stops a lab removes them.
+ * Releases a directory but keeps its files, so that you can read the logs of a failed start. The next
+ * command that starts or stops a lab removes them.
  */
 export function abandonDirectory(directory: string): void {
   writeFileSync(join(directory, OWNER_FILE), JSON.stringify({ pid: process.pid, started: 'abandoned' }));
@@ -84,7 +83,7 @@ export function ownerOf(directory: string): ProcessIdentity | undefined {
   try {
     return processIdentitySchema.parse(JSON.parse(readFileSync(join(directory, OWNER_FILE), 'utf8')));
   } catch {
-    return undefined; // not there, or not a lab's
+    return undefined; // Missing, or not a lab directory.
   }
 }
 
@@ -99,7 +98,7 @@ export function sweep(labs: string): readonly string[] {
   return removed;
 }
 
-/** Once more when the last lab, stopping, took the folder of all labs with it. */
+/** Retries if the last lab removed the parent directory while stopping. */
 function makeDraft(labs: string): string {
   for (;;) {
     mkdirSync(labs, { recursive: true, mode: 0o700 });
@@ -120,11 +119,11 @@ function discard(labs: string, name: string): boolean {
   try {
     renameSync(join(labs, name), aside);
   } catch {
-    return false; // somebody else was faster
+    return false; // Another process removed it first.
   }
   const owner = ownerOf(aside);
   if (owner !== undefined && isAlive(owner)) {
-    // The name was claimed anew between our look and our move.
+    // Another process claimed the name between the check and the rename.
     renameSync(aside, join(labs, name));
     return false;
   }

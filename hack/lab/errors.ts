@@ -1,19 +1,16 @@
-/**
- * What can go wrong with a lab, as errors whose message alone tells a person
- * what failed and what to do about it.
- */
+/** The lab's errors. Each message explains the failure and the remedy without further context. */
 
 export type LabErrorCode =
   | 'CommandFailed' // kubectl or another tool exited non-zero
-  | 'ComponentDied' // a server of the lab ended while it was needed
+  | 'ComponentDied' // a lab server exited unexpectedly
   | 'ComponentNotReady' // a server of the lab did not become ready in time
-  | 'BuildFailed' // go build ended non-zero
-  | 'GoUnusable' // no Go, or one too old
-  | 'AlreadyRunning' // a lab of this name has a living owner
+  | 'BuildFailed' // go build exited non-zero
+  | 'GoUnusable' // Go is missing or too old
+  | 'AlreadyRunning' // a lab of this name has a live owner
   | 'NotRunning' // there is no lab of this name to attach to
-  | 'UnknownName' // no cluster, zone or binary is called that
+  | 'UnknownName' // no cluster, zone or binary has this name
   | 'NoFreePort'
-  | 'Stopping' // asked of a lab that is being stopped
+  | 'Stopping' // the lab is shutting down
   | 'SupervisorFailed'; // the detached lab ended, or refused a request
 
 /** Base of all errors that the lab throws itself. */

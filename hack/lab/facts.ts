@@ -1,6 +1,6 @@
 /**
- * What one process must tell another so that it can use a running lab: plain
- * data, written to `lab.json` in the lab's directory when the lab is ready.
+ * The connection details that another process needs to use a running lab. They are written to `lab.json`
+ * in the lab's directory when the lab is ready.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -37,7 +37,7 @@ export const labFactsSchema = z.object({
   dns: z.object({
     zone: z.string(),
     server: z.string(),
-    /** Base URL of the etcd in which the zone's records are. */
+    /** Base URL of the etcd that stores the zone's records. */
     etcd: z.string(),
   }),
 });

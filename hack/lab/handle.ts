@@ -1,7 +1,6 @@
 /**
- * The lab as its users hold it, made from facts. What needs the process that
- * owns the servers goes through `Control`, which is that process itself or a
- * socket to it; everything else is done directly and works the same in both.
+ * Builds the `Lab` handle from a lab's connection details. Operations that need the owning process go
+ * through `Control`, either in-process or over its socket. All others work directly from any process.
  */
 import { LabError } from './errors.ts';
 import type { ClusterFacts, LabFacts } from './facts.ts';
@@ -14,7 +13,7 @@ import { linkOf } from './processes/links.ts';
 import type { ProgramRequest } from './processes/programs.ts';
 import type { Lab, LabCluster, LabZone, StartedProgram } from './types.ts';
 
-/** What only the owner of the servers can do. Names are those of the facts. */
+/** The operations that only the owning process can perform. Names are as in `LabFacts`. */
 export interface Control {
   kill(cluster: string): Promise<void>;
   stopControlPlane(cluster: string): Promise<void>;
@@ -107,7 +106,7 @@ function issueFor(
   validFor: number,
 ): { certificate: string; key: string } {
   const now = Date.now();
-  // An expired one was valid once: its start lies well before its end.
+  // An expired certificate still needs a start time well before its expiry.
   const notBefore = now - Math.max(0, -validFor) * 1000 - 3_600_000;
   return issueClient(
     readAuthority(facts),

@@ -1,4 +1,4 @@
-/** Kubeconfig text for one cluster and one user. Never with verification of the server switched off. */
+/** Generates a kubeconfig for one cluster and one user. Server verification is always enabled. */
 import { dump } from 'js-yaml';
 
 export type Credentials =

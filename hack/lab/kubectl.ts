@@ -1,11 +1,11 @@
-/** Runs kubectl, with what it is to read and all that it prints. */
+/** Runs kubectl with optional input and captures its output. */
 import { execFile } from 'node:child_process';
 import { LabCommandError } from './errors.ts';
 
 const MAX_OUTPUT_BYTES = 64 * 1024 * 1024;
 
 /**
- * @param args the first two say which cluster, and are left out of errors
+ * @param args the first two select the cluster and are omitted from errors
  * @throws LabCommandError with its output when it exits non-zero
  */
 export function runKubectl(
@@ -13,7 +13,7 @@ export function runKubectl(
   args: readonly string[],
   options: { readonly input?: string } = {},
 ): Promise<string> {
-  // Tests start it thousands of times, and collecting garbage is a third of its start.
+  // Tests run kubectl thousands of times, and garbage collection takes a third of its startup time.
   const env = { GOGC: '800', ...process.env };
   return new Promise((resolve, reject) => {
     const child = execFile(
@@ -32,7 +32,7 @@ export function runKubectl(
         );
       },
     );
-    // kubectl that fails early closes its input before it was read; its exit code says why.
+    // If kubectl fails early, it closes stdin unread. The exit code reports the failure.
     child.stdin?.on('error', () => undefined);
     child.stdin?.end(options.input ?? '');
   });

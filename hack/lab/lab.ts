@@ -1,6 +1,6 @@
 /**
- * The way in for tests, the demo and the command line: start a lab or a single
- * cluster in this process, or use a lab that another process owns.
+ * The entry point for tests, the demo and the CLI. Starts a lab or a single cluster in this process, or
+ * attaches to a lab that another process owns.
  */
 import { randomBytes } from 'node:crypto';
 import { basename } from 'node:path';
@@ -17,9 +17,9 @@ export interface LabOptions {
   readonly name?: string;
   /** Default: process.env. */
   readonly environment?: NodeJS.ProcessEnv;
-  /** A line for people per stage, with the time it took. Default: nothing is said. */
+  /** Receives one message per stage, with its duration. Default: no output. */
   readonly progress?: (line: string) => void;
-  /** Gives up starting when it aborts; what was started is stopped and its files are removed. */
+  /** Aborting cancels the start, stops any running servers and removes their files. */
   readonly signal?: AbortSignal;
 }
 
@@ -38,13 +38,13 @@ export interface SingleCluster extends LabCluster {
 export const DEFAULT_LAB = 'default';
 
 /**
- * Source, recovery and objective cluster with links and DNS, owned by this process:
- * they end with it, however it ends.
+ * Starts the source, recovery and objective clusters, with links and DNS. They exit with this process,
+ * even if it is killed.
  * @throws LabError
  */
 export async function startLab(options: LabOptions = {}): Promise<Lab> {
   const { directory, binaries, progress } = prepare(options);
-  return orGiveUp(directory, options.signal, () =>
+  return cleanUpOnFailure(directory, options.signal, () =>
     runLab({
       name: options.name ?? basename(directory),
       directory,
@@ -57,7 +57,7 @@ export async function startLab(options: LabOptions = {}): Promise<Lab> {
 }
 
 /**
- * One cluster with its link, for tests that need no region to lose.
+ * Starts one cluster and its link, for tests that do not need a region outage.
  * @public
  * @throws LabError
  */
@@ -71,23 +71,23 @@ export async function startCluster(options: SingleClusterOptions = {}): Promise<
     zones: options.zones ?? [`${region}-a`],
     nodesPerZone: options.nodesPerZone ?? 2,
   };
-  const single = await orGiveUp(directory, options.signal, () =>
+  const single = await cleanUpOnFailure(directory, options.signal, () =>
     runSingle({ directory, binaries, request, remove: () => removeDirectory(directory) }),
   );
   return { ...clusterHandle(single.facts, single.tools, single.control), stop: () => single.control.stop() };
 }
 
 /**
- * Uses a lab that runs already; `stop` ends it for everyone.
- * @param directory of the lab; default: that of `npm run lab -- up`
+ * Attaches to a running lab. `stop` stops it for all its users.
+ * @param directory the lab's directory; defaults to the one used by `npm run lab -- up`
  * @throws LabError 'NotRunning'
  */
 export async function attachLab(directory?: string): Promise<Lab> {
   return attachTo(directory ?? `${labsDirectory(process.env)}/${DEFAULT_LAB}`);
 }
 
-/** A start that was called off leaves nothing; one that failed leaves its logs to be read. */
-async function orGiveUp<T>(
+/** A cancelled start removes all files. A failed start keeps its logs. */
+async function cleanUpOnFailure<T>(
   directory: string,
   signal: AbortSignal | undefined,
   start: () => Promise<T>,

@@ -1,6 +1,6 @@
 /**
- * `npx tsx hack/lab/program.ts NAME...`: name, version and path of programs of the lab, a line each; what is not
- * there yet is built.
+ * `npx tsx hack/lab/program.ts NAME...` prints the name, version and path of each lab program, one per
+ * line. Missing programs are built first.
  */
 import { BINARY_MODULES, BINARY_NAMES } from './binaries.ts';
 import { provideBinaries } from './build/ensure.ts';

@@ -28,7 +28,7 @@ const zones = (name: string, first: boolean, second: boolean) => [
   { name: `${name}-b`, up: second },
 ];
 
-test('shows each cluster, which zones are down, and what ended by itself', () => {
+test('shows each cluster, which zones are down, and which servers exited unexpectedly', () => {
   const text = formatStatus(facts, [
     { name: 'west', controlPlane: 'down', dead: [], zones: zones('west', false, false) },
     { name: 'north', controlPlane: 'up', dead: [], zones: zones('north', true, false) },
@@ -47,6 +47,6 @@ test('shows each cluster, which zones are down, and what ended by itself', () =>
     'objective | third | third-1 | broken | 2/2 up | /lab/third/admin.kubeconfig',
     '',
     'DNS zone dr.test, authoritative server 127.0.0.1:4',
-    'Ended by themselves: third/kube-scheduler; logs are in /lab',
+    'Exited unexpectedly: third/kube-scheduler; logs are in /lab',
   ]);
 });

@@ -1,4 +1,4 @@
-/** The lab's state as a table for people. Pure: facts and status in, text out. */
+/** Formats the lab's status as a table. */
 import type { ClusterFacts, LabFacts } from './facts.ts';
 import type { ClusterStatus } from './processes/cluster.ts';
 
@@ -16,7 +16,7 @@ export function formatStatus(facts: LabFacts, statuses: readonly ClusterStatus[]
     table,
     '',
     `DNS zone ${facts.dns.zone}, authoritative server ${facts.dns.server}`,
-    ...(dead.length === 0 ? [] : [`Ended by themselves: ${dead.join(', ')}; logs are in ${facts.directory}`]),
+    ...(dead.length === 0 ? [] : [`Exited unexpectedly: ${dead.join(', ')}; logs are in ${facts.directory}`]),
   ].join('\n');
 }
 

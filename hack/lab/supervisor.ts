@@ -1,8 +1,7 @@
 /**
- * The process behind `npm run lab -- up`: owns a lab until it is told to stop,
- * by signal or through the lab's socket. What it prints is the progress that
- * whoever started it shows. Arguments: the lab's name, and the log file that
- * receives the progress; after an orderly end nobody needs that any more.
+ * The process behind `npm run lab -- up`. It owns a lab until a signal or the control socket stops it, and
+ * the starting command shows its output as progress. Its arguments are the lab's name and the log file that
+ * receives that output. The log is deleted after a clean exit.
  */
 import { rmSync } from 'node:fs';
 import { dirname } from 'node:path';
@@ -27,7 +26,7 @@ try {
     signal: ending.signal,
   });
   const stop = () => void lab.stop();
-  // Without an answer to the signal the servers would keep this process alive.
+  // Stop the lab on a signal, because its servers would otherwise keep this process alive.
   if (ending.signal.aborted) stop();
   else ending.signal.addEventListener('abort', stop, { once: true });
 } catch (error) {

@@ -1,9 +1,9 @@
 /**
- * What a lab offers to tests, the demo and the command line. The demo makes do with
- * `Clusters`, which kind gives it too.
+ * The lab's interface for tests, the demo and the CLI. The demo needs only `Clusters`, which the kind
+ * setup also implements.
  */
 
-/** The clusters that Antipode looks after and the one it runs in, whatever they are made of. */
+/** The two regions and the objective cluster, independent of their implementation. */
 export interface Clusters {
   readonly source: Cluster;
   readonly recovery: Cluster;
@@ -27,47 +27,47 @@ export interface Cluster {
   kill(): Promise<void>;
 }
 
-/** Clusters of processes, with everything that tests do to them. */
+/** Clusters that run as local processes and support fault injection. */
 export interface Lab extends Clusters {
-  /** Where all its files are, and those of whatever runs beside it; they are removed with the lab. */
+  /** Contains the files of the lab and of its programs. It is removed with the lab. */
   readonly directory: string;
   readonly source: LabCluster;
   readonly recovery: LabCluster;
   readonly objective: LabCluster;
   readonly dns: Clusters['dns'] & LabDns;
   /**
-   * Runs a program beside the clusters, such as an operator; it ends with the lab at the latest.
-   * @param name of lower-case letters, digits and `-`; under it the program is found again
+   * Runs a program, such as an operator, alongside the clusters. It never outlives the lab.
+   * @param name identifies the program; lower-case letters, digits and `-` only
    * @param command absolute path of the program and its arguments
-   * @param environment all of it but HOME, which is the lab's directory unless given
-   * @throws LabError 'AlreadyRunning' while a program of that name runs, 'UnknownName' for a name that is
-   *   none, 'ComponentDied' when it ends before it was seen running
+   * @param environment the complete environment; HOME defaults to the lab's directory
+   * @throws LabError 'AlreadyRunning' if a program with this name is running, 'UnknownName' if the name is
+   *   invalid, 'ComponentDied' if the program exits before it is seen running
    */
   run(
     name: string,
     command: readonly string[],
     environment?: Readonly<Record<string, string>>,
   ): Promise<StartedProgram>;
-  /** A program that `run` started, from whichever process that was asked. */
+  /** Returns a program that any process started with `run`. */
   program(name: string): LabProgram;
   /** Stops everything and removes its files. */
   stop(): Promise<void>;
 }
 
 export interface StartedProgram {
-  /** Of the program itself, for its memory and its end. */
+  /** The PID of the program itself, for measuring its memory and detecting its exit. */
   readonly pid: number;
-  /** Receives what it prints, of every start. */
+  /** Receives the program's output, across restarts. */
   readonly logFile: string;
 }
 
 /** Each method throws LabError 'UnknownName' when no such program was ever run. */
 export interface LabProgram {
-  /** Runs it again with the same command and environment; while it runs this only tells about it. */
+  /** Restarts the program with the same command and environment. If it is running, only returns its details. */
   start(): Promise<StartedProgram>;
   /** SIGTERM, and SIGKILL some seconds later; resolves when it is gone. */
   stop(): Promise<void>;
-  /** SIGKILL for it and what it started itself; resolves when it is gone. */
+  /** Sends SIGKILL to the program and its children. Resolves when it has exited. */
   kill(): Promise<void>;
 }
 
@@ -94,19 +94,19 @@ export interface LabCluster extends Cluster {
     groups: readonly string[],
     validFor: number,
   ): Promise<{ readonly certificate: string; readonly key: string }>;
-  /** Orderly stop of the control plane only: zones go on serving. */
+  /** Gracefully stops the control plane only. The zones keep serving. */
   stopControlPlane(): Promise<void>;
-  /** Forgets every state of its objects but the present one, as a server does after minutes: older versions have expired. */
+  /** Compacts etcd, as an API server does every few minutes, which expires older resource versions. */
   forgetHistory(): Promise<void>;
   /**
    * Starts what was killed or stopped, on the same ports with the same data; resolves when ready.
-   * Programs that have outlived it and run with its `--kubeconfig=` start anew, as its Pods would.
+   * Running programs that use its `--kubeconfig=` are restarted, as its Pods would be.
    */
   start(): Promise<void>;
   zone(name: string): LabZone;
 }
 
-/** One failure domain: its nodes and an HTTP endpoint that stands for the workloads it serves. */
+/** One failure domain: its nodes and an HTTP endpoint that represents its workloads. */
 export interface LabZone {
   readonly name: string;
   /** Answers 200 while the zone is up. */
@@ -127,6 +127,6 @@ export interface LabLink {
 }
 
 export interface LabDns {
-  /** Publishes a record as some other external-dns owner would have, so that ours may not take it. */
+  /** Publishes a record under another external-dns owner ID, so that our external-dns cannot take it over. */
   seedForeignRecord(hostname: string, address: string, owner: string): Promise<void>;
 }

@@ -1,4 +1,4 @@
-/** The result of each test file, and the summary that ends a test run. Pure. */
+/** Defines the result of each test file and formats the summary of a test run. */
 import { z } from 'zod';
 
 export const fileResults = z.array(
@@ -14,13 +14,13 @@ export const fileResults = z.array(
 );
 export type FileResult = z.infer<typeof fileResults>[number];
 
-const SLOWEST = 20;
+const MAX_LISTED_FILES = 20;
 /** A failure message can contain whole objects. */
 const MAX_MESSAGE_LENGTH = 2000;
 
 /** Failures and totals come last, so that they survive when only the end of a log is kept. */
 export function summarize(files: readonly FileResult[], notes: readonly string[]): string {
-  const slowest = files.toSorted((a, b) => b.seconds - a.seconds).slice(0, SLOWEST);
+  const slowest = files.toSorted((a, b) => b.seconds - a.seconds).slice(0, MAX_LISTED_FILES);
   const failures = files.flatMap((result) =>
     result.failures.map((failure) => `\nFAILED ${result.file} > ${failure.slice(0, MAX_MESSAGE_LENGTH)}`),
   );

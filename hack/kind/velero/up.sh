@@ -1,6 +1,6 @@
 #!/bin/bash
-# What Velero needs on the clusters of ../up.sh where its images cannot be pulled: those that `velero install` asks
-# for, made of the lab's own programs.
+# If Velero's images cannot be pulled, builds the ones that `velero install` needs from the lab's programs and
+# loads them into the clusters created by ../up.sh.
 . "$(dirname "$0")/../lib.sh"
 
 context=$(mktemp -d "$LAB/velero.XXXX")
@@ -14,7 +14,7 @@ cp "$context/velero" "$LAB/bin"
 (cd "$ANTIPODE/hack/lab/binaries/velero" && CGO_ENABLED=0 nice -n 10 go build -trimpath -o "$context/cp-plugin" \
   github.com/vmware-tanzu/velero-plugin-for-aws/hack/cp-plugin)
 
-# provide TARGET IMAGE CLUSTER...: makes it, and loads it into the clusters
+# provide TARGET IMAGE CLUSTER...: builds the image and loads it into the clusters
 provide() {
   local target=$1 image=$2; shift 2
   image -q --target "$target" -t "$image" -f "$HERE/velero/Containerfile" "$context" >/dev/null

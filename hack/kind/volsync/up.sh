@@ -1,6 +1,5 @@
 #!/bin/bash
-# What a user of VolSync has, on the clusters of ../up.sh: VolSync in both regions, and a cloud that gives addresses
-# to Services.
+# Installs VolSync and a load balancer controller in both regions of the clusters created by ../up.sh.
 . "$(dirname "$0")/../lib.sh"
 IMAGE=localhost/antipode-kind/volsync:0.14.0
 

@@ -1,5 +1,5 @@
 #!/bin/bash
-# What Antipode's own Dockerfile and the images of the demo start from.
+# Builds the base images for Antipode's Dockerfile and the demo images.
 . "$(dirname "$0")/../lib.sh"
 context=$(mktemp -d "$LAB/base.XXXX")
 trap 'rm -rf --one-file-system "$context"' EXIT
@@ -9,7 +9,7 @@ debian() {
   local root=$context/debian
   debootstrap --variant=minbase --include=ca-certificates bookworm "$root" >"$LAB/log/debootstrap.log"
   rm -rf "$root"/var/cache/apt/archives/*.deb "$root"/var/lib/apt/lists/*
-  # The authorities this machine trusts, of a mirror in between too.
+  # Copy the CAs that this machine trusts, including that of any package mirror.
   cp /etc/ssl/certs/ca-certificates.crt "$root/etc/ssl/certs/ca-certificates.crt"
   tar -C "$root" -c . | "$RUNTIME" import - "$MADE/debian:12"
   rm -rf --one-file-system "$root"
@@ -21,7 +21,7 @@ node() {
 }
 # The C and C++ libraries, certificates and time zones, and no shell.
 distroless() { image -q -t "$MADE/cc-debian12" -f "$files/cc.Containerfile" "$files"; }
-# program NAME TAG [FOLDER]: an image of that program alone, by default at its root
+# program NAME TAG [FOLDER]: builds an image that contains only that program, by default in /
 program() {
   cp -L "$LAB/bin/$1" "$context"
   image -q -t "$MADE/$1:$2" -f - "$context" <<<"$(printf 'FROM scratch\nCOPY %s %s/\nENTRYPOINT ["%s/%s"]' "$1" "${3:-}" "${3:-}" "$1")"

@@ -1,7 +1,6 @@
 /**
- * One module of the lab, from source to an executable in the user's cache.
- * A build happens in a folder of its own that is renamed into place when it is
- * complete, so that whatever is in the cache is whole.
+ * Builds one lab module into the user's cache. The build runs in a temporary directory that is renamed
+ * into place on completion, so the cache never contains a partial build.
  */
 import {
   existsSync,
@@ -22,9 +21,9 @@ import { withLock } from './lock.ts';
 import { replacePackages } from './partial-module.ts';
 
 export interface BuildEvents {
-  /** The build begins, as nothing cached or installed serves. */
+  /** Called when a build starts because no cached or installed copy is usable. */
   readonly onBuild?: (module: BinaryModule) => void;
-  /** Another process builds; this one waits for it. */
+  /** Called when this process waits for another process's build. */
   readonly onWait?: (pid: number) => void;
 }
 
@@ -35,7 +34,7 @@ export function cacheDirectory(environment: NodeJS.ProcessEnv): string {
   return join(base, 'antipode', 'lab');
 }
 
-/** What follows `go build`, apart from the output path. Nothing for debuggers is compiled, as `-w` would drop it. */
+/** The `go build` flags, except the output path. Debug information is not compiled, since `-w` would drop it. */
 export function buildFlags(module: BinaryModule): readonly string[] {
   const linker = ['-s', '-w', ...(module.linkerFlags ?? [])].join(' ');
   const tags = module.tags === undefined ? [] : ['-tags', module.tags.join(',')];
@@ -43,7 +42,7 @@ export function buildFlags(module: BinaryModule): readonly string[] {
 }
 
 /**
- * @returns the path of each of the module's names, built now or earlier
+ * @returns the path of each program in the module, newly built or cached
  * @throws LabError 'GoUnusable' or 'BuildFailed'
  */
 export async function buildModule(
@@ -55,14 +54,14 @@ export async function buildModule(
   const flags = buildFlags(module);
   const compiler = await compilerVersion(source, environment);
   const cache = cacheDirectory(environment);
-  // Programs of one folder may differ by their package only.
-  const asked = module.package === '.' ? flags : [...flags, module.package];
-  const target = join(cache, fingerprint({ files: sourceFiles(source), compiler, flags: asked }));
+  // Programs from the same module may differ only in their package.
+  const cacheKeyFlags = module.package === '.' ? flags : [...flags, module.package];
+  const target = join(cache, fingerprint({ files: sourceFiles(source), compiler, flags: cacheKeyFlags }));
   if (!existsSync(target)) {
     const isDone = () => existsSync(target);
     const onWait = (holder: { readonly pid: number }) => events.onWait?.(holder.pid);
     await withLock(join(cache, 'lock'), { onWait, isDone }, async () => {
-      // Whoever held the lock before may have built just this.
+      // The previous lock holder may have built the same module.
       if (isDone()) return;
       events.onBuild?.(module);
       await buildInto(target, { module, source, flags, environment, cache });

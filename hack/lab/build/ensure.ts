@@ -1,7 +1,6 @@
 /**
- * Gives out the lab's programs by name. Modules are built one after another in
- * the order of the manifest, each at most once per process, so that clusters
- * can start while what only DNS or the chart needs is still being built.
+ * Provides the lab's programs by name. Modules are built sequentially in the order of `BINARY_MODULES`,
+ * at most once per process, so clusters can start while the DNS and Helm programs are still building.
  */
 import { BINARY_MODULES, type BinaryModule, type BinaryName, CORE_NAMES } from '../binaries.ts';
 import { LabError } from '../errors.ts';
@@ -10,19 +9,19 @@ import { findInstalled } from './find-installed.ts';
 
 export interface Binaries {
   /**
-   * The path of a program, once it is there.
+   * Resolves to the path of a program once it is available.
    * @throws LabError 'GoUnusable' or 'BuildFailed'
    */
   path(name: BinaryName): Promise<string>;
-  /** Resolves when every module asked for is there. @throws the first failure */
+  /** Resolves when all requested modules are available. @throws the first failure */
   all(): Promise<void>;
 }
 
 export interface BinariesOptions {
   readonly environment: NodeJS.ProcessEnv;
-  /** One line for people: what is built, which of how many, how long it took. */
+  /** Receives progress messages: the current module, its position and its build time. */
   readonly progress: (line: string) => void;
-  /** Say also what needed no work. Default false. */
+  /** Also reports modules that are cached or installed. Defaults to false. */
   readonly verbose?: boolean;
   /** Monotonic milliseconds. */
   readonly monotonic: () => number;
@@ -30,7 +29,7 @@ export interface BinariesOptions {
 
 type Paths = ReadonlyMap<BinaryName, string>;
 
-/** Starts looking and building at once, for the modules with these names (default: without those of add-ons). */
+/** Immediately starts finding or building the named programs. The default excludes add-ons. */
 export function provideBinaries(
   options: BinariesOptions,
   wanted: readonly BinaryName[] = CORE_NAMES,
@@ -39,9 +38,9 @@ export function provideBinaries(
   const ready = new Map<BinaryName, Promise<Paths>>();
   let previous: Promise<unknown> = Promise.resolve();
   for (const [index, module] of modules.entries()) {
-    const turn = previous;
-    const paths = turn.then(() => provide(module, `${index + 1}/${modules.length}`, options));
-    // Whoever asks for a program of this module sees the failure; the next module does not depend on it.
+    const predecessor = previous;
+    const paths = predecessor.then(() => provide(module, `${index + 1}/${modules.length}`, options));
+    // A failure is reported to the callers that request this module. It does not block the next module.
     previous = paths.catch(() => undefined);
     for (const name of module.names) ready.set(name, paths);
   }
@@ -49,7 +48,7 @@ export function provideBinaries(
     path: async (name) => {
       const path = (await ready.get(name))?.get(name);
       if (path === undefined)
-        throw new LabError('UnknownName', `${name} is not among the programs asked for`);
+        throw new LabError('UnknownName', `${name} is not one of the requested programs`);
       return path;
     },
     all: async () => {
@@ -58,8 +57,8 @@ export function provideBinaries(
   };
 }
 
-async function provide(module: BinaryModule, place: string, options: BinariesOptions): Promise<Paths> {
-  const title = `[${place}] ${module.executable} ${module.version}`;
+async function provide(module: BinaryModule, position: string, options: BinariesOptions): Promise<Paths> {
+  const title = `[${position}] ${module.executable} ${module.version}`;
   const installed = await findInstalled(module, options.environment);
   if (installed !== undefined) {
     if (options.verbose === true) options.progress(`${title}: using ${[...installed.values()].join(', ')}`);

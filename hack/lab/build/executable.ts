@@ -1,4 +1,4 @@
-/** Looks for a program as a shell does. */
+/** Finds an executable on a search path, as a shell does. */
 import { accessSync, constants } from 'node:fs';
 import { delimiter, join } from 'node:path';
 

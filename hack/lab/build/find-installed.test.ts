@@ -19,7 +19,7 @@ const VERSIONS = {
   kubectl: 'Client Version: v1.35.1',
 };
 
-test('programs of one release are used when all of them are there, from KUBEBUILDER_ASSETS and PATH together', async () => {
+test('combines programs of one release from KUBEBUILDER_ASSETS and PATH', async () => {
   const assets = directory('assets', { 'kube-apiserver': VERSIONS['kube-apiserver'], etcd: VERSIONS.etcd });
   const path = directory('bin', { ...VERSIONS, etcd: 'etcd Version: 3.5.0' });
 
@@ -29,19 +29,19 @@ test('programs of one release are used when all of them are there, from KUBEBUIL
   expect(found?.get('kube-scheduler')).toBe(join(path, 'kube-scheduler'));
 });
 
-test('one program of another minor release makes all of them unfit', async () => {
+test('rejects all programs if one has a different minor version', async () => {
   const path = directory('bin', { ...VERSIONS, 'kube-scheduler': 'Kubernetes v1.34.9' });
 
   expect(await findInstalled(kubernetes(), { PATH: path })).toBeUndefined();
 });
 
-test('a missing program makes the others unfit', async () => {
+test('rejects all programs if one is missing', async () => {
   const { etcd: _etcd, ...rest } = VERSIONS;
 
   expect(await findInstalled(kubernetes(), { PATH: directory('bin', rest) })).toBeUndefined();
 });
 
-test('a program that fails when asked for its version does not fit', async () => {
+test('rejects a program whose version command fails', async () => {
   const path = directory('bin', VERSIONS);
   script(join(path, 'etcd'), 'exit 1');
 

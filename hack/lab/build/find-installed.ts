@@ -1,8 +1,7 @@
 /**
- * Looks for programs that are installed already, first where
- * `KUBEBUILDER_ASSETS` points, then on PATH. Those of one module serve
- * together or not at all: a scheduler of another release than the API server
- * is a source of failures nobody looks for.
+ * Finds installed programs, first in `KUBEBUILDER_ASSETS` and then on PATH. The programs of one module
+ * are used together or not at all, because version skew between the scheduler and the API server causes
+ * failures that are hard to diagnose.
  */
 import { execFile } from 'node:child_process';
 import { delimiter } from 'node:path';
@@ -14,7 +13,7 @@ import { fits } from './versions.ts';
 const VERSION_DEADLINE_MS = 10_000;
 const run = promisify(execFile);
 
-/** @returns a path for each name of the module, or undefined when any is missing or does not fit */
+/** @returns the path of each program in the module, or undefined if any is missing or incompatible */
 export async function findInstalled(
   module: BinaryModule,
   environment: NodeJS.ProcessEnv,
@@ -34,7 +33,7 @@ function lookUp(name: string, { KUBEBUILDER_ASSETS = '', PATH = '' }: NodeJS.Pro
   return findExecutable(name, [KUBEBUILDER_ASSETS, PATH].join(delimiter));
 }
 
-/** Empty when the program cannot say its version, which then does not fit. */
+/** Returns an empty string if the version command fails, which makes the program incompatible. */
 async function versionOutput(path: string, args: readonly string[]): Promise<string> {
   try {
     const { stdout, stderr } = await run(path, [...args], { timeout: VERSION_DEADLINE_MS });

@@ -13,7 +13,7 @@ test('the order in which files were found does not matter', () => {
   expect(fingerprint({ ...base, files: base.files.toReversed() })).toBe(fingerprint(base));
 });
 
-test('a change of a file, of its name, of the compiler or of a flag gives another name', () => {
+test('the key depends on file contents, file names, the compiler and the flags', () => {
   const names = [
     fingerprint(base),
     fingerprint({ ...base, files: [file('go.mod', 'module b'), file('main.go', 'package main')] }),
@@ -25,7 +25,7 @@ test('a change of a file, of its name, of the compiler or of a flag gives anothe
   expect(new Set(names).size).toBe(names.length);
 });
 
-test('moving text between two neighbouring parts always gives another name', () => {
+test('moving text between adjacent parts changes the key', () => {
   fc.assert(
     fc.property(fc.string({ minLength: 1 }), fc.string(), (a, b) => {
       const joined = fingerprint({ files: [], compiler: '', flags: [a, b] });

@@ -1,11 +1,8 @@
-/**
- * The name under which a build is cached: equal inputs give the same name, any
- * change of a module file, of the compiler or of its flags another one.
- */
+/** Computes the cache key of a build from the module's files, the compiler version and the flags. */
 import { createHash } from 'node:crypto';
 
 export interface SourceFile {
-  /** Path inside the module, `/` between its parts. */
+  /** The path inside the module, separated by `/`. */
   readonly path: string;
   readonly content: Buffer;
 }
@@ -13,12 +10,12 @@ export interface SourceFile {
 /** @returns 64 hexadecimal digits; the order of `files` does not matter, that of `flags` does */
 export function fingerprint(input: {
   readonly files: readonly SourceFile[];
-  /** What `go version` prints. */
+  /** The output of `go version`. */
   readonly compiler: string;
   readonly flags: readonly string[];
 }): string {
   const hash = createHash('sha256');
-  // Every part goes in with its length, so that no two inputs run together to the same bytes.
+  // Each part is prefixed with its length, so different inputs cannot concatenate to the same bytes.
   const add = (part: string | Buffer) => {
     const bytes = Buffer.from(part);
     hash.update(`${bytes.length}\n`).update(bytes);

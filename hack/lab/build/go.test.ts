@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { MODULES_DIRECTORY } from '../binaries.ts';
 import { compilerVersion, goEnvironment } from './go.ts';
 
-test('settings of the user that would break or change the build are not passed on', () => {
+test('drops user settings that would break or change the build', () => {
   const environment = goEnvironment({
     PATH: '/bin',
     GOPROXY: 'https://proxy.example',
@@ -25,9 +25,9 @@ test('settings of the user that would break or change the build are not passed o
 });
 
 test('without Go the message says which version to install', async () => {
-  const asked = compilerVersion(join(MODULES_DIRECTORY, 'tether'), { PATH: '/nowhere' });
+  const version = compilerVersion(join(MODULES_DIRECTORY, 'tether'), { PATH: '/nowhere' });
 
-  await expect(asked).rejects.toMatchObject({
+  await expect(version).rejects.toMatchObject({
     code: 'GoUnusable',
     message: expect.stringContaining('Go 1.26.0 or newer'),
   });

@@ -1,7 +1,6 @@
 /**
- * Runs the Go compiler on one of the lab's modules. The environment is the
- * user's (proxy, caches) less what would change the result or break it: flags
- * such as `-mod=vendor`, a workspace around the checkout, another target.
+ * Runs the Go compiler on a lab module. It inherits the user's environment (proxy, caches), except for
+ * settings that would change or break the build: flags such as `-mod=vendor`, a workspace, or another target.
  */
 import { spawn } from 'node:child_process';
 import { readFileSync } from 'node:fs';
@@ -10,17 +9,17 @@ import { LabError } from '../errors.ts';
 import { goDirective } from './versions.ts';
 
 const TAIL_LINES = 25;
-/** Makes the compiler collect its garbage less often, which saves a sixth of its time. */
-const COLLECT_LESS = '400';
+/** Less frequent garbage collection cuts compile time by a sixth. */
+const COMPILER_GC_PERCENT = '400';
 
 export function goEnvironment(environment: NodeJS.ProcessEnv): NodeJS.ProcessEnv {
   const { GOOS: _os, GOARCH: _arch, GOBIN: _bin, ...kept } = environment;
-  return { GOGC: COLLECT_LESS, ...kept, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' };
+  return { GOGC: COMPILER_GC_PERCENT, ...kept, CGO_ENABLED: '0', GOFLAGS: '', GOWORK: 'off' };
 }
 
 /**
- * What `go version` prints for a module.
- * @throws LabError 'GoUnusable' saying which version is needed
+ * Returns the output of `go version` for a module.
+ * @throws LabError 'GoUnusable' with the required version
  */
 export async function compilerVersion(
   moduleDirectory: string,
@@ -50,19 +49,19 @@ export async function goBuild(
   throw new LabError(
     'BuildFailed',
     [
-      `Building ${request.what} failed (go ended with ${result.code}):`,
+      `Building ${request.what} failed (go exited with ${result.code}):`,
       tail(result.output),
-      'Modules that could not be downloaded: check GOPROXY and the network. To see it all, run',
+      'If a module could not be downloaded, check GOPROXY and the network. For the full output, run:',
       `  cd ${request.directory} && GOFLAGS= GOWORK=off CGO_ENABLED=0 go ${request.arguments.map(quote).join(' ')}`,
     ].join('\n'),
   );
 }
 
 /**
- * Where the source of a Go module is, downloaded first when it must be.
- * @param path of the module
- * @param directory of a module that requires it
- * @throws LabError 'BuildFailed' with the tail of what Go says
+ * Returns the source directory of a Go module, downloading it if necessary.
+ * @param path the module path
+ * @param directory the directory of a module that requires it
+ * @throws LabError 'BuildFailed' with the tail of Go's output
  */
 export async function moduleFolder(
   path: string,
@@ -75,7 +74,7 @@ export async function moduleFolder(
   if (downloaded.code === 0 && found.code === 0 && folder !== '') return folder;
   throw new LabError(
     'BuildFailed',
-    `The source of ${path} could not be had:\n${tail(downloaded.output + found.output)}\nCheck GOPROXY and the network.`,
+    `Cannot download the source of ${path}:\n${tail(downloaded.output + found.output)}\nCheck GOPROXY and the network.`,
   );
 }
 

@@ -11,16 +11,16 @@ beforeEach(() => {
 });
 afterEach(() => rmSync(directory, { recursive: true, force: true }));
 
-test('of many callers only one works at a time, and all get their turn', async () => {
+test('runs all concurrent callers, one at a time', async () => {
   let working = 0;
-  let most = 0;
+  let maxConcurrent = 0;
   let done = 0;
 
   await Promise.all(
     Array.from({ length: 4 }, () =>
       withLock(directory, {}, async () => {
         working += 1;
-        most = Math.max(most, working);
+        maxConcurrent = Math.max(maxConcurrent, working);
         await new Promise(setImmediate);
         working -= 1;
         done += 1;
@@ -28,11 +28,11 @@ test('of many callers only one works at a time, and all get their turn', async (
     ),
   );
 
-  expect({ most, done }).toEqual({ most: 1, done: 4 });
+  expect({ maxConcurrent, done }).toEqual({ maxConcurrent: 1, done: 4 });
 });
 
 test('a lock whose holder is dead is taken over at once', async () => {
-  // The pid lives, but belongs to a process that started at another time.
+  // The PID exists, but with a different start time.
   writeFileSync(join(directory, '7'), JSON.stringify({ pid: process.pid, started: '1' }));
   let waited = false;
 
@@ -41,7 +41,7 @@ test('a lock whose holder is dead is taken over at once', async () => {
   expect({ result, waited }).toEqual({ result: 'worked', waited: false });
 });
 
-test('a lock whose holder lives is waited for until the caller gives up', async () => {
+test('waits for a live holder until the caller aborts', async () => {
   writeFileSync(join(directory, '3'), JSON.stringify(thisProcess()));
   const giveUp = new AbortController();
 
@@ -55,7 +55,7 @@ test('a lock whose holder lives is waited for until the caller gives up', async 
   expect(readdirSync(directory)).toEqual(['3']);
 });
 
-test('a lock is waited for no longer once its holder has done what is wanted', async () => {
+test('stops waiting once the holder has done the work', async () => {
   writeFileSync(join(directory, '3'), JSON.stringify(thisProcess()));
 
   expect(await withLock(directory, { isDone: () => true }, async () => 'went on')).toBe('went on');

@@ -1,9 +1,7 @@
 /**
- * A lock between processes that survives the death of its holder at any
- * instant. Lock files are numbered and only ever created, never rewritten:
- * whoever creates the next number holds the lock, and the highest number
- * always stays. Replacing one stale file instead would let two processes that
- * both saw it stale take it over from each other.
+ * An inter-process lock that tolerates its holder being killed at any time. Lock files are numbered and
+ * never rewritten. The process that creates the next number holds the lock, and the highest number is
+ * always kept. With a single file, two processes that both saw it as stale could take it from each other.
  */
 import { randomUUID } from 'node:crypto';
 import { linkSync, mkdirSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
@@ -21,16 +19,15 @@ const RETRY_MS = 250;
 const holderSchema = z.union([z.literal('free'), processIdentitySchema]);
 
 export interface LockOptions {
-  /** Called once when somebody else holds the lock. */
+  /** Called once if the lock is already held. */
   readonly onWait?: (holder: ProcessIdentity) => void;
   readonly signal?: AbortSignal;
-  /** Whether the holder has done the work meanwhile: it is then waited for no longer, and `work` runs with nothing left to do. */
+  /** Returns true if the holder has already done the work. `work` then runs without the lock and must be a no-op. */
   readonly isDone?: () => boolean;
 }
 
 /**
- * Runs `work` while no other process, nor another caller in this one, runs
- * work under the same directory.
+ * Runs `work` exclusively among all callers, in any process, that use the same directory.
  *
  * @param directory holds the lock's files and nothing else; created when missing
  */
@@ -49,15 +46,15 @@ export async function withLock<T>(
 }
 
 async function acquire(directory: string, options: LockOptions): Promise<() => void> {
-  let told = false;
+  let waitReported = false;
   for (;;) {
     options.signal?.throwIfAborted();
     const attempt = tryAcquire(directory);
     if (attempt.kind === 'held') return attempt.release;
     if (attempt.kind === 'busy') {
       if (options.isDone?.() === true) return () => {};
-      if (!told) options.onWait?.(attempt.holder);
-      told = true;
+      if (!waitReported) options.onWait?.(attempt.holder);
+      waitReported = true;
       await pause(RETRY_MS, undefined, { signal: options.signal });
     }
   }
@@ -75,20 +72,20 @@ function tryAcquire(directory: string): Attempt {
     if (holder === undefined) return { kind: 'lostRace' };
     if (holder !== 'free' && isAlive(holder)) return { kind: 'busy', holder };
   }
-  const mine = top + 1;
-  if (!create(directory, mine, thisProcess())) return { kind: 'lostRace' };
-  // A slow process may have created a number that others had already passed and tidied away.
-  if (highest(directory) !== mine) {
-    rmSync(join(directory, String(mine)), { force: true });
+  const ownNumber = top + 1;
+  if (!create(directory, ownNumber, thisProcess())) return { kind: 'lostRace' };
+  // A slow process may recreate a number that others have already passed and removed.
+  if (highest(directory) !== ownNumber) {
+    rmSync(join(directory, String(ownNumber)), { force: true });
     return { kind: 'lostRace' };
   }
   for (const number of numbers(directory)) {
-    if (number < mine) rmSync(join(directory, String(number)), { force: true });
+    if (number < ownNumber) rmSync(join(directory, String(number)), { force: true });
   }
-  return { kind: 'held', release: () => create(directory, mine + 1, 'free') };
+  return { kind: 'held', release: () => create(directory, ownNumber + 1, 'free') };
 }
 
-/** Creates the numbered file with its content at once; false when the number is taken. */
+/** Atomically creates the numbered file with its content. Returns false if it already exists. */
 function create(directory: string, number: number, content: ProcessIdentity | 'free'): boolean {
   const draft = join(directory, `draft-${randomUUID()}`);
   writeFileSync(draft, JSON.stringify(content));

@@ -1,8 +1,7 @@
 /**
- * A module that is built from its source with some packages replaced by ours, as
- * programs are that bring along far more than the lab needs. Go replaces whole
- * modules only, so this one is copied, and what is in the folder `instead` beside
- * its module file is put over the copy.
+ * Builds a Go module with some of its packages replaced, for programs that include far more than the lab
+ * needs. Go can only replace whole modules, so the module is copied and the folder `instead`, next to our
+ * go.mod, is overlaid on the copy.
  */
 import { cpSync, mkdirSync, readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join, relative } from 'node:path';
@@ -11,9 +10,9 @@ import { moduleFolder } from './go.ts';
 interface Partial {
   /** Path of the Go module whose packages are replaced. */
   readonly path: string;
-  /** Of the lab's module that requires it. */
+  /** The directory of the lab module that requires it. */
   readonly source: string;
-  /** Where the copy goes. */
+  /** The directory that receives the copy. */
   readonly draft: string;
 }
 
@@ -32,7 +31,7 @@ export async function replacePackages(
   return ['-modfile', modfile];
 }
 
-/** File by file, since those of Go's cache may only be read, and copies of folders would be so too. */
+/** Copies file by file, because Go's cache is read-only and a recursive copy would keep those permissions. */
 function copyGoFiles(from: string, to: string): void {
   for (const entry of readdirSync(from, { recursive: true, withFileTypes: true })) {
     const isNeeded = entry.name === 'go.mod' || /(?<!_test)\.go$/.test(entry.name);

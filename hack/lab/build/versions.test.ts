@@ -19,7 +19,7 @@ describe('parseVersion', () => {
 });
 
 describe('fits', () => {
-  test('the same minor takes any patch but no other minor', () => {
+  test('minor precision accepts any patch version of that minor version only', () => {
     const rule = { version: '1.35.4', precision: 'minor' } as const;
 
     expect(fits('Kubernetes v1.35.0', rule)).toBe(true);
@@ -27,7 +27,7 @@ describe('fits', () => {
     expect(fits('Kubernetes v2.35.4', rule)).toBe(false);
   });
 
-  test('exact takes nothing but that version, major any of its line', () => {
+  test('exact precision accepts one version, and major precision any version of that major', () => {
     expect(fits('v0.8.1', { version: '0.8.0', precision: 'exact' })).toBe(false);
     expect(fits('v0.8.0', { version: '0.8.0', precision: 'exact' })).toBe(true);
     expect(fits('v4.9.1+g12', { version: '4.2.4', precision: 'major' })).toBe(true);

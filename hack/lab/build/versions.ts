@@ -1,4 +1,4 @@
-/** Reads versions out of what programs print about themselves, and judges whether one fits. */
+/** Parses versions from program output and checks them for compatibility. */
 
 export interface Version {
   readonly major: number;
@@ -6,7 +6,7 @@ export interface Version {
   readonly patch: number;
 }
 
-/** How much of the version must be the same. */
+/** Specifies how much of the version must match. */
 export interface VersionRule {
   readonly version: string;
   readonly precision: 'major' | 'minor' | 'exact';
@@ -19,7 +19,7 @@ export function parseVersion(text: string): Version | undefined {
   return { major: Number(found[1]), minor: Number(found[2]), patch: Number(found[3] ?? 0) };
 }
 
-/** @param output whatever the program prints; without a version in it nothing fits */
+/** @param output the program's output, which never matches if it contains no version */
 export function fits(output: string, rule: VersionRule): boolean {
   const has = parseVersion(output);
   const wants = parseVersion(rule.version);

@@ -34,7 +34,7 @@ const inVolume = (name: string) => join(root, 'volume', name);
 const inCopy = (name: string) => join(root, 'copy', name);
 const read = (file: string) => readFileSync(file, 'utf8');
 
-/** @param between runs at each look at the clock, which lies between two looks at the directories */
+/** @param between runs whenever the clock is read, which happens between two scans */
 function cutVolume(between: () => void = () => undefined): Cut {
   let time = 0;
   taken = cut([join(root, 'volume')], () => {
@@ -45,7 +45,7 @@ function cutVolume(between: () => void = () => undefined): Cut {
   return taken;
 }
 
-describe('a cut', () => {
+describe('a point-in-time copy', () => {
   it('copies folders, files, links, modes and times', async () => {
     mkdirSync(inVolume('a/empty'), { recursive: true });
     writeFileSync(inVolume('a/file'), 'text');
@@ -64,7 +64,7 @@ describe('a cut', () => {
     expect(lstatSync(inCopy('a')).mtimeMs).toBe(1_000_000);
   });
 
-  it('is of the instant at which nothing changed between two looks', async () => {
+  it('is taken at the instant between two identical scans', async () => {
     writeFileSync(inVolume('log'), '');
     let rows = 0;
     const result = cutVolume(() => {
@@ -72,12 +72,12 @@ describe('a cut', () => {
     });
 
     await result.copy(0, join(root, 'copy'));
-    // The clock was read once for the deadline; then came a row, and then nothing.
+    // The clock was read once for the deadline, once with a new row, and once without a change.
     expect(result.at).toBe(3 * 700);
     expect(read(inCopy('log'))).toBe('1\n2\n');
   });
 
-  it('leaves out what is written after it', async () => {
+  it('excludes later writes', async () => {
     for (const name of ['grown', 'replaced', 'removed']) writeFileSync(inVolume(name), 'before');
     const result = cutVolume();
     appendFileSync(inVolume('grown'), ' and after');
@@ -93,14 +93,14 @@ describe('a cut', () => {
     expect(() => lstatSync(inCopy('new'))).toThrow('ENOENT');
   });
 
-  it('is refused while the directories never hold still', () => {
+  it('fails if the directories keep changing', () => {
     writeFileSync(inVolume('log'), '');
     expect(() => cutVolume(() => appendFileSync(inVolume('log'), 'row\n'))).toThrow(
       expect.objectContaining({ code: 'ABORTED' }),
     );
   });
 
-  it('is not copied when a file was shortened meanwhile', async () => {
+  it('fails if a file is truncated before it is copied', async () => {
     writeFileSync(inVolume('file'), 'long enough');
     const result = cutVolume();
     truncateSync(inVolume('file'), 3);
@@ -110,7 +110,7 @@ describe('a cut', () => {
   it('of two directories never holds a later write without an earlier one', async () => {
     mkdirSync(join(root, 'second'));
     const volumes = [join(root, 'volume'), join(root, 'second')];
-    // To the first volume, then to the second, over and over, as a log and the table it is for.
+    // Write to the first volume and then the second, repeatedly, like a write-ahead log and its table.
     const program = `
       const fs = require('node:fs'), rest = new Int32Array(new SharedArrayBuffer(4));
       const files = ${JSON.stringify(volumes.map((volume) => join(volume, 'rows')))};

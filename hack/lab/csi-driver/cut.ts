@@ -1,11 +1,8 @@
 /**
- * Takes the state of several directories as of one instant, while somebody
- * writes to them. Everything is looked at twice; when nothing differs, what
- * was seen is what there was at the instant between the two looks. The files
- * are held open from then on, so that they can be copied afterwards as long as
- * they were: what is appended later is left out, and a file that was replaced
- * or removed is still the one that was seen. Only contents that are
- * overwritten in place escape this.
+ * Copies several directories as of one instant while they are being written. The directories are scanned
+ * until two consecutive scans match, which gives their state at the instant between those scans. The files
+ * are then held open and copied up to their scanned length, so later appends, replacements and deletions
+ * do not affect the copy. In-place overwrites are the only changes that can.
  */
 import {
   type BigIntStats,
@@ -24,20 +21,20 @@ import { pipeline } from 'node:stream/promises';
 import { CsiError } from './errors.ts';
 
 export interface Cut {
-  /** Milliseconds since 1970. All that was written before is in the cut, nothing that was written after. */
+  /** Milliseconds since the epoch. The copy includes all earlier writes and no later ones. */
   readonly at: number;
   /**
    * Copies one of the directories into an empty one.
-   * @param index of the directory as it was given to `cut`
-   * @throws CsiError 'ABORTED' when a file was shortened meanwhile
+   * @param index the position of the directory in the original list
+   * @throws CsiError 'ABORTED' if a file was truncated during the copy
    */
   copy(index: number, target: string): Promise<void>;
-  /** Lets go of the files; required once, whatever happened. */
+  /** Closes the files. Must be called exactly once, even after an error. */
   close(): void;
 }
 
-/** A look at a small volume takes well under a millisecond, and any writer rests longer than that now and then. */
-const GIVE_UP_MS = 2_000;
+/** Scanning a small volume takes well under a millisecond, and writers pause longer than that occasionally. */
+const TIMEOUT_MS = 2_000;
 
 type Entry = {
   readonly path: string;
@@ -50,44 +47,44 @@ type Entry = {
   | { readonly kind: 'file'; readonly descriptor: number; readonly size: number }
 );
 
-interface Look {
+interface Scan {
   readonly trees: readonly (readonly Entry[])[];
-  /** Equal in two looks only when nothing was changed between them. */
+  /** Equal in two scans only if nothing changed between them. */
   readonly signature: string;
 }
 
 /**
  * @param now milliseconds since 1970
- * @throws CsiError 'ABORTED' when the directories never held still
+ * @throws CsiError 'ABORTED' if the directories keep changing
  */
 export function cut(directories: readonly string[], now: () => number): Cut {
-  const giveUp = now() + GIVE_UP_MS;
-  let before = look(directories);
-  for (let at = now(); at < giveUp; at = now()) {
-    const after = look(directories);
+  const deadline = now() + TIMEOUT_MS;
+  let before = scan(directories);
+  for (let at = now(); at < deadline; at = now()) {
+    const after = scan(directories);
     release(before);
-    if (after !== undefined && before?.signature === after.signature) return cutOf(after, at);
+    if (after !== undefined && before?.signature === after.signature) return copyFromScan(after, at);
     before = after;
   }
   release(before);
-  throw new CsiError('ABORTED', `${directories.join(', ')} changed too fast to be cut; try again`);
+  throw new CsiError('ABORTED', `${directories.join(', ')} changed too fast to take a snapshot; try again`);
 }
 
-function cutOf(taken: Look, at: number): Cut {
+function copyFromScan(result: Scan, at: number): Cut {
   return {
     at,
     copy: async (index, target) => {
-      const entries = taken.trees[index] ?? [];
+      const entries = result.trees[index] ?? [];
       for (const entry of entries) await copyEntry(entry, join(target, entry.path));
-      // Last, and the deepest first: writing into a directory changes its time.
+      // Restore metadata last, deepest first, because writing into a directory changes its mtime.
       for (const entry of entries.toReversed()) await restoreMetadata(entry, join(target, entry.path));
     },
-    close: () => release(taken),
+    close: () => release(result),
   };
 }
 
-/** Undefined when something went away while we looked. */
-function look(directories: readonly string[]): Look | undefined {
+/** Returns undefined if an entry was deleted during the scan. */
+function scan(directories: readonly string[]): Scan | undefined {
   const trees: Entry[][] = [];
   const signatures: string[] = [];
   try {
@@ -108,31 +105,31 @@ function look(directories: readonly string[]): Look | undefined {
   }
 }
 
-/** Parents come before what is in them. Sockets, pipes and devices are not contents. */
+/** Visits parents before their children. Skips sockets, pipes and devices. */
 function walk(
   root: string,
   path: string,
-  found: (path: string, stats: BigIntStats, entry: Entry) => void,
+  visit: (path: string, stats: BigIntStats, entry: Entry) => void,
 ): void {
   const full = join(root, path);
   const stats = lstatSync(full, { bigint: true });
   const owner = [Number(stats.uid), Number(stats.gid)] as const;
   const common = { path, owner, mode: Number(stats.mode & 0o7777n), modified: stats.mtime };
   if (stats.isDirectory()) {
-    found(path, stats, { ...common, kind: 'directory' });
-    for (const name of readdirSync(full).toSorted()) walk(root, join(path, name), found);
+    visit(path, stats, { ...common, kind: 'directory' });
+    for (const name of readdirSync(full).toSorted()) walk(root, join(path, name), visit);
   } else if (stats.isSymbolicLink()) {
-    found(path, stats, { ...common, kind: 'link', target: readlinkSync(full) });
+    visit(path, stats, { ...common, kind: 'link', target: readlinkSync(full) });
   } else if (stats.isFile()) {
     const descriptor = openSync(full, 'r');
-    // Of what was opened, which need not be what the name stood for a moment ago.
+    // Stat the descriptor, because the path may have been replaced since the lstat.
     const opened = fstatSync(descriptor, { bigint: true });
-    found(path, opened, { ...common, kind: 'file', descriptor, size: Number(opened.size) });
+    visit(path, opened, { ...common, kind: 'file', descriptor, size: Number(opened.size) });
   }
 }
 
-function release(taken: Pick<Look, 'trees'> | undefined): void {
-  for (const entry of taken?.trees.flat() ?? []) {
+function release(result: Pick<Scan, 'trees'> | undefined): void {
+  for (const entry of result?.trees.flat() ?? []) {
     if (entry.kind === 'file') closeSync(entry.descriptor);
   }
 }
@@ -160,7 +157,7 @@ async function copyFile(entry: Extract<Entry, { kind: 'file' }>, target: string)
   const range = { fd: entry.descriptor, autoClose: false, start: 0, end: entry.size - 1 };
   await pipeline(createReadStream('', range), output);
   if ((await stat(target)).size < entry.size) {
-    throw new CsiError('ABORTED', `${entry.path} was shortened while it was copied; try again`);
+    throw new CsiError('ABORTED', `${entry.path} was truncated during the copy; try again`);
   }
 }
 

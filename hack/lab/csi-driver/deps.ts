@@ -1,4 +1,4 @@
-/** What every part of the driver works with, and the form of its answers. */
+/** The dependencies and the handler type shared by all parts of the driver. */
 import type { Faults } from './faults.ts';
 import type { Backend } from './state.ts';
 import type { InTurn } from './turns.ts';
@@ -6,16 +6,16 @@ import type { InTurn } from './turns.ts';
 export interface Deps {
   readonly backend: Backend;
   readonly inTurn: InTurn;
-  /** The faults of this moment. */
+  /** Returns the currently injected faults. */
   readonly faults: () => Faults;
   /** Milliseconds since 1970. */
   readonly now: () => number;
-  /** Where all volumes are reachable from; undefined: everywhere, and the driver does not speak of it. */
+  /** The topology from which volumes are accessible. If undefined, the driver reports no constraint. */
   readonly topology: Readonly<Record<string, string>> | undefined;
 }
 
 /**
- * One for each call of a service, by its name in csi.proto. Fields of requests
- * and answers are named as there. Throws CsiError to refuse.
+ * One handler per RPC. RPCs and their request and response fields are named as in csi.proto.
+ * A handler throws CsiError to reject a request.
  */
 export type Handlers = Readonly<Record<string, (request: unknown) => Promise<object>>>;

@@ -1,7 +1,7 @@
-/** How the driver refuses: an error with the status that the caller of a CSI service receives. */
+/** Driver errors, which carry the gRPC status that the caller receives. */
 import { status } from '@grpc/grpc-js';
 
-/** Statuses the driver answers with; sidecars decide by them whether and when to try again. */
+/** The statuses that the driver returns. Sidecars use them to decide whether and when to retry. */
 export const CSI_CODES = [
   'ABORTED',
   'ALREADY_EXISTS',
@@ -23,7 +23,7 @@ export class CsiError extends Error {
   }
 }
 
-/** What gRPC wants of an error. Anything unexpected is INTERNAL. */
+/** Converts an error to a gRPC status. Unexpected errors become INTERNAL. */
 export function toStatus(error: unknown): { readonly code: status; readonly details: string } {
   if (error instanceof CsiError) return { code: status[error.code], details: error.message };
   return { code: status.INTERNAL, details: error instanceof Error ? error.message : String(error) };

@@ -1,13 +1,12 @@
 /**
- * What the backend does wrong on demand. A file says it and is read at every
- * call, so that a fault begins and ends at once, and survives a restart of the
- * driver. Written by the harness, read by the driver.
+ * Fault injection for the driver. The harness writes the faults to a file that the driver reads on every
+ * call, so changes take effect immediately and survive a driver restart.
  */
 import { readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { z } from 'zod';
 import { CSI_CODES, CsiError } from './errors.ts';
 
-/** Calls that can be made to misbehave. */
+/** The calls that support fault injection. */
 const callSchema = z.enum([
   'CreateVolume',
   'DeleteVolume',
@@ -20,20 +19,20 @@ const callSchema = z.enum([
 ]);
 
 const faultsSchema = z.object({
-  /** The work is done at once, a snapshot is cut at once, but the answer comes this much later. */
+  /** The call takes effect immediately, including any snapshot, but the response is delayed. */
   slow: z.object({ calls: z.array(callSchema), milliseconds: z.number().nonnegative() }).optional(),
-  /** Nothing is done. */
+  /** The call fails without any effect. */
   error: z
     .object({ calls: z.array(callSchema), code: z.enum(CSI_CODES), message: z.string().min(1) })
     .optional(),
-  /** Snapshots are `ready_to_use` this many milliseconds after their cut. */
+  /** Snapshots become `ready_to_use` this many milliseconds after they are taken. */
   readyAfter: z.union([z.number().nonnegative(), z.literal('never')]).optional(),
-  /** A snapshot is deleted while a volume is made from it. */
+  /** Deletes a snapshot while a volume is being restored from it. */
   deleteWhileRestoring: z.boolean().optional(),
 });
 export type Faults = z.infer<typeof faultsSchema>;
 
-/** No file: no faults. @throws when the file is not as above */
+/** A missing file means no faults. @throws if the file is invalid */
 export function readFaults(file: string): Faults {
   let text: string;
   try {
@@ -51,13 +50,13 @@ export function writeFaults(file: string, faults: Faults): void {
   renameSync(`${file}.new`, file);
 }
 
-/** @throws CsiError when the call is to fail */
+/** @throws CsiError if an error is injected for the call */
 export function failIfAsked(faults: Faults, call: string): void {
   const { error } = faults;
   if (error?.calls.some((name) => name === call)) throw new CsiError(error.code, error.message);
 }
 
-/** Milliseconds by which the answer to a call is held back. */
+/** Returns the injected response delay in milliseconds. */
 export function delayOf(faults: Faults, call: string): number {
   return faults.slow?.calls.some((name) => name === call) === true ? faults.slow.milliseconds : 0;
 }

@@ -1,4 +1,4 @@
-/** The driver's answers about snapshots of several volumes at one instant. */
+/** The CSI handlers for volume group snapshots. */
 import { z } from 'zod';
 import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
@@ -20,13 +20,15 @@ export function groupHandlers(deps: Deps): Handlers {
     CreateVolumeGroupSnapshot: async (request) => {
       const { name, source_volume_ids: volumeIds } = createSchema.parse(request);
       const id = idOf('group', name);
-      return deps.inTurn(id, async () => answer(deps, groups.get(id) ?? (await take(deps, id, volumeIds))));
+      return deps.inTurn(id, async () =>
+        groupResponse(deps, groups.get(id) ?? (await takeGroupSnapshot(deps, id, volumeIds))),
+      );
     },
     GetVolumeGroupSnapshot: async (request) => {
       const { group_snapshot_id: id } = groupIdSchema.parse(request);
       const group = groups.get(id);
       if (group === undefined) throw new CsiError('NOT_FOUND', `there is no group snapshot ${id}`);
-      return answer(deps, group);
+      return groupResponse(deps, group);
     },
     DeleteVolumeGroupSnapshot: async (request) => {
       const { group_snapshot_id: id } = groupIdSchema.parse(request);
@@ -39,16 +41,16 @@ export function groupHandlers(deps: Deps): Handlers {
   };
 }
 
-/** One cut through all volumes. The group's record comes last: without it the snapshots are those of a failed attempt. */
-async function take(deps: Deps, id: string, volumeIds: readonly string[]): Promise<Group> {
+/** Snapshots all volumes at one instant. The group record is written last and marks the attempt as complete. */
+async function takeGroupSnapshot(deps: Deps, id: string, volumeIds: readonly string[]): Promise<Group> {
   const { groups, snapshots, volumes } = deps.backend;
-  const found = volumeIds.map((volumeId) => volumeOf(deps, volumeId));
+  const sourceVolumes = volumeIds.map((volumeId) => volumeOf(deps, volumeId));
   const taken = cut(
-    found.map((volume) => volumes.data(volume.id)),
+    sourceVolumes.map((volume) => volumes.data(volume.id)),
     deps.now,
   );
   try {
-    const members = found.map((volume) => ({
+    const members = sourceVolumes.map((volume) => ({
       id: idOf('snap', `${id}/${volume.id}`),
       volumeId: volume.id,
       sizeBytes: volume.sizeBytes,
@@ -67,8 +69,8 @@ async function take(deps: Deps, id: string, volumeIds: readonly string[]): Promi
   }
 }
 
-/** A group of which a snapshot vanished is told without it. */
-function answer(deps: Deps, group: Group): object {
+/** Member snapshots that no longer exist are omitted from the response. */
+function groupResponse(deps: Deps, group: Group): object {
   const members = group.snapshotIds.flatMap((id) => deps.backend.snapshots.get(id) ?? []);
   return {
     group_snapshot: {

@@ -1,4 +1,4 @@
-/** The services without gRPC around them: what a repeated, interrupted or impossible request does. */
+/** Tests the handlers without gRPC, using repeated, interrupted and invalid requests. */
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
@@ -52,13 +52,13 @@ async function createSnapshot(name: string, volume: string): Promise<z.infer<typ
 }
 const fromSnapshot = (id: string) => ({ volume_content_source: { snapshot: { snapshot_id: id } } });
 
-it('requests for one volume that come at the same time make one', async () => {
+it('concurrent requests for the same volume create it once', async () => {
   const made = await Promise.all([createVolume('a'), createVolume('a'), createVolume('a')]);
   expect(new Set(made.map(({ id }) => id)).size).toBe(1);
   expect(deps.backend.volumes.list()).toHaveLength(1);
 });
 
-it('a volume cannot be asked for again with a greater size, but can be grown', async () => {
+it('a volume cannot be requested again with a larger size, but can be expanded', async () => {
   const { id } = await createVolume('a', { capacity_range: { required_bytes: 10 } });
   const greater = { capacity_range: { required_bytes: 11 } };
   await expect(createVolume('a', greater)).rejects.toMatchObject({ code: 'ALREADY_EXISTS' });
@@ -66,7 +66,7 @@ it('a volume cannot be asked for again with a greater size, but can be grown', a
   expect(await createVolume('a', greater)).toMatchObject({ id });
 });
 
-it('a snapshot asked for again is the one that was cut first', async () => {
+it('a repeated request returns the original snapshot', async () => {
   const { id, path } = await createVolume('a');
   writeFileSync(join(path, 'file'), 'first');
   const first = await createSnapshot('s', id);
@@ -85,7 +85,7 @@ it('a name taken by a snapshot of another volume is refused', async () => {
   await expect(createSnapshot('s', b.id)).rejects.toMatchObject({ code: 'ALREADY_EXISTS' });
 });
 
-it('what does not exist is not found, and deleting it succeeds', async () => {
+it('missing volumes and snapshots are NOT_FOUND, and deleting them succeeds', async () => {
   const nothing = 'snap-000000000000000000000000';
   await expect(createSnapshot('s', nothing)).rejects.toMatchObject({ code: 'NOT_FOUND' });
   await expect(createVolume('b', fromSnapshot(nothing))).rejects.toMatchObject({ code: 'NOT_FOUND' });
@@ -103,7 +103,7 @@ it('a volume is copied from another one', async () => {
   expect(readFileSync(join(copy.path, 'file'), 'utf8')).toBe('contents');
 });
 
-it('a snapshot is ready when the fault says so', async () => {
+it('the readyAfter fault delays snapshot readiness', async () => {
   const { id } = await createVolume('a');
   faults = { readyAfter: 1000 };
   expect(await createSnapshot('s', id)).toMatchObject({ ready_to_use: false });
@@ -121,7 +121,7 @@ it('a snapshot deleted while it is restored makes no volume', async () => {
   expect(deps.backend.volumes.list()).toHaveLength(1);
 });
 
-it('a group is one cut, asked for again the same, and deleted with its snapshots', async () => {
+it('a group snapshot is atomic, idempotent and deleted with its members', async () => {
   const volumes = [await createVolume('a'), await createVolume('b')].map(({ id }) => id);
   const first = await call('CreateVolumeGroupSnapshot', { name: 'g', source_volume_ids: volumes });
   time += 1000;
@@ -136,7 +136,7 @@ it('the snapshots of a group that was not completed are not mixed with later one
   const volumes = [await createVolume('a'), await createVolume('b')].map(({ id }) => id);
   await call('CreateVolumeGroupSnapshot', { name: 'g', source_volume_ids: volumes });
   const [group] = deps.backend.groups.list();
-  // As when the driver ended before the last of its steps.
+  // Simulate a driver that was killed before its last step.
   deps.backend.groups.remove(group?.id ?? '');
   deps.backend.snapshots.remove(group?.snapshotIds[1] ?? '');
   time += 1000;

@@ -1,4 +1,4 @@
-/** The driver as a program: reads its arguments, wires it, and ends when it is told to. */
+/** The driver's entry point. Parses the arguments and serves until SIGTERM or SIGINT. */
 import { parseArgs } from 'node:util';
 import { readFaults } from './faults.ts';
 import { serve } from './server.ts';
@@ -11,10 +11,10 @@ const { values } = parseArgs({
     socket: { type: 'string' },
     /** Folder of volumes and snapshots. */
     backend: { type: 'string' },
-    /** The file that says what goes wrong. */
+    /** The fault injection file. */
     faults: { type: 'string' },
     name: { type: 'string' },
-    /** `label=value` of the nodes that reach the volumes; absent: all do. */
+    /** `label=value` of the nodes that can access the volumes. Defaults to all nodes. */
     topology: { type: 'string' },
     /** Withholds the capability LIST_SNAPSHOTS. */
     'no-list-snapshots': { type: 'boolean' },

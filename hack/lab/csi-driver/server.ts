@@ -1,7 +1,6 @@
 /**
- * The driver's services on a unix socket: what csi.proto names is answered by
- * the handlers, with the faults of the moment around each call and a line in
- * the log for those that change or look for something.
+ * Serves the CSI gRPC services on a Unix socket. Applies the injected faults to each call, and logs all
+ * calls except probes and capability queries.
  */
 import { rmSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -24,13 +23,13 @@ import { volumeHandlers } from './volumes.ts';
 
 const VERSION = '0.1.0';
 const PROTOCOL = fileURLToPath(new URL('./csi.proto', import.meta.url));
-/** Sidecars ask these all the time. */
-const QUIET = /Probe|Capabilities|GetPluginInfo/;
+/** These calls are not logged, because sidecars make them constantly. */
+const UNLOGGED_CALLS = /Probe|Capabilities|GetPluginInfo/;
 
 export interface ServerOptions {
   readonly deps: Deps;
   readonly socket: string;
-  /** The driver's, as in StorageClass and VolumeSnapshotClass. */
+  /** The driver name used in StorageClasses and VolumeSnapshotClasses. */
   readonly name: string;
   /** Without LIST_SNAPSHOTS, as with many real drivers, the snapshotter reports any imported handle as ready. */
   readonly listsSnapshots: boolean;
@@ -38,7 +37,7 @@ export interface ServerOptions {
 }
 
 export interface RunningServer {
-  /** Calls under way are cut off: sidecars stay connected and an orderly end would wait for them. */
+  /** Aborts calls in progress. A graceful shutdown would wait for the sidecars, which stay connected. */
   stop(): void;
 }
 
@@ -63,9 +62,9 @@ export async function serve(options: ServerOptions): Promise<RunningServer> {
   };
   const server = new Server();
   for (const [service, handlers] of Object.entries(services)) {
-    server.addService(serviceOf(definitions, `csi.v1.${service}`), served(handlers, deps, log));
+    server.addService(serviceOf(definitions, `csi.v1.${service}`), toImplementation(handlers, deps, log));
   }
-  // Left by a driver that was killed; nobody listens there any more.
+  // Remove the stale socket of a killed driver.
   rmSync(socket, { force: true });
   await new Promise<void>((resolve, reject) => {
     server.bindAsync(`unix:${socket}`, ServerCredentials.createInsecure(), (error) =>
@@ -102,24 +101,28 @@ const controllerCapabilities = (listsSnapshots: boolean): Handlers => ({
   }),
 });
 
-function served(handlers: Handlers, deps: Deps, log: (line: string) => void): UntypedServiceImplementation {
+function toImplementation(
+  handlers: Handlers,
+  deps: Deps,
+  log: (line: string) => void,
+): UntypedServiceImplementation {
   const implementation: UntypedServiceImplementation = {};
   for (const [call, handle] of Object.entries(handlers)) {
     implementation[call] = (
       { request }: ServerUnaryCall<unknown, object>,
       respond: sendUnaryData<object>,
     ): void => {
-      const tell = (outcome: string) => {
-        if (!QUIET.test(call)) log(`${call} ${outcome} ${JSON.stringify(request)}`);
+      const logOutcome = (outcome: string) => {
+        if (!UNLOGGED_CALLS.test(call)) log(`${call} ${outcome} ${JSON.stringify(request)}`);
       };
       withFaults(call, deps, () => handle(request)).then(
-        (answer) => {
-          tell('ok');
-          respond(null, answer);
+        (response) => {
+          logOutcome('ok');
+          respond(null, response);
         },
         (error: unknown) => {
           const refusal = toStatus(error);
-          tell(`refused (${refusal.details})`);
+          logOutcome(`refused (${refusal.details})`);
           respond(refusal);
         },
       );
@@ -131,9 +134,9 @@ function served(handlers: Handlers, deps: Deps, log: (line: string) => void): Un
 async function withFaults(call: string, deps: Deps, work: () => Promise<object>): Promise<object> {
   const faults = deps.faults();
   failIfAsked(faults, call);
-  const answer = await work();
+  const response = await work();
   await pause(delayOf(faults, call));
-  return answer;
+  return response;
 }
 
 function serviceOf(definitions: PackageDefinition, name: string): ServiceDefinition {
@@ -142,7 +145,7 @@ function serviceOf(definitions: PackageDefinition, name: string): ServiceDefinit
   return definition;
 }
 
-/** A message or an enum, of which only such definitions have a format. */
+/** Returns true for messages and enums, the only definitions that have a `format`. */
 function isType(
   definition: PackageDefinition[string],
 ): definition is Exclude<PackageDefinition[string], ServiceDefinition> {

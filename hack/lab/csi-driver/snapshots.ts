@@ -1,4 +1,4 @@
-/** The driver's answers about snapshots of single volumes, and their form, which groups share. */
+/** The CSI handlers for single-volume snapshots, and the snapshot message that group snapshots also use. */
 import { z } from 'zod';
 import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
@@ -18,9 +18,12 @@ export function snapshotHandlers(deps: Deps): Handlers {
       const { name, source_volume_id: volumeId } = createSchema.parse(request);
       const id = idOf('snap', name);
       return deps.inTurn(id, async () => {
-        const snapshot = snapshots.get(id) ?? (await take(deps, id, volumeId));
+        const snapshot = snapshots.get(id) ?? (await takeSnapshot(deps, id, volumeId));
         if (snapshot.volumeId !== volumeId) {
-          throw new CsiError('ALREADY_EXISTS', `snapshot ${name} exists, of volume ${snapshot.volumeId}`);
+          throw new CsiError(
+            'ALREADY_EXISTS',
+            `snapshot ${name} already exists for volume ${snapshot.volumeId}`,
+          );
         }
         return { snapshot: snapshotMessage(deps, snapshot) };
       });
@@ -34,7 +37,7 @@ export function snapshotHandlers(deps: Deps): Handlers {
     },
     ListSnapshots: async (request) => {
       const { snapshot_id: id, source_volume_id: volumeId } = listSchema.parse(request);
-      // An empty field asks for all.
+      // An empty filter matches all snapshots.
       const wanted = snapshots
         .list()
         .filter((snapshot) => id === '' || snapshot.id === id)
@@ -60,7 +63,7 @@ export function timestamp(milliseconds: number): { readonly seconds: number; rea
   return { seconds: Math.floor(milliseconds / 1000), nanos: (milliseconds % 1000) * 1e6 };
 }
 
-async function take(deps: Deps, id: string, volumeId: string): Promise<Snapshot> {
+async function takeSnapshot(deps: Deps, id: string, volumeId: string): Promise<Snapshot> {
   const { sizeBytes } = volumeOf(deps, volumeId);
   const taken = cut([deps.backend.volumes.data(volumeId)], deps.now);
   try {

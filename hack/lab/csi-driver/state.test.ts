@@ -14,7 +14,7 @@ afterEach(() => rmSync(directory, { recursive: true }));
 const volume = { id: idOf('vol', 'one'), sizeBytes: 1 };
 const fill = async (data: string) => writeFileSync(join(data, 'file'), 'contents');
 
-it('what is published is there for any other driver of the backend', async () => {
+it('a published entry is visible to other drivers on the backend', async () => {
   await backend.volumes.publish(volume, fill);
   const other = openBackend(directory);
   expect(other.volumes.get(volume.id)).toEqual(volume);
@@ -22,7 +22,7 @@ it('what is published is there for any other driver of the backend', async () =>
   expect(readFileSync(join(other.volumes.data(volume.id), 'file'), 'utf8')).toBe('contents');
 });
 
-it('what could not be filled is not there, and can be tried again', async () => {
+it('a failed publish leaves nothing and can be retried', async () => {
   const failing = backend.volumes.publish(volume, async (data) => {
     await fill(data);
     throw new Error('disk full');
@@ -34,7 +34,7 @@ it('what could not be filled is not there, and can be tried again', async () => 
   expect(backend.volumes.get(volume.id)).toEqual(volume);
 });
 
-it('what is not complete yet is seen by nobody', async () => {
+it('an incomplete entry is not visible', async () => {
   await backend.volumes.publish(volume, async (data) => {
     await fill(data);
     expect(backend.volumes.get(volume.id)).toBeUndefined();
@@ -53,7 +53,7 @@ it('a record can be replaced, and removing is repeatable', async () => {
   expect(existsSync(backend.volumes.data(volume.id))).toBe(false);
 });
 
-it('an id that leads elsewhere is not known', async () => {
+it('malformed IDs and path traversal match nothing', async () => {
   await backend.volumes.publish(volume, fill);
   for (const id of [`../volumes/${volume.id}`, '..', '', '.', 'vol-1']) {
     expect(backend.snapshots.get(id)).toBeUndefined();

@@ -1,8 +1,7 @@
 /**
- * What the backend holds, as folders: `<id>/record.json` and, for what has
- * contents, `<id>/data`. A folder comes into being by one rename and goes by
- * one, so that whoever looks sees all of it or nothing, a driver that is killed
- * leaves no half, and two drivers on one backend need not know of each other.
+ * Stores the backend's state in directories: `<id>/record.json`, plus `<id>/data` for contents. Each
+ * directory is created and removed by one atomic rename. Readers never see a partial entry, even if a
+ * driver is killed, and two drivers can share a backend without coordination.
  */
 import { createHash } from 'node:crypto';
 import { existsSync, mkdirSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
@@ -17,7 +16,7 @@ const sourceSchema = z.union([
 export const volumeSchema = z.object({
   id: z.string(),
   sizeBytes: z.number(),
-  /** What its contents were copied from. */
+  /** The snapshot or volume that the contents were copied from. */
   source: sourceSchema.optional(),
 });
 export type Volume = z.infer<typeof volumeSchema>;
@@ -26,7 +25,7 @@ export const snapshotSchema = z.object({
   id: z.string(),
   volumeId: z.string(),
   sizeBytes: z.number(),
-  /** Milliseconds since 1970: the instant whose state it holds. */
+  /** When the snapshot was taken, in milliseconds since the epoch. */
   cutAt: z.number(),
   groupId: z.string().optional(),
 });
@@ -48,13 +47,13 @@ export interface Backend {
 export interface Store<T> {
   get(id: string): T | undefined;
   list(): readonly T[];
-  /** Folder of the contents; it exists when the record does. */
+  /** Returns the contents directory, which exists whenever the record does. */
   data(id: string): string;
-  /** Makes it visible once `fill` has put the contents into the folder it is given. */
+  /** Makes the entry visible after `fill` has written its contents. */
   publish(record: T, fill: (data: string) => Promise<void>): Promise<void>;
-  /** Replaces the record of what exists. */
+  /** Replaces the record of an existing entry. */
   update(record: T): void;
-  /** Nothing happens when it is not there. */
+  /** Does nothing if the entry does not exist. */
   remove(id: string): void;
 }
 
@@ -66,7 +65,7 @@ export function openBackend(directory: string): Backend {
   };
 }
 
-/** The same name gives the same id, in whichever process: a repeated request finds what the first one made. */
+/** Derives the ID from the name, so that repeated requests are idempotent across processes. */
 export function idOf(prefix: 'vol' | 'snap' | 'group', name: string): string {
   return `${prefix}-${createHash('sha256').update(name).digest('hex').slice(0, 24)}`;
 }
@@ -75,13 +74,13 @@ const ID = /^(vol|snap|group)-[0-9a-f]{24}$/;
 const RECORD = 'record.json';
 const DATA = 'data';
 
-/** Ids arrive from outside: one of another shape is not looked up, and so can never be a path. */
+/** IDs are untrusted input. Malformed IDs are never looked up, which prevents path traversal. */
 function openStore<T extends { readonly id: string }>(directory: string, schema: z.ZodType<T>): Store<T> {
   mkdirSync(directory, { recursive: true });
   const folder = (id: string) => join(directory, id);
   const read = (id: string): T | undefined => {
     if (!ID.test(id)) return undefined;
-    const text = readIfThere(join(folder(id), RECORD));
+    const text = readIfExists(join(folder(id), RECORD));
     return text === undefined ? undefined : schema.parse(JSON.parse(text));
   };
   return {
@@ -120,7 +119,7 @@ function openStore<T extends { readonly id: string }>(directory: string, schema:
   };
 }
 
-function readIfThere(file: string): string | undefined {
+function readIfExists(file: string): string | undefined {
   try {
     return readFileSync(file, 'utf8');
   } catch (error) {

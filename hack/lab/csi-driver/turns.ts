@@ -1,4 +1,4 @@
-/** Work on one thing happens one after another; a caller that lost patience repeats its request while the first still runs. */
+/** Serialises work per ID, because a caller that times out retries while its first request is still running. */
 
 export type InTurn = <T>(id: string, work: () => Promise<T>) => Promise<T>;
 
@@ -6,7 +6,7 @@ export function createTurns(): InTurn {
   const last = new Map<string, Promise<unknown>>();
   return async (id, work) => {
     const previous = last.get(id);
-    // Whether the one before us failed is its own caller's concern.
+    // A failure of the previous call is reported to its own caller.
     const mine = previous === undefined ? work() : previous.then(work, work);
     last.set(id, mine);
     try {

@@ -1,4 +1,4 @@
-/** The driver's answers about volumes: made empty, from a snapshot or from another volume; grown; deleted. */
+/** The CSI handlers that create (empty, from a snapshot or as a clone), expand and delete volumes. */
 import { z } from 'zod';
 import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
@@ -75,21 +75,26 @@ async function fill(deps: Deps, { source }: Volume, data: string): Promise<void>
   await copyInto(deps, deps.backend.volumes.data(original.id), data);
 }
 
-/** A snapshot that goes away meanwhile fails the whole volume, which then never appears. */
+/** If the snapshot is deleted during the copy, the call fails and no volume is created. */
 async function fillFromSnapshot(deps: Deps, id: string, data: string): Promise<void> {
   const { snapshots } = deps.backend;
-  const isThere = () => snapshots.get(id) !== undefined;
-  if (!isThere()) throw new CsiError('NOT_FOUND', `there is no snapshot ${id}`);
+  const snapshotExists = () => snapshots.get(id) !== undefined;
+  if (!snapshotExists()) throw new CsiError('NOT_FOUND', `there is no snapshot ${id}`);
   await copyInto(deps, snapshots.data(id), data, () => {
     if (deps.faults().deleteWhileRestoring === true) snapshots.remove(id);
   });
-  if (!isThere()) throw new CsiError('NOT_FOUND', `snapshot ${id} was deleted while it was restored`);
+  if (!snapshotExists()) throw new CsiError('NOT_FOUND', `snapshot ${id} was deleted while it was restored`);
 }
 
-async function copyInto(deps: Deps, from: string, to: string, begun: () => void = () => {}): Promise<void> {
+async function copyInto(
+  deps: Deps,
+  from: string,
+  to: string,
+  onStarted: () => void = () => {},
+): Promise<void> {
   const taken = cut([from], deps.now);
   try {
-    begun();
+    onStarted();
     await taken.copy(0, to);
   } finally {
     taken.close();

@@ -9,7 +9,7 @@ const NOW = Date.UTC(2030, 0, 1);
 const VALIDITY = { notBefore: NOW, notAfter: NOW + DAY };
 
 describe('certificate', () => {
-  test('a server certificate is signed by its authority and holds the names and addresses asked for', () => {
+  test('a server certificate is signed by its authority and contains the requested names and addresses', () => {
     const authority = createAuthority('lab-ca', VALIDITY);
 
     const issued = issueServer(
@@ -80,7 +80,7 @@ describe('DER', () => {
     expect(objectIdentifier('1.2.840.10045.4.3.2').toString('hex')).toBe('06082a8648ce3d040302');
   });
 
-  test('a long element says its length in several bytes', () => {
+  test('a long element encodes its length in several bytes', () => {
     expect(octetString(Buffer.alloc(300)).subarray(0, 4).toString('hex')).toBe('0482012c');
   });
 });

@@ -1,7 +1,6 @@
 /**
- * Certificate authorities and the certificates they sign, for the lab's own
- * servers and users only: ECDSA P-256, SHA-256, no revocation. One authority
- * per cluster, so that a client that reaches the wrong cluster is told so by TLS.
+ * Creates CAs and certificates for the lab's own servers and users only: ECDSA P-256, SHA-256, no
+ * revocation. Each cluster has its own CA, so TLS fails if a client connects to the wrong cluster.
  */
 import { createPrivateKey, generateKeyPairSync, type KeyObject, randomBytes, sign } from 'node:crypto';
 import {
@@ -70,7 +69,7 @@ export function createAuthority(commonName: string, validity: Validity): Authori
   return { commonName, certificate, key: pem(privateKey) };
 }
 
-/** A certificate for a server that answers at these names and IPv4 addresses. */
+/** Issues a server certificate for these hostnames and IPv4 addresses. */
 export function issueServer(
   authority: Authority,
   subject: Subject,
@@ -87,7 +86,7 @@ export function issueServer(
   ]);
 }
 
-/** A certificate with which a user logs in. */
+/** Issues a client certificate. */
 export function issueClient(authority: Authority, subject: Subject, validity: Validity): KeyPair {
   return issue(authority, subject, validity, [extendedKeyUsage(OID.clientAuth)]);
 }

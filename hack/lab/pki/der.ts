@@ -1,8 +1,6 @@
 /**
- * The little of DER (ITU-T X.690) that an X.509 certificate needs, as pure
- * functions from values to bytes. It is here because Node can read
- * certificates but not make them, and the lab should not depend on whichever
- * openssl a machine has.
+ * Encodes the subset of DER (ITU-T X.690) that X.509 certificates need. Node can parse certificates but
+ * cannot create them, and the lab should not depend on the installed openssl.
  */
 
 const CONSTRUCTED = 0x20;

@@ -1,7 +1,6 @@
 /**
- * The lab's own access to one of its API servers, as administrator: just
- * enough JSON over HTTPS for nodes, volumes and load balancers. Apart from the
- * operator's client so that a defect there cannot hide in the lab as well.
+ * A minimal administrator client for a lab API server, used for nodes, volumes and load balancers. It is
+ * separate from the operator's client so that the lab cannot mask a bug in that client.
  */
 import { readFileSync } from 'node:fs';
 import { Agent } from 'node:https';
@@ -16,16 +15,16 @@ export const listSchema = z.object({
 });
 
 export interface ApiClient {
-  /** Any status is an answer. @throws Error when there is none in time */
+  /** Resolves for any HTTP status. @throws Error if no response arrives in time */
   send(method: string, path: string, body?: unknown, contentType?: string): Promise<HttpAnswer>;
   /** @throws Error unless the status is 2xx or one of `accept` */
   ok(method: string, path: string, body?: unknown, accept?: readonly number[]): Promise<string>;
-  /** Calls `onEvent` for everything a watch tells, until the server ends it. */
+  /** Calls `onEvent` whenever the watch receives data, until the server closes it. */
   watch(path: string, onEvent: () => void, signal: AbortSignal): Promise<void>;
   close(): void;
 }
 
-/** @param directory the cluster's, with its `pki` folder */
+/** @param directory the cluster's directory, which contains `pki` */
 export function createApiClient(directory: string, port: number): ApiClient {
   const file = (name: string) => readFileSync(join(directory, 'pki', name));
   const agent = new Agent({

@@ -1,4 +1,4 @@
-/** All that the cloud of one region looks after. */
+/** Lists the control loops of a region's simulated cloud provider. */
 import { join } from 'node:path';
 import type { ApiClient } from './api-client.ts';
 import type { CloudLoop } from './cloud.ts';
@@ -8,7 +8,7 @@ import { kubeletFor } from './pods/kubelet.ts';
 import { RUN_LABELS } from './pods/pod.ts';
 import { volumeLoops } from './volumes.ts';
 
-/** @param region `index` as in the request for its cluster, `directory` that of the cluster */
+/** @param region the cluster's `index` and `directory`, as in `ClusterRequest` */
 export function cloudLoops(
   launcher: Launcher,
   api: ApiClient,

@@ -1,24 +1,22 @@
 /**
- * What a cloud provider adds to a bare control plane: addresses for
- * LoadBalancer Services, disks for claims, machines for Pods that really run. Each is a loop over one kind:
- * list, settle, then wait for the next change. It lives and dies with its
- * region.
+ * Simulates a cloud provider: addresses for LoadBalancer Services, volumes for PVCs, and processes for Pods.
+ * Each loop lists one kind, reconciles it and waits for the next change. The loops stop with their region.
  */
 import { appendFileSync } from 'node:fs';
 import { setTimeout as pause } from 'node:timers/promises';
 import { type ApiClient, listSchema } from './api-client.ts';
 
-/** Between two rounds: keeps a burst of events, or an API server that refuses, from becoming a busy loop. */
+/** Pauses between rounds, so that a burst of events or a failing API server does not cause a busy loop. */
 const SETTLE_MS = 50;
 const RETRY_MS = 500;
 
-/** One kind of object that the provider looks after. */
+/** A control loop for one kind. */
 export interface CloudLoop {
-  /** Path of the list over all namespaces, with a selector where not all objects count. */
+  /** The list path across all namespaces, optionally with a selector. */
   readonly path: string;
-  /** Makes what is missing; called with everything there is. */
+  /** Reconciles the complete list of objects. */
   settle(items: readonly unknown[]): Promise<void>;
-  /** Ends what `settle` left running. */
+  /** Stops anything that the loop started. */
   stop?(): Promise<void>;
 }
 
@@ -26,30 +24,35 @@ export interface Cloud {
   stop(): Promise<void>;
 }
 
-/** @param logPath where failures are noted; the API server being down is expected and only retried */
+/** @param logPath receives failures. API server outages are expected and are retried. */
 export function startCloud(api: ApiClient, loops: readonly CloudLoop[], logPath: string): Cloud {
-  const ending = new AbortController();
-  const running = loops.map((loop) => runLoop(api, loop, logPath, ending.signal));
+  const controller = new AbortController();
+  const running = loops.map((loop) => runLoop(api, loop, logPath, controller.signal));
   return {
     stop: async () => {
-      ending.abort();
+      controller.abort();
       await Promise.all(running);
       await Promise.all(loops.map(async (loop) => loop.stop?.()));
     },
   };
 }
 
-async function runLoop(api: ApiClient, loop: CloudLoop, logPath: string, ending: AbortSignal): Promise<void> {
-  while (!ending.aborted) {
+async function runLoop(
+  api: ApiClient,
+  loop: CloudLoop,
+  logPath: string,
+  stopSignal: AbortSignal,
+): Promise<void> {
+  while (!stopSignal.aborted) {
     try {
       const list = listSchema.parse(JSON.parse(await api.ok('GET', loop.path)));
       await loop.settle(list.items);
-      await nextChange(api, loop.path, list.metadata.resourceVersion, ending);
-      await rest(SETTLE_MS, ending);
+      await nextChange(api, loop.path, list.metadata.resourceVersion, stopSignal);
+      await sleep(SETTLE_MS, stopSignal);
     } catch (error) {
-      if (ending.aborted) return;
+      if (stopSignal.aborted) return;
       noteTrouble(logPath, loop.path, error);
-      await rest(RETRY_MS, ending);
+      await sleep(RETRY_MS, stopSignal);
     }
   }
 }
@@ -59,20 +62,25 @@ export function noteTrouble(logPath: string, what: string, error: unknown): void
   appendFileSync(logPath, `${new Date().toISOString()} ${what}: ${reason}\n`);
 }
 
-async function nextChange(api: ApiClient, path: string, since: string, ending: AbortSignal): Promise<void> {
+async function nextChange(
+  api: ApiClient,
+  path: string,
+  since: string,
+  stopSignal: AbortSignal,
+): Promise<void> {
   const changed = new AbortController();
   try {
     await api.watch(
       `${path}${path.includes('?') ? '&' : '?'}watch=true&resourceVersion=${since}`,
       () => changed.abort(),
-      AbortSignal.any([changed.signal, ending]),
+      AbortSignal.any([changed.signal, stopSignal]),
     );
   } catch (error) {
-    // Our own abort ends the stream with an error; anything else is one.
-    if (!changed.signal.aborted && !ending.aborted) throw error;
+    // Our own abort ends the stream with an error, which is not a failure.
+    if (!changed.signal.aborted && !stopSignal.aborted) throw error;
   }
 }
 
-async function rest(milliseconds: number, ending: AbortSignal): Promise<void> {
-  await pause(milliseconds, undefined, { signal: ending }).catch(() => undefined);
+async function sleep(milliseconds: number, stopSignal: AbortSignal): Promise<void> {
+  await pause(milliseconds, undefined, { signal: stopSignal }).catch(() => undefined);
 }

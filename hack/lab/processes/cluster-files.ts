@@ -1,6 +1,6 @@
 /**
- * The files of a cluster that exist before any of its servers: keys and
- * certificates of its own authority, and the administrator's kubeconfig.
+ * Writes the files that a cluster needs before its servers start: its CA, keys, certificates and the
+ * administrator's kubeconfig.
  */
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -29,7 +29,7 @@ const ADMINISTRATOR = { commonName: 'admin', organizations: ['system:masters'] }
 
 /** @param now wall-clock milliseconds */
 export function writeClusterFiles(plan: ControlPlanePlan, now: number): void {
-  // A day back: clocks of containers and virtual machines lag.
+  // Backdate by a day, because the clocks of containers and virtual machines can lag.
   const validity: Validity = { notBefore: now - DAY_MS, notAfter: now + LIFETIME_MS };
   mkdirSync(pki(plan, ''), { recursive: true });
   mkdirSync(join(plan.directory, 'logs'), { recursive: true });
@@ -58,7 +58,7 @@ export function writeClusterFiles(plan: ControlPlanePlan, now: number): void {
   );
 }
 
-/** Sends what the API server wants of its cluster through the lab, see egress.ts. */
+/** Routes the API server's connections into the cluster through the lab's proxy. See egress.ts. */
 function egressSelection(socket: string): object {
   const connection = { proxyProtocol: 'HTTPConnect', transport: { uds: { udsName: socket } } };
   return {
@@ -68,7 +68,7 @@ function egressSelection(socket: string): object {
   };
 }
 
-/** A kubeconfig that reaches the cluster at a loopback port: its own, or that of a link. */
+/** Returns a kubeconfig for a loopback port, which is either the API server's or its link's. */
 export function kubeconfigFor(
   cluster: { readonly name: string; readonly directory: string },
   port: number,

@@ -1,7 +1,4 @@
-/**
- * One cluster as the process that owns its servers sees it: control plane,
- * zones and cloud, started and lost together or apart.
- */
+/** Runs one cluster. Its control plane, zones and cloud provider can be stopped together or separately. */
 import { randomBytes } from 'node:crypto';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +28,7 @@ export interface ClusterRequest {
   readonly directory: string;
 }
 
-/** Programs that are needed only after the API server runs may still be being built. */
+/** kwok is needed only once the API server is running, so it may still be building. */
 export interface ClusterPrograms extends ControlPlanePrograms {
   kwok(): Promise<string>;
 }
@@ -50,7 +47,7 @@ export interface RunningCluster {
 export const clusterStatusSchema = z.object({
   name: z.string(),
   controlPlane: z.enum(['up', 'down', 'broken']),
-  /** Servers that ended by themselves. */
+  /** The servers that exited unexpectedly. */
   dead: z.array(z.string()),
   zones: z.array(z.object({ name: z.string(), up: z.boolean() })),
 });
@@ -105,7 +102,7 @@ class ProcessCluster implements RunningCluster {
   readonly #failedZones = new Set<string>();
   #zones: readonly Zone[] = [];
   #cloud: Cloud | undefined;
-  /** Faults and repairs of one cluster happen one after another. */
+  /** Serialises the cluster's fault and repair operations. */
   #turn: Promise<void> = Promise.resolve();
 
   constructor(parts: {
@@ -202,7 +199,7 @@ class ProcessCluster implements RunningCluster {
     await this.#settled(up.length * this.#request.nodesPerZone);
   }
 
-  /** Nodes prove kwok, the default ServiceAccount proves the controller manager; without it no pod is admitted. */
+  /** Ready nodes show that kwok works. Pods also need the default ServiceAccount, from the controller manager. */
   async #settled(nodes: number): Promise<void> {
     const first = this.#controlPlane.components().at(-1);
     await first?.until(`running a cluster of ${nodes} ready nodes`, NODES_DEADLINE_MS, async () => {

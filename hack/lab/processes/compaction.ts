@@ -1,10 +1,10 @@
-/** Has an etcd forget all but the present, so that what was read before has expired. */
+/** Compacts etcd to its current revision, which expires all earlier resource versions. */
 import { z } from 'zod';
 import { sendOk } from './http.ts';
 
 const answer = z.object({ header: z.object({ revision: z.string() }) });
 
-/** It answers when the history has gone from the disk too. */
+/** etcd responds only after it has also removed the history from disk. */
 const DEADLINE_MS = 120_000;
 
 /** @param etcd its base URL */

@@ -1,7 +1,6 @@
 /**
- * One server of the lab as a process that cannot outlive the lab: it runs
- * under `tether`, which holds on to a pipe from this process. Everything it
- * prints goes to its log file, whose tail is part of any error about it.
+ * Runs a lab server as a process that cannot outlive the lab: `tether` kills it when the pipe from this
+ * process closes. Its output goes to a log file, and errors include the tail of that log.
  */
 import { type ChildProcess, spawn } from 'node:child_process';
 import { closeSync, openSync, readFileSync, rmSync } from 'node:fs';
@@ -21,12 +20,12 @@ export interface ComponentSpec {
   readonly name: string;
   readonly executable: string;
   readonly arguments: readonly string[];
-  /** All of it but HOME, which is `directory` unless given, or undefined for none. */
+  /** The complete environment. HOME defaults to `directory`; set it to undefined to omit it. */
   readonly environment?: Readonly<Record<string, string | undefined>>;
   readonly logPath: string;
   /** Its working directory and HOME. */
   readonly directory: string;
-  /** Receives the process id of the program itself, which `tether` hides from us, and a newline. */
+  /** Receives the PID of the program, rather than that of `tether`, followed by a newline. */
   readonly pidFile?: string;
 }
 
@@ -34,22 +33,21 @@ export interface Component {
   readonly name: string;
   readonly logPath: string;
   readonly running: boolean;
-  /** Resolves when the process is gone, with its exit code; that of a killed one is 128 and the signal, as in a shell. */
+  /** Resolves to the exit code. As in a shell, that is 128 plus the signal number for a killed process. */
   readonly ended: Promise<number>;
   /** SIGKILL; resolves when the process is gone. */
   kill(): Promise<void>;
-  /** SIGTERM, and SIGKILL when that does not help; resolves when the process is gone. */
+  /** Sends SIGTERM, then SIGKILL after a grace period. Resolves when the process has exited. */
   stop(): Promise<void>;
   /**
-   * Repeats `check` until it returns something other than undefined or throws none;
-   * a throwing check counts as "not yet".
+   * Polls `check` until it returns a value other than undefined. A check that throws is retried.
    * @param deadline milliseconds
    * @throws LabComponentError when the process dies first or the deadline passes
    */
   until<T>(what: string, deadline: number, check: () => Promise<T | undefined>): Promise<T>;
 }
 
-/** Starts the servers of one lab and can end them all, those that are just starting included. */
+/** Starts a lab's servers and can kill all of them, including those that are still starting. */
 export interface Launcher {
   /** @throws LabError 'Stopping' once `killAll` was called */
   launch(spec: ComponentSpec): Component;
@@ -79,13 +77,13 @@ export function createLauncher(tether: string): Launcher {
 
 function spawnTethered(tether: string, spec: ComponentSpec): ChildProcess {
   const log = openSync(spec.logPath, 'a');
-  // That of an earlier start would be taken for this one's.
+  // Remove the PID file of an earlier run, which would be mistaken for this one.
   if (spec.pidFile !== undefined) rmSync(spec.pidFile, { force: true });
   const pidFile = spec.pidFile === undefined ? [] : ['--pid-file', spec.pidFile];
   try {
     return spawn(tether, [...pidFile, spec.executable, ...spec.arguments], {
       cwd: spec.directory,
-      // Nothing of the user's environment: a KUBECONFIG or a proxy set there would change what the servers do.
+      // Do not inherit the user's environment: KUBECONFIG or a proxy would change the servers' behaviour.
       env: { HOME: spec.directory, ...spec.environment },
       stdio: ['pipe', log, log],
     });
@@ -105,7 +103,7 @@ class ProcessComponent implements Component {
     this.name = spec.name;
     this.logPath = spec.logPath;
     this.#child = child;
-    // The pipe is only ever closed; a child that died already makes that an error nobody needs.
+    // The pipe is only ever closed. That fails harmlessly if the child has already exited.
     child.stdin?.on('error', () => undefined);
     this.ended = new Promise((resolve) => {
       const end = (how: string, exitCode: number) => {
@@ -114,7 +112,7 @@ class ProcessComponent implements Component {
         resolve(exitCode);
       };
       child.once('error', (error) => end(`could not be started: ${error.message}`, NOT_STARTED));
-      // Only tether itself can end without a code: by a SIGKILL that its command shares.
+      // A missing exit code means that tether received SIGKILL, which also kills its command.
       child.once('exit', (code, signal) =>
         end(`ended with ${signal ?? `exit code ${code}`}`, code ?? KILLED),
       );
@@ -148,7 +146,7 @@ class ProcessComponent implements Component {
         last = error;
         return undefined;
       });
-      // Looked at after the answer: whoever answered was this process only if it still lives.
+      // Check after the response: if this process has exited, another one may have responded.
       if (this.#ended !== undefined) throw this.#failure('ComponentDied', this.#ended);
       if (answer !== undefined) return answer;
       await pause(POLL_MS);
@@ -162,7 +160,7 @@ class ProcessComponent implements Component {
   }
 }
 
-/** The last lines of a log, for messages; says so when it cannot be read. */
+/** Returns the last lines of a log, or a placeholder if it cannot be read. */
 export function logTail(path: string): string {
   try {
     return readFileSync(path, 'utf8').trimEnd().split('\n').slice(-LOG_TAIL_LINES).join('\n');

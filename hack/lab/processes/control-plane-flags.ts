@@ -1,7 +1,6 @@
 /**
- * The command lines of a control plane's servers, as pure functions of where
- * things are. Apart from the starting of them, so that a reader finds every
- * flag in one place and a test can hold the promise that all listen on loopback.
+ * Builds the command lines of the control plane servers. These are pure functions, so that all flags are
+ * in one place and a test can check that every server listens on loopback.
  */
 import { join } from 'node:path';
 import { LOOPBACK } from './ports.ts';
@@ -9,7 +8,7 @@ import { LOOPBACK } from './ports.ts';
 export interface ControlPlanePlan {
   readonly name: string;
   readonly directory: string;
-  /** Name of the etcd member: unique in the world, so that a foreign etcd on our port is recognised. */
+  /** A globally unique etcd member name, used to detect another etcd on our port. */
   readonly etcdMember: string;
   readonly ports: { readonly etcdClient: number; readonly etcdPeer: number; readonly apiServer: number };
   /** Each cluster has ranges of its own, as real regions would. */
@@ -27,7 +26,7 @@ export function adminKubeconfig(plan: Pick<ControlPlanePlan, 'directory'>): stri
   return join(plan.directory, 'admin.kubeconfig');
 }
 
-/** Where the API server asks for connections to webhooks, kubelets and Pods; short, as paths of sockets must be. */
+/** The socket through which the API server reaches webhooks, kubelets and Pods. Socket paths must be short. */
 export function egressSocket(plan: Pick<ControlPlanePlan, 'directory'>): string {
   return join(plan.directory, 'egress');
 }
@@ -52,9 +51,9 @@ export function etcdFlags(member: string, data: string, ports: { client: number;
     `--initial-cluster=${member}=${etcdUrl(ports.peer)}`,
     `--initial-cluster-token=${member}`,
     '--log-level=warn',
-    // As kubeadm sets it: lets API servers send bookmarks also for kinds in which nothing happens.
+    // The same value as kubeadm. It lets API servers send bookmarks for idle kinds too.
     '--watch-progress-notify-interval=5s',
-    // What is lost then is lost only when the machine dies, not when the process is killed.
+    // Unsynced data is lost only if the machine crashes, not if the process is killed.
     '--unsafe-no-fsync',
   ];
 }
@@ -64,7 +63,7 @@ export function apiServerFlags(plan: ControlPlanePlan): string[] {
     `--etcd-servers=${etcdUrl(plan.ports.etcdClient)}`,
     `--bind-address=${LOOPBACK}`,
     `--secure-port=${plan.ports.apiServer}`,
-    // The default is the address of some other interface, and none on a machine that is offline.
+    // The default is another interface's address, which an offline machine does not have.
     `--advertise-address=${LOOPBACK}`,
     '--endpoint-reconciler-type=none',
     `--cert-dir=${pki(plan, '')}`,
@@ -104,7 +103,7 @@ function clientFlags(plan: ControlPlanePlan): string[] {
     `--authentication-kubeconfig=${kubeconfig}`,
     `--authorization-kubeconfig=${kubeconfig}`,
     '--leader-elect=false',
-    // No port of its own: nothing asks for its metrics, and a port that is not open cannot be taken.
+    // Nothing scrapes these metrics, and opening no port avoids port conflicts.
     '--secure-port=0',
     `--bind-address=${LOOPBACK}`,
     '--profiling=false',

@@ -1,7 +1,6 @@
 /**
- * The servers of one cluster's control plane, started in the order in which
- * they need each other, killed all at once, or stopped in reverse. Their ports,
- * keys and data outlive them, so that a killed cluster comes back as itself.
+ * Runs a cluster's control plane servers. They start in dependency order, stop in reverse order, or are
+ * killed all at once. Ports, keys and data persist, so a killed cluster restarts with the same identity.
  */
 import { join } from 'node:path';
 import type { ApiClient } from './api-client.ts';
@@ -29,7 +28,7 @@ export interface ControlPlane {
   start(): Promise<void>;
   kill(): Promise<void>;
   stop(): Promise<void>;
-  /** For status: each server and whether it runs. */
+  /** Returns the servers, for status reporting. */
   components(): readonly Component[];
 }
 
@@ -46,7 +45,7 @@ export function createControlPlane(
       name: `${plan.name}/${name}`,
       executable,
       arguments: flags,
-      // Half as many collections for half as much heap again: a lab is short of cores, not of memory.
+      // Trade 50% more heap for half as many garbage collections: a lab is short of CPU, not memory.
       environment: { GOGC: '200' },
       logPath: log(plan, name),
       directory: plan.directory,
@@ -64,7 +63,7 @@ export function createControlPlane(
     },
     start: async () => {
       if (components.length > 0 && components.every((component) => component.running)) return;
-      // One that ended by itself leaves the others in a state nobody asked for.
+      // If one server exited unexpectedly, the others are in an unknown state, so restart them all.
       await kill();
       try {
         components = [await etcdOf(launcher, programs, plan)];
@@ -105,7 +104,7 @@ function etcdOf(
   });
 }
 
-/** TLS with the cluster's own authority proves that it is our API server that answers. */
+/** Verifying TLS against the cluster's CA ensures that the response comes from our API server. */
 async function waitUntilReady(apiServer: Component, api: ApiClient): Promise<void> {
   await apiServer.until('ready', API_SERVER_DEADLINE_MS, async () => {
     const answer = await api.send('GET', '/readyz');

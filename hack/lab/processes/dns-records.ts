@@ -1,13 +1,12 @@
 /**
- * DNS records in etcd as CoreDNS reads them and external-dns writes them
- * (SkyDNS layout): the name's labels reversed as a path, with one more part to
- * tell several records of a name apart.
+ * Writes DNS records to etcd in the SkyDNS layout that CoreDNS and external-dns use. The key is the
+ * hostname's labels in reverse, plus one segment that distinguishes records of the same hostname.
  */
 import { sendOk } from './http.ts';
 
 export const RECORD_PREFIX = '/skydns';
 const TTL_SECONDS = 30;
-/** The last part of the path is no label of the name. */
+/** The last key segment is not part of the hostname. */
 const EXTRA_PARTS = 1;
 
 /**
@@ -31,7 +30,7 @@ export async function seedRecord(
   });
 }
 
-/** Where the lab's own record of a name is kept. */
+/** Returns the etcd key of a record that the lab seeds. */
 export function recordKey(hostname: string): string {
   return [RECORD_PREFIX, ...hostname.split('.').toReversed(), 'foreign'].join('/');
 }

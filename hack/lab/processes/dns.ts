@@ -1,7 +1,6 @@
 /**
- * The zone's authoritative server (CoreDNS on an etcd of its own) and the
- * external-dns of the objective cluster that writes to it. The server stands
- * for a DNS provider: it is in no region and survives the loss of any.
+ * Runs the zone's authoritative server (CoreDNS with its own etcd) and the objective cluster's external-dns.
+ * The server simulates a DNS provider: it belongs to no region and survives any region outage.
  */
 import { randomBytes } from 'node:crypto';
 import { Resolver } from 'node:dns/promises';
@@ -21,7 +20,7 @@ export const OWNER_ID = 'antipode-objective';
 const READY_DEADLINE_MS = 60_000;
 const INTERVAL = '10s';
 
-/** @param directory made for DNS alone */
+/** @param directory a directory used only for DNS */
 export async function startDnsServer(
   launcher: Launcher,
   binaries: Binaries,
@@ -49,7 +48,7 @@ export async function startDnsServer(
     directory,
   });
   const address = `${LOOPBACK}:${port}`;
-  await server.until('answering', READY_DEADLINE_MS, () => askForZone(address));
+  await server.until('answering', READY_DEADLINE_MS, () => querySoa(address));
   return { zone: DNS_ZONE, server: address, etcd: etcdUrl(client) };
 }
 
@@ -90,7 +89,7 @@ export function externalDnsFlags(kubeconfig: string, metricsPort: number): strin
   return [
     `--kubeconfig=${kubeconfig}`,
     '--source=service',
-    // Nothing else in the cluster may become a global name.
+    // Only ExternalName Services may create global DNS records.
     '--service-type-filter=ExternalName',
     '--provider=coredns',
     `--coredns-prefix=${RECORD_PREFIX}/`,
@@ -107,7 +106,7 @@ export function externalDnsFlags(kubeconfig: string, metricsPort: number): strin
   ];
 }
 
-async function askForZone(server: string): Promise<true> {
+async function querySoa(server: string): Promise<true> {
   const resolver = new Resolver({ timeout: 1_000, tries: 1 });
   resolver.setServers([server]);
   await resolver.resolveSoa(DNS_ZONE);

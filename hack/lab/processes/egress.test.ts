@@ -13,12 +13,12 @@ test.each([
   ['[::1]:443', { kind: 'machine', host: '::1', port: 443 }],
   ['10.132.0.5:80', { kind: 'pod', host: '10.132.0.5', port: 80 }],
   ['[fd00::5]:80', { kind: 'pod', host: 'fd00::5', port: 80 }],
-])('%s is looked for where it is', (address, route) => {
+])('routes %s', (address, route) => {
   expect(routeOf(address)).toEqual(route);
 });
 
 test.each(['example.com:443', '127.example.com:443', 'localhost.example.com:80', '127.0.0.1', ''])(
-  'nobody on this machine answers "%s"',
+  'has no route to "%s"',
   (address) => {
     expect(routeOf(address)).toBeUndefined();
   },
@@ -42,38 +42,38 @@ describe('a connection', () => {
     rmSync(scratch, { recursive: true });
   });
 
-  /** What a server behind the address says, or why there is none. */
-  function ask(address: string): Promise<string> {
+  /** Returns the response body from the address, or the proxy's error status. */
+  function getThroughProxy(address: string): Promise<string> {
     return new Promise((resolve, reject) => {
-      const asking = request({ socketPath, method: 'CONNECT', path: address });
-      asking.once('error', reject);
-      asking.once('connect', (response, socket) => {
+      const connectRequest = request({ socketPath, method: 'CONNECT', path: address });
+      connectRequest.once('error', reject);
+      connectRequest.once('connect', (response, socket) => {
         if (response.statusCode !== 200) {
           resolve(`${response.statusCode} ${response.statusMessage}`);
           return;
         }
-        let said = '';
-        socket.on('data', (chunk) => (said += String(chunk)));
-        socket.once('end', () => resolve(said.split('\r\n').at(-1) ?? ''));
+        let received = '';
+        socket.on('data', (chunk) => (received += String(chunk)));
+        socket.once('end', () => resolve(received.split('\r\n').at(-1) ?? ''));
         socket.write('GET / HTTP/1.1\r\nhost: web\r\nconnection: close\r\n\r\n');
       });
-      asking.end();
+      connectRequest.end();
     });
   }
 
   test('reaches this machine by address and by name', async () => {
-    expect(await ask(`127.0.0.1:${port}`)).toBe('hello');
-    expect(await ask(`localhost:${port}`)).toBe('hello');
+    expect(await getThroughProxy(`127.0.0.1:${port}`)).toBe('hello');
+    expect(await getThroughProxy(`localhost:${port}`)).toBe('hello');
   });
 
   test('reaches a Pod at the port that it names, and no other Pod', async () => {
     annotations = { 'lab.antipode.dev/answered-by': String(port) };
-    expect(await ask('10.132.0.5:80')).toBe('hello');
+    expect(await getThroughProxy('10.132.0.5:80')).toBe('hello');
 
     annotations = {};
-    expect(await ask('10.132.0.5:80')).toBe('502 connect: connection refused');
+    expect(await getThroughProxy('10.132.0.5:80')).toBe('502 connect: connection refused');
 
     annotations = { 'lab.antipode.dev/answered-by': 'web' };
-    expect(await ask('10.132.0.5:80')).toMatch(/^502 .*port/i);
+    expect(await getThroughProxy('10.132.0.5:80')).toMatch(/^502 .*port/i);
   });
 });

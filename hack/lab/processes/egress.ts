@@ -1,6 +1,6 @@
 /**
- * The way of an API server to what its cluster runs: webhooks, kubelets, and Pods behind its proxy. Pods have
- * made-up addresses, so a Pod says which port of this machine answers for it. Nothing leaves the machine.
+ * Proxies an API server's connections to webhooks, kubelets and Pods. Pod addresses are simulated, so a Pod
+ * annotation names the local port that serves it. No connection leaves the machine.
  */
 import { createServer, type IncomingMessage } from 'node:http';
 import { connect, isIP, isIPv4, type LookupFunction } from 'node:net';
@@ -9,9 +9,9 @@ import { z } from 'zod';
 import { type ApiClient, listSchema } from './api-client.ts';
 import { LOOPBACK } from './ports.ts';
 
-/** On a Pod: the port of this machine that is connected for every port of the Pod. */
+/** The Pod annotation that names the local port to which all of the Pod's ports are mapped. */
 const ANSWERED_BY = 'lab.antipode.dev/answered-by';
-/** As the API server shows it to who asked: like the error of a port that is closed. */
+/** The API server passes this text to its client. It mimics the error for a closed port. */
 const REFUSED = 'connect: connection refused';
 
 const podSchema = z.object({
@@ -24,15 +24,15 @@ interface Target {
 }
 
 /**
- * Serves the cluster's API server for as long as this process lives, however often that is killed and started.
- * @param socket path at which the API server asks for connections
+ * Serves the cluster's API server for the lifetime of this process, across API server restarts.
+ * @param socket the path on which the API server requests connections
  */
 export async function serveEgress(socket: string, api: Pick<ApiClient, 'ok'>): Promise<void> {
   const server = createServer((_request, response) => response.writeHead(405).end());
   server.on('connect', (request: IncomingMessage, client: Duplex) => {
     client.on('error', () => client.destroy());
     targetOf(request.url ?? '', api)
-      .then((target) => (target === undefined ? refuse(client, REFUSED) : join(client, target)))
+      .then((target) => (target === undefined ? refuse(client, REFUSED) : tunnel(client, target)))
       .catch((error: unknown) => refuse(client, error instanceof Error ? error.message : String(error)));
   });
   await new Promise<void>((resolve, reject) => {
@@ -42,7 +42,7 @@ export async function serveEgress(socket: string, api: Pick<ApiClient, 'ok'>): P
   server.unref();
 }
 
-/** What an address means here; undefined for one that nobody on this machine answers. */
+/** Classifies an address as local or as a Pod's. Returns undefined for any other address. */
 export function routeOf(address: string): ({ readonly kind: 'machine' | 'pod' } & Target) | undefined {
   const [, bracketed, plain = '', port] = /^(?:\[(.+)\]|([^:]+)):(\d+)$/.exec(address) ?? [];
   const host = bracketed ?? plain;
@@ -61,7 +61,7 @@ async function targetOf(address: string, api: Pick<ApiClient, 'ok'>): Promise<Ta
   return port === undefined ? undefined : { host: LOOPBACK, port: Number(port) };
 }
 
-function join(client: Duplex, target: Target): void {
+function tunnel(client: Duplex, target: Target): void {
   const server = connect({ ...target, lookup: lookUpLocalhost, allowHalfOpen: true, noDelay: true });
   const refused = (error: Error) => refuse(client, `connect: ${error.message}`);
   server.once('error', refused);
@@ -74,14 +74,14 @@ function join(client: Duplex, target: Target): void {
   client.once('close', () => server.destroy());
 }
 
-/** Of the machine itself whatever its resolver says; the only name that gets here. */
+/** Resolves `localhost`, the only hostname that gets here, to loopback without using the system resolver. */
 const lookUpLocalhost: LookupFunction = (_name, _options, answer) =>
   answer(null, [
     { address: LOOPBACK, family: 4 },
     { address: '::1', family: 6 },
   ]);
 
-/** The API server repeats the status line in its answer. */
+/** The API server includes the status line in its own response. */
 function refuse(client: Duplex, reason: string): void {
   client.end(`HTTP/1.1 502 ${reason.replace(/\s+/g, ' ')}\r\n\r\n`);
 }

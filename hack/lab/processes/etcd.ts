@@ -1,6 +1,6 @@
 /**
- * Starts an etcd member and makes sure that it is this one that answers on its
- * port: two clusters that share an etcd by accident look healthy and are not.
+ * Starts an etcd member and verifies that it is the one listening on its port. Two clusters that
+ * accidentally shared an etcd would otherwise appear healthy.
  */
 import { z } from 'zod';
 import type { Component, Launcher } from './component.ts';
@@ -38,7 +38,7 @@ export async function startEtcd(launcher: Launcher, executable: string, plan: Et
       });
       const names = membersSchema.parse(JSON.parse(answer)).members.map((member) => member.name);
       if (names.length === 1 && names[0] === plan.member) return true;
-      throw new Error(`port ${plan.ports.client} is answered by another etcd: ${names.join(', ')}`);
+      throw new Error(`port ${plan.ports.client} is in use by another etcd: ${names.join(', ')}`);
     });
   } catch (error) {
     await etcd.kill();

@@ -52,7 +52,7 @@ test('the API server authorises by RBAC and talks only to its own etcd', () => {
   expect(flags).toContain('--etcd-servers=http://127.0.0.1:21000');
 });
 
-test("a zone's kwok looks after the nodes of that zone alone", () => {
+test("a zone's kwok manages only the nodes of that zone", () => {
   const flags = kwokFlags({
     cluster: 'eu-west',
     region: 'eu-west-1',

@@ -1,7 +1,6 @@
 /**
- * The lab's own HTTP calls: to its API servers, to etcd's gateway, to the link
- * proxy and to its control socket. `node:http` and not `fetch`, because fetch
- * can neither present a client certificate nor use a unix socket.
+ * The lab's HTTP client for its API servers, etcd gateways, link proxy and control socket. It uses
+ * `node:http` because `fetch` supports neither client certificates nor Unix sockets.
  */
 import { type Agent, request as httpRequest, type IncomingMessage } from 'node:http';
 import { request as httpsRequest } from 'node:https';
@@ -25,7 +24,7 @@ export interface HttpAnswer {
   readonly text: string;
 }
 
-/** @throws Error when there is no answer in time; any status is an answer */
+/** Resolves for any HTTP status. @throws Error if no response arrives in time */
 export async function send(request: HttpRequest): Promise<HttpAnswer> {
   const deadline = AbortSignal.timeout(request.deadline ?? DEADLINE_MS);
   const signal = request.signal === undefined ? deadline : AbortSignal.any([deadline, request.signal]);
@@ -35,7 +34,7 @@ export async function send(request: HttpRequest): Promise<HttpAnswer> {
   return { status: response.statusCode ?? 0, text: Buffer.concat(chunks).toString('utf8') };
 }
 
-/** The response with its body still to be read, for streams. */
+/** Returns the response without reading its body, for streaming. */
 export function open(request: HttpRequest): Promise<IncomingMessage> {
   const body = request.body === undefined ? undefined : JSON.stringify(request.body);
   const call = request.url.startsWith('https:') ? httpsRequest : httpRequest;

@@ -1,7 +1,6 @@
 /**
- * Network links from the operator to the clusters: one toxiproxy for the lab,
- * one proxy in it per cluster. The proxies are no part of any region, so they
- * stay when a region is killed, as a network does.
+ * Simulates the network links from the operator to the clusters, with one toxiproxy per lab and one proxy
+ * per cluster. Like a real network, the proxies keep running when a region is killed.
  */
 import { join } from 'node:path';
 import { z } from 'zod';
@@ -20,7 +19,7 @@ const toxicsSchema = z.array(z.object({ name: z.string() }));
 export interface Links {
   /** `http://127.0.0.1:port` of the proxy's own API. */
   readonly api: string;
-  /** @returns the port on which the link listens; it leads to `port` */
+  /** @returns the port on which the link listens and forwards to `port` */
   add(name: string, port: number): Promise<number>;
 }
 
@@ -40,7 +39,7 @@ export async function startLinks(launcher: Launcher, executable: string, directo
   return {
     api,
     add: async (name, port) => {
-      // Port 0: the proxy takes a free one and says which.
+      // With port 0, the proxy picks a free port and returns it.
       const proxy = { name, listen: `${LOOPBACK}:0`, upstream: `${LOOPBACK}:${port}`, enabled: true };
       const answer = await sendOk({ url: `${api}/proxies`, method: 'POST', body: proxy });
       return Number(proxySchema.parse(JSON.parse(answer)).listen.split(':').at(-1));
@@ -48,7 +47,7 @@ export async function startLinks(launcher: Launcher, executable: string, directo
   };
 }
 
-/** One cluster's link, from any process that knows the proxy's API. */
+/** Returns a cluster's link. Works from any process that knows the proxy's API address. */
 export function linkOf(api: string, name: string): LabLink {
   const toxics = `${api}/proxies/${name}/toxics`;
   const names = async () =>
@@ -77,7 +76,7 @@ export function linkOf(api: string, name: string): LabLink {
   };
 }
 
-/** Whole units of the proxy, never 0, which would stop all traffic. */
+/** Converts to the proxy's whole units. Never returns 0, which would stop all traffic. */
 export function proxyRate(kibibytesPerSecond: number): number {
   return Math.max(1, Math.round((kibibytesPerSecond * BYTES_PER_KIB) / BYTES_PER_UNIT));
 }

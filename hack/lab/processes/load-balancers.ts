@@ -1,7 +1,6 @@
 /**
- * Gives every LoadBalancer Service an address from the region's own loopback
- * range, so that two regions never hand out the same one and a test sees from
- * an address alone which region it leads to.
+ * Assigns each LoadBalancer Service an address from its region's loopback range. Addresses are unique
+ * across regions, so a test can identify the region from the address.
  */
 import { z } from 'zod';
 import type { ApiClient } from './api-client.ts';
@@ -43,7 +42,7 @@ export function loadBalancers(api: ApiClient, range: string): CloudLoop {
   };
 }
 
-/** The lowest address of the range that nobody has, from `.0.1` on. */
+/** Returns the lowest unused address in the range, starting at `.0.1`. */
 export function firstFree(range: string, taken: ReadonlySet<string>): string {
   for (let host = 1; host < HOSTS_PER_RANGE; host += 1) {
     const ip = `${range}.${Math.floor(host / 256)}.${host % 256}`;

@@ -1,8 +1,7 @@
 /**
- * Loopback ports for servers that must come back on the same port after a
- * kill. They are taken from below the range the kernel hands out for outgoing
- * connections, or one of those could sit on a killed server's port when it
- * returns, and are held by a listener of ours until the server is started.
+ * Reserves loopback ports for servers that must restart on the same port. The ports lie below the kernel's
+ * ephemeral range, so an outgoing connection cannot take a killed server's port. A placeholder listener
+ * holds each port until its server starts.
  */
 import { randomInt } from 'node:crypto';
 import { createSocket } from 'node:dgram';
@@ -10,14 +9,14 @@ import { createServer } from 'node:net';
 import { LabError } from '../errors.ts';
 
 const FIRST = 20_000;
-/** Linux gives out 32768 and up, other systems 49152 and up. */
+/** The ephemeral range starts at 32768 on Linux and at 49152 elsewhere. */
 const LAST = 32_000;
 const ATTEMPTS = 200;
 export const LOOPBACK = '127.0.0.1';
 
 export interface HeldPort {
   readonly port: number;
-  /** Lets go, right before the server that shall have it is started. Repeating it does nothing. */
+  /** Releases the port. Call it just before starting the server. Idempotent. */
   release(): Promise<void>;
 }
 
@@ -30,7 +29,7 @@ export async function holdPort(): Promise<HeldPort> {
   throw new LabError('NoFreePort', `found no free port from ${FIRST} to ${LAST} on ${LOOPBACK}`);
 }
 
-/** As many different ports as asked for, held together. */
+/** Reserves `count` distinct ports. */
 export async function holdPorts(count: number): Promise<readonly HeldPort[]> {
   const held: HeldPort[] = [];
   while (held.length < count) held.push(await holdPort());
@@ -41,7 +40,7 @@ export async function releaseAll(ports: readonly HeldPort[]): Promise<void> {
   await Promise.all(ports.map((port) => port.release()));
 }
 
-/** Both TCP and UDP, as a DNS server needs the same number of both. */
+/** Reserves the port for both TCP and UDP, because a DNS server needs both. */
 async function tryHold(port: number): Promise<HeldPort | undefined> {
   const tcp = await listenTcp(port);
   if (tcp === undefined) return undefined;

@@ -1,14 +1,13 @@
 /**
- * Names one running process for good. A pid alone is reused; with the moment
- * the process started it is not. Locks and state files left by a killed run
- * are recognised by it.
+ * Identifies a process by PID and start time, because PIDs alone are reused. This detects stale locks and
+ * state files from killed runs.
  */
 import { readFileSync } from 'node:fs';
 import { z } from 'zod';
 
 export const processIdentitySchema = z.object({
   pid: z.number().int().positive(),
-  /** Start time in clock ticks since boot (Linux); empty where the system does not tell. */
+  /** The start time in clock ticks since boot on Linux. Empty on systems that do not expose it. */
   started: z.string(),
 });
 export type ProcessIdentity = z.infer<typeof processIdentitySchema>;
@@ -17,12 +16,12 @@ export function thisProcess(): ProcessIdentity {
   return { pid: process.pid, started: parseStat(readStat(process.pid)).started };
 }
 
-/** A zombie, which only waits for its parent to take notice, is dead: it holds nothing any more. */
+/** A zombie process counts as dead, because it holds no resources. */
 export function isAlive(identity: ProcessIdentity): boolean {
   try {
     process.kill(identity.pid, 0);
   } catch (error) {
-    // EPERM: it is there, but somebody else's.
+    // EPERM means that the process exists but belongs to another user.
     if (!(error instanceof Error && 'code' in error && error.code === 'EPERM')) return false;
   }
   if (identity.started === '') return true;

@@ -1,7 +1,6 @@
 /**
- * Programs that run beside the clusters by name: operators, and the servers of
- * add-ons. Unlike the lab's own servers nothing here knows what they are or
- * when they are ready; whoever runs them does.
+ * Runs named programs alongside the clusters, such as operators and add-on servers. Unlike with the lab's
+ * own servers, checking readiness is the caller's job.
  */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -9,9 +8,9 @@ import { LabError } from '../errors.ts';
 import type { StartedProgram } from '../types.ts';
 import type { Component, ComponentSpec, Launcher } from './component.ts';
 
-/** To come into being, not to be ready. */
+/** How long the process may take to start. This does not cover readiness. */
 const START_DEADLINE_MS = 60_000;
-/** It becomes part of file names. */
+/** Program names are used in file names. */
 const NAME = /^[a-z0-9][a-z0-9-]*$/;
 
 export interface ProgramRequest {
@@ -21,13 +20,13 @@ export interface ProgramRequest {
   readonly environment: Readonly<Record<string, string>>;
 }
 
-/** The promises are those of `Lab.run` and `LabProgram`. */
+/** Implements the contracts of `Lab.run` and `LabProgram`. */
 export interface Programs {
   run(request: ProgramRequest): Promise<StartedProgram>;
   start(name: string): Promise<StartedProgram>;
   stop(name: string): Promise<void>;
   kill(name: string): Promise<void>;
-  /** Kills and starts those that run with `--kubeconfig=` this file. */
+  /** Restarts the running programs whose `--kubeconfig=` is this file. */
   restartClientsOf(kubeconfig: string): Promise<void>;
 }
 
@@ -36,7 +35,7 @@ interface Program {
   readonly component: Component;
 }
 
-/** @param directory for their logs; it exists */
+/** @param directory an existing directory for their logs */
 export function createPrograms(launcher: Launcher, directory: string): Programs {
   const programs = new Map<string, Program>();
   const find = (name: string): Program => {
@@ -91,7 +90,7 @@ function specOf({ name, command, environment }: ProgramRequest, directory: strin
 async function started(component: Component, pidFile: string): Promise<StartedProgram> {
   const pid = await component.until('started', START_DEADLINE_MS, async () => {
     const text = readFileSync(pidFile, 'utf8');
-    // Without its newline it is half written.
+    // The file is incomplete until it ends with a newline.
     return text.endsWith('\n') ? Number(text) : undefined;
   });
   return { pid, logFile: component.logPath };

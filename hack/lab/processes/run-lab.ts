@@ -1,7 +1,6 @@
 /**
- * The whole lab, owned by this process: three clusters, their links and DNS,
- * all started at the same time, each as soon as its programs are there. Other
- * processes find it by the facts it writes and reach it by its control socket.
+ * Runs a full lab in this process: three clusters, their links and DNS. Each part starts as soon as its
+ * programs are available. Other processes find the lab through `lab.json` and use its control socket.
  */
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -22,7 +21,7 @@ export interface LabPlan {
   readonly binaries: Binaries;
   readonly progress: (line: string) => void;
   readonly signal?: AbortSignal;
-  /** Called last, when the lab was stopped: removes its files. */
+  /** Removes the lab's files. Called after the lab has stopped. */
   readonly remove: () => void;
 }
 
@@ -49,7 +48,7 @@ const REGIONS = {
 } as const;
 const NODES_PER_ZONE = 2;
 
-/** @throws LabError; then nothing is left running, but the files are still there */
+/** @throws LabError after stopping all servers. The files are kept. */
 export async function runLab(plan: LabPlan): Promise<Lab> {
   const launcher = createLauncher(await plan.binaries.path('tether'));
   const clusters: RunningCluster[] = [];
@@ -82,7 +81,7 @@ export async function runLab(plan: LabPlan): Promise<Lab> {
 
 /** @param clusters receives each cluster as it becomes ready, also when another fails */
 async function startAll(plan: LabPlan, launcher: Launcher, clusters: RunningCluster[]): Promise<LabFacts> {
-  const programs = await timed(plan, 'programs of the control plane', () => clusterPrograms(plan.binaries));
+  const programs = await timed(plan, 'control plane programs', () => clusterPrograms(plan.binaries));
   const links = plan.binaries
     .path('toxiproxy-server')
     .then((path) => startLinks(launcher, path, plan.directory));

@@ -15,12 +15,12 @@ export interface SingleRun {
   readonly control: Control;
 }
 
-/** @throws LabError; then nothing is left running, but the files are still there */
+/** @throws LabError after stopping all servers. The files are kept. */
 export async function runSingle(plan: {
   readonly directory: string;
   readonly binaries: Binaries;
   readonly request: Pick<ClusterRequest, 'name' | 'region' | 'zones' | 'nodesPerZone'>;
-  /** Called last, when the cluster was stopped: removes its files. */
+  /** Removes the cluster's files. Called after the cluster has stopped. */
   readonly remove: () => void;
 }): Promise<SingleRun> {
   const launcher = createLauncher(await plan.binaries.path('tether'));
@@ -51,7 +51,7 @@ export async function runSingle(plan: {
   }
 }
 
-/** @throws LabError when they cannot be had */
+/** @throws LabError if a program cannot be found or built */
 export async function clusterPrograms(binaries: Binaries): Promise<ClusterPrograms> {
   return {
     etcd: await binaries.path('etcd'),
@@ -62,7 +62,7 @@ export async function clusterPrograms(binaries: Binaries): Promise<ClusterProgra
   };
 }
 
-/** Control by direct calls. */
+/** Implements `Control` with in-process calls. */
 export function controlOf(
   clusters: readonly RunningCluster[],
   {
@@ -85,7 +85,7 @@ export function controlOf(
       const cluster = find(name);
       const wasUp = cluster.status().controlPlane === 'up';
       await cluster.start();
-      // Watches of client-go back off while their server is away, and would see nothing for up to two minutes more.
+      // client-go watches back off during an outage, and would miss changes for up to two more minutes.
       if (!wasUp) await programs.restartClientsOf(cluster.facts.kubeconfig);
     },
     failZone: async (name, zone) => find(name).failZone(zone),

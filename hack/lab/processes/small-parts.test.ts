@@ -19,13 +19,13 @@ describe('load balancer addresses', () => {
     );
   });
 
-  test('a freed one is given again', () => {
+  test('are reused once freed', () => {
     expect(firstFree('127.1', new Set(['127.1.0.1', '127.1.0.3']))).toBe('127.1.0.2');
   });
 });
 
 describe('held ports', () => {
-  test('are different from each other and outside what the kernel gives to outgoing connections', async () => {
+  test('are different from each other and outside the ephemeral range', async () => {
     const ports = await holdPorts(5);
 
     expect(new Set(ports.map(({ port }) => port)).size).toBe(5);
@@ -41,11 +41,11 @@ describe('held ports', () => {
   });
 });
 
-test('a throttle never becomes a stop', () => {
+test('a throttle rate never rounds to zero', () => {
   expect(proxyRate(1000)).toBe(1024);
   expect(proxyRate(0.0001)).toBe(1);
 });
 
-test('a record is filed under its labels in reverse, below a part of its own', () => {
+test('a record key is the reversed labels plus one segment', () => {
   expect(recordKey('shop.dr.test')).toBe('/skydns/test/dr/shop/foreign');
 });

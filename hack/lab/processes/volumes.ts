@@ -1,8 +1,7 @@
 /**
- * A provisioner for claims of StorageClass `standard`: a volume is a directory
- * inside the cluster's own. The controller manager has one like it, but that
- * writes to a fixed place in /tmp which all clusters share and nobody clears.
- * Binding is left to the controller manager, as with any external provisioner.
+ * Provisions PVCs of the StorageClass `standard` as directories under the cluster's directory. The controller
+ * manager's built-in provisioner is unsuitable: it writes to a fixed path in /tmp that all clusters share and
+ * that is never cleaned up. As with any external provisioner, the controller manager does the binding.
  */
 import { mkdirSync, rmSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,7 +13,7 @@ export const STORAGE_CLASS = 'standard';
 const PROVISIONER = 'lab.antipode.dev/directory';
 const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';
 
-const claimSchema = z.object({
+const pvcSchema = z.object({
   metadata: z.object({
     name: z.string(),
     namespace: z.string(),
@@ -30,7 +29,7 @@ const claimSchema = z.object({
     dataSourceRef: z.unknown().optional(),
   }),
 });
-type Claim = z.infer<typeof claimSchema>;
+type Pvc = z.infer<typeof pvcSchema>;
 
 const volumeSchema = z.object({
   metadata: z.object({ name: z.string(), annotations: z.record(z.string(), z.string()).default({}) }),
@@ -62,10 +61,10 @@ export function volumeLoops(api: ApiClient, directory: string): readonly CloudLo
     {
       path: '/api/v1/persistentvolumeclaims',
       settle: async (items) => {
-        for (const claim of items.map((item) => claimSchema.parse(item)).filter(wantsVolume)) {
-          const path = join(directory, `pvc-${claim.metadata.uid}`);
+        for (const pvc of items.map((item) => pvcSchema.parse(item)).filter(wantsVolume)) {
+          const path = join(directory, `pvc-${pvc.metadata.uid}`);
           mkdirSync(path, { recursive: true });
-          await api.ok('POST', '/api/v1/persistentvolumes', volumeFor(claim, path), [409]);
+          await api.ok('POST', '/api/v1/persistentvolumes', volumeFor(pvc, path), [409]);
         }
       },
     },
@@ -74,7 +73,7 @@ export function volumeLoops(api: ApiClient, directory: string): readonly CloudLo
       settle: async (items) => {
         for (const volume of items.map((item) => volumeSchema.parse(item)).filter(isDiscarded)) {
           const path = volume.spec.hostPath?.path;
-          // Only ever below our own directory, whatever somebody wrote into the object.
+          // Delete only inside our own directory, whatever path the object specifies.
           if (path?.startsWith(`${directory}/`) === true) rmSync(path, { recursive: true, force: true });
           await api.ok('DELETE', `/api/v1/persistentvolumes/${volume.metadata.name}`, undefined, [404]);
         }
@@ -83,14 +82,14 @@ export function volumeLoops(api: ApiClient, directory: string): readonly CloudLo
   ];
 }
 
-/** A claim with a data source asks for contents we cannot give: it stays Pending. */
-function wantsVolume(claim: Claim): boolean {
+/** Data sources are not supported, so a PVC with one stays Pending. */
+function wantsVolume(pvc: Pvc): boolean {
   return (
-    claim.spec.storageClassName === STORAGE_CLASS &&
-    claim.spec.volumeName === undefined &&
-    claim.metadata.deletionTimestamp === undefined &&
-    claim.spec.dataSource === undefined &&
-    claim.spec.dataSourceRef === undefined
+    pvc.spec.storageClassName === STORAGE_CLASS &&
+    pvc.spec.volumeName === undefined &&
+    pvc.metadata.deletionTimestamp === undefined &&
+    pvc.spec.dataSource === undefined &&
+    pvc.spec.dataSourceRef === undefined
   );
 }
 
@@ -102,15 +101,15 @@ function isDiscarded(volume: z.infer<typeof volumeSchema>): boolean {
   );
 }
 
-function volumeFor(claim: Claim, path: string): object {
-  const { name, namespace, uid } = claim.metadata;
+function volumeFor(pvc: Pvc, path: string): object {
+  const { name, namespace, uid } = pvc.metadata;
   return {
     apiVersion: 'v1',
     kind: 'PersistentVolume',
     metadata: { name: `pvc-${uid}`, annotations: { [PROVISIONED_BY]: PROVISIONER } },
     spec: {
-      capacity: { storage: claim.spec.resources.requests['storage'] ?? '1Gi' },
-      accessModes: claim.spec.accessModes,
+      capacity: { storage: pvc.spec.resources.requests['storage'] ?? '1Gi' },
+      accessModes: pvc.spec.accessModes,
       persistentVolumeReclaimPolicy: 'Delete',
       storageClassName: STORAGE_CLASS,
       hostPath: { path, type: 'DirectoryOrCreate' },

@@ -1,4 +1,4 @@
-/** What the zones of a cluster are called, which addresses their Pods get, and how kwok has them behave. */
+/** Plans a zone: its node names, Pod address range and kwok stages. */
 import { fileURLToPath } from 'node:url';
 import { adminKubeconfig, type ControlPlanePlan } from './control-plane-flags.ts';
 import type { ZonePlan } from './zone.ts';
@@ -12,7 +12,7 @@ const STAGES = [
   'pod-delete',
 ];
 
-interface ZonesOf {
+interface ClusterLayout {
   readonly name: string;
   readonly region: string;
   readonly nodesPerZone: number;
@@ -21,7 +21,12 @@ interface ZonesOf {
   readonly directory: string;
 }
 
-export function zonePlan(request: ZonesOf, plan: ControlPlanePlan, name: string, index: number): ZonePlan {
+export function zonePlan(
+  request: ClusterLayout,
+  plan: ControlPlanePlan,
+  name: string,
+  index: number,
+): ZonePlan {
   return {
     cluster: request.name,
     region: request.region,

@@ -1,7 +1,6 @@
 /**
- * One zone of a cluster: its nodes, kept alive by a kwok of their own, and an
- * HTTP endpoint that stands for the workloads it serves. A zone fails by losing
- * both, and nothing else does: the controller manager then finds out by missing
+ * Runs one zone: its nodes, simulated by a dedicated kwok, and an HTTP endpoint that represents its
+ * workloads. Failing a zone stops only these two. The controller manager then detects the missing
  * heartbeats, as it would with real machines.
  */
 import { createServer, type Server } from 'node:http';
@@ -29,8 +28,8 @@ export interface Zone {
   readonly probeUrl: string;
   readonly up: boolean;
   /**
-   * @param register make its nodes known first; needs the control plane. Without,
-   * nodes that are known already come back on their own, some seconds later.
+   * @param register registers the nodes first, which requires the control plane. If false, nodes that are
+   * already registered recover automatically after a few seconds.
    */
   start(options: { readonly register: boolean }): Promise<void>;
   kill(): Promise<void>;
@@ -40,7 +39,7 @@ export interface Zone {
 const LEASE_SECONDS = NODE_GRACE_SECONDS;
 const ZONE_LABEL = 'topology.kubernetes.io/zone';
 
-/** Takes the endpoint's port for good; `start` then brings the zone up. */
+/** Reserves the endpoint's port. Call `start` to bring the zone up. */
 export async function createZone(
   launcher: Launcher,
   executable: string,
@@ -94,8 +93,8 @@ async function registerNodes(plan: ZonePlan, api: ApiClient): Promise<void> {
   await Promise.all(
     plan.nodes.map(async (name) => {
       await api.ok('POST', '/api/v1/nodes', node(plan, name), [409]);
-      // A kubelet's lease is its node's and it takes it up again at once. A new kwok is a
-      // stranger to the lease of a killed one and would wait until that has expired.
+      // A restarted kubelet resumes its node's Lease immediately. A new kwok has a different identity and
+      // would wait for the old Lease to expire, so delete it.
       await api.ok(
         'DELETE',
         `/apis/coordination.k8s.io/v1/namespaces/kube-node-lease/leases/${name}`,

@@ -14,14 +14,14 @@ function container(fields: object) {
   return parsed;
 }
 
-test('node is the one that runs the lab', () => {
+test('node resolves to the Node.js that runs the lab', () => {
   const command = commandOf(container({ command: ['node', '-e'], args: ['1 + 1'] }));
 
   expect(command).toEqual([process.execPath, '-e', '1 + 1']);
   expect(() => commandOf(container({ image: 'node' }))).toThrow(/needs a command/);
 });
 
-test('a container sees its own variables and where the API server is, and nothing of the lab', () => {
+test('a container gets only its own variables and the API server address', () => {
   const environment = environmentOf(container({ env: [{ name: 'QUESTION', value: 'ready?' }] }), 21_002);
 
   const { PATH, ...rest } = environment;
@@ -39,10 +39,12 @@ test('a value that only a kubelet could look up is refused, not left empty', () 
     env: [{ name: 'PASSWORD', valueFrom: { secretKeyRef: { name: 's', key: 'k' } } }],
   });
 
-  expect(() => environmentOf(secret, 21_002)).toThrow(/plain values only, not PASSWORD/);
+  expect(() => environmentOf(secret, 21_002)).toThrow(
+    /only literal environment values and cannot resolve PASSWORD/,
+  );
 });
 
-test('a machine that cannot take the network from a process says why', async () => {
+test('reports why network isolation is unavailable', async () => {
   const directory = mkdtempSync(join(tmpdir(), 'unshare-'));
   writeFileSync(join(directory, 'unshare'), '#!/bin/sh\necho Operation not permitted >&2; exit 1\n', {
     mode: 0o700,
@@ -54,6 +56,6 @@ test('a machine that cannot take the network from a process says why', async () 
   });
 
   await expect(withoutNetwork(['node'])).rejects.toThrow(
-    'a network policy holds, and this machine cannot run a process without network: Operation not permitted',
+    'a NetworkPolicy applies, but this machine cannot isolate a process from the network: Operation not permitted',
   );
 });

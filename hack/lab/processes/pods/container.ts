@@ -1,6 +1,6 @@
 /**
- * A container as a process of this machine. It sees the machine's files and, unless policies forbid it, its
- * network; of the lab's environment it sees nothing.
+ * Runs a container as a local process. It shares the machine's file system and, unless a NetworkPolicy
+ * applies, its network. It does not inherit the lab's environment.
  */
 import { execFile } from 'node:child_process';
 import { dirname } from 'node:path';
@@ -10,21 +10,23 @@ import type { Container } from './pod.ts';
 
 const execute = promisify(execFile);
 
-/** @throws Error when the container asks for what only a kubelet can give */
+/** @throws Error if the container has no command, because the lab has no images */
 export function commandOf(container: Container): readonly string[] {
-  const [program, ...words] = [...container.command, ...container.args];
+  const [program, ...args] = [...container.command, ...container.args];
   if (program === undefined) throw new Error('the lab has no images, so a container needs a command');
-  return [program === 'node' ? process.execPath : program, ...words];
+  return [program === 'node' ? process.execPath : program, ...args];
 }
 
 /**
- * `HOME` is undefined unless the container sets it: the lab's is none of its business.
- * @throws Error when a value comes from somewhere else
+ * Returns the container's environment. `HOME` is unset unless the container sets it.
+ * @throws Error if the container uses `valueFrom` or `envFrom`
  */
 export function environmentOf(container: Container, apiPort: number): Record<string, string | undefined> {
-  const foreign = container.env.find(({ valueFrom }) => valueFrom !== undefined);
-  if (foreign !== undefined || container.envFrom.length > 0) {
-    throw new Error(`the lab gives a container plain values only, not ${foreign?.name ?? 'envFrom'}`);
+  const indirect = container.env.find(({ valueFrom }) => valueFrom !== undefined);
+  if (indirect !== undefined || container.envFrom.length > 0) {
+    throw new Error(
+      `the lab supports only literal environment values and cannot resolve ${indirect?.name ?? 'envFrom'}`,
+    );
   }
   return {
     HOME: undefined,
@@ -36,18 +38,18 @@ export function environmentOf(container: Container, apiPort: number): Record<str
 }
 
 /**
- * The same command in a network namespace of its own, which has no interface that is up.
+ * Wraps the command to run in its own network namespace, in which no interface is up.
  * @throws Error when this machine does not allow that
  */
 export async function withoutNetwork(command: readonly string[]): Promise<readonly string[]> {
   try {
-    // Its path, as the container's own PATH need not lead to it.
+    // Use the absolute path, because the container's PATH may not include unshare.
     const { stdout } = await execute('sh', ['-c', 'command -v unshare && unshare -rn true']);
     return [stdout.trim(), '-rn', ...command];
   } catch (error) {
     const reason = error instanceof Error && 'stderr' in error ? String(error.stderr).trim() : '';
     throw new Error(
-      `a network policy holds, and this machine cannot run a process without network: ${reason || 'there is no unshare'}`,
+      `a NetworkPolicy applies, but this machine cannot isolate a process from the network: ${reason || 'unshare is not installed'}`,
       { cause: error },
     );
   }

@@ -1,4 +1,4 @@
-/** Stands for Antipode's image: its files are those of the checkout, and restic is the lab's. */
+/** Simulates Antipode's image, using the files of the checkout and the lab's restic. */
 import { dirname, join } from 'node:path';
 import { provideBinaries } from '../../build/ensure.ts';
 import type { Container } from './pod.ts';

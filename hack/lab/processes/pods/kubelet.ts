@@ -1,6 +1,6 @@
 /**
- * A small kubelet for the Pods that must really do something: the probes of DR tests, and movers. It starts
- * what was scheduled and ends what was deleted; all of them end with their region.
+ * A minimal kubelet for the Pods that must really run: DR test probes and movers. It starts scheduled Pods
+ * and kills deleted ones. All of them stop with their region.
  */
 import { rmSync } from 'node:fs';
 import type { CloudLoop } from '../cloud.ts';
@@ -14,7 +14,7 @@ interface Run {
 
 /** @param label one of `RUN_LABELS` */
 export function kubeletFor(label: string, host: PodHost): CloudLoop {
-  /** By uid; one that has ended stays until its Pod is deleted, so that it is not run twice. */
+  /** Keyed by UID. A finished run is kept until its Pod is deleted, so that it does not run twice. */
   const runs = new Map<string, Run>();
   const end = async (uids: readonly string[]) => {
     await Promise.all(uids.map(async (uid) => runs.get(uid)?.end()));

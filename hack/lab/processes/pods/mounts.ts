@@ -1,6 +1,6 @@
 /**
- * A process cannot mount anything, so the Pod's folder stands for the container's `workingDir`, and each volume
- * below that is a folder or a link in it. Mounts elsewhere are left out, and `readOnly` is not enforced.
+ * Simulates volume mounts. The Pod's directory acts as the container's `workingDir`, and each volume mounted
+ * under it becomes a directory or symlink. Other mounts are ignored, and `readOnly` is not enforced.
  */
 import { existsSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -15,7 +15,7 @@ export interface Place {
   readonly directory: string;
 }
 
-/** A kubelet reads no more of a termination message. */
+/** The kubelet's size limit for a termination message. */
 const MESSAGE_BYTES = 4096;
 
 const secretSchema = z.object({ data: z.record(z.string(), z.string()).default({}) });
@@ -31,7 +31,10 @@ export async function mountVolumes(api: ApiClient, place: Place): Promise<void> 
   const { spec, metadata } = place.pod;
   mkdirSync(place.directory, { recursive: true });
   for (const { name, mountPath } of place.container.volumeMounts ?? []) {
-    const [target, volume] = [localPath(place, mountPath), spec.volumes?.find((one) => one.name === name)];
+    const [target, volume] = [
+      localPath(place, mountPath),
+      spec.volumes?.find((candidate) => candidate.name === name),
+    ];
     if (target !== undefined && volume !== undefined) await mount(api, metadata.namespace, volume, target);
   }
 }
@@ -40,11 +43,11 @@ async function mount(api: ApiClient, namespace: string, volume: Volume, target: 
   const get = async (path: string): Promise<unknown> => JSON.parse(await api.ok('GET', `/api/v1/${path}`));
   const { secret, persistentVolumeClaim } = volume;
   if (persistentVolumeClaim !== undefined) {
-    const claim = await get(
+    const pvc = await get(
       `namespaces/${namespace}/persistentvolumeclaims/${persistentVolumeClaim.claimName}`,
     );
-    if (textAt(claim, 'status', 'phase') !== 'Bound') throw new Error(`volume ${volume.name} is not bound`);
-    const bound = await get(`persistentvolumes/${textAt(claim, 'spec', 'volumeName')}`);
+    if (textAt(pvc, 'status', 'phase') !== 'Bound') throw new Error(`volume ${volume.name} is not bound`);
+    const bound = await get(`persistentvolumes/${textAt(pvc, 'spec', 'volumeName')}`);
     const path =
       textAt(bound, 'spec', 'hostPath', 'path') ?? textAt(bound, 'spec', 'csi', 'volumeAttributes', 'path');
     if (path === undefined) throw new Error(`volume ${volume.name} is not a folder of this machine`);

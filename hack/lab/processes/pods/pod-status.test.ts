@@ -29,7 +29,7 @@ test.each<[string, readonly ContainerState[], string]>([
   expect(podStatus(pod, states, NOW)).toMatchObject({ phase });
 });
 
-test('init containers and the one after them are reported apart', () => {
+test('init containers and the one after them are reported separately', () => {
   expect(podStatus(pod, [completed, running], NOW)).toMatchObject({
     initContainerStatuses: [{ name: 'wait', ready: true, state: completed }],
     containerStatuses: [{ name: 'ask', ready: true, state: running }],
@@ -37,27 +37,27 @@ test('init containers and the one after them are reported apart', () => {
 });
 
 describe('the message of a container', () => {
-  const asks = { terminationMessagePolicy: 'FallbackToLogsOnError' };
+  const fallbackToLogs = { terminationMessagePolicy: 'FallbackToLogsOnError' };
 
-  test('is the end of its output when it failed and asks for that', () => {
+  test('is the tail of its output if it fails with FallbackToLogsOnError', () => {
     const output = Buffer.from(`${'x'.repeat(5000)}\n${'line\n'.repeat(100)}the end\n`);
 
-    const { message = '' } = terminated(asks, 1, output);
+    const { message = '' } = terminated(fallbackToLogs, 1, output);
 
     expect(message.trimEnd().split('\n')).toHaveLength(80);
     expect(message.endsWith('line\nthe end\n')).toBe(true);
-    expect(terminated(asks, 1, Buffer.from('y'.repeat(5000))).message).toHaveLength(2048);
+    expect(terminated(fallbackToLogs, 1, Buffer.from('y'.repeat(5000))).message).toHaveLength(2048);
   });
 
-  test('is left out otherwise', () => {
+  test('is omitted otherwise', () => {
     const output = Buffer.from('said');
 
-    expect(terminated(asks, 0, output)).toEqual({ exitCode: 0, reason: 'Completed' });
+    expect(terminated(fallbackToLogs, 0, output)).toEqual({ exitCode: 0, reason: 'Completed' });
     expect(terminated({}, 1, output)).toEqual({ exitCode: 1, reason: 'Error' });
   });
 });
 
-test('a Pod that was at work when its region was lost has failed, whatever it was doing', () => {
+test('an unfinished Pod fails when its region is lost', () => {
   for (const states of [
     [running, WAITING],
     [completed, WAITING],

@@ -1,17 +1,17 @@
-/** The status that a kubelet writes for a Pod that is never restarted, from the states of its containers. */
+/** Computes the status that a kubelet would write for a Pod that is never restarted. */
 import { type Container, type ContainerState, containersOf, type Pod } from './pod.ts';
 
-/** Bytes and lines of output that a kubelet takes for a message. */
+/** The kubelet's limits for a termination message taken from the log. */
 const MESSAGE_BYTES = 2048;
 const MESSAGE_LINES = 80;
-/** Of a container that was killed, or was last seen running before its node was lost. */
+/** The exit code of a container that was killed or whose node was lost. */
 const KILLED = 137;
 
 export const WAITING: ContainerState = { waiting: { reason: 'PodInitializing' } };
 
 /**
- * @param states of `containersOf(pod)`, in that order
- * @param now as Kubernetes writes times
+ * @param states the states of `containersOf(pod)`, in the same order
+ * @param now a Kubernetes timestamp
  */
 export function podStatus(pod: Pod, states: readonly ContainerState[], now: string): object {
   const initContainers = pod.spec.initContainers.length;
@@ -39,7 +39,7 @@ export function podStatus(pod: Pod, states: readonly ContainerState[], now: stri
   };
 }
 
-/** Why a container ended: `output` becomes the message of one that failed and asks for it. */
+/** Builds the terminated state. With `FallbackToLogsOnError`, the message of a failure is the tail of `output`. */
 export function terminated(
   container: Pick<Container, 'terminationMessagePolicy'>,
   exitCode: number,
@@ -54,13 +54,13 @@ export function terminated(
   return { exitCode, reason: 'Error', message: lines.slice(-MESSAGE_LINES).join('') };
 }
 
-/** What became of containers whose processes ended with their region: the one whose turn it was is lost. */
+/** Returns the states after a region outage, in which the first unfinished container is marked as killed. */
 export function lost(states: readonly ContainerState[]): readonly ContainerState[] {
-  const turn = states.findIndex((state) => !('terminated' in state));
-  if (turn === -1) return states;
+  const firstUnfinished = states.findIndex((state) => !('terminated' in state));
+  if (firstUnfinished === -1) return states;
   const reason = 'ContainerStatusUnknown';
   const message = 'The container ended with its region.';
-  return states.with(turn, { terminated: { exitCode: KILLED, reason, message } });
+  return states.with(firstUnfinished, { terminated: { exitCode: KILLED, reason, message } });
 }
 
 function phaseOf(states: readonly ContainerState[]): 'Pending' | 'Running' | 'Succeeded' | 'Failed' {

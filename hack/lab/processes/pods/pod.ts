@@ -1,7 +1,7 @@
-/** What the lab reads of a Pod whose containers it runs, in the API server's own shapes. */
+/** Schemas for the Pod fields that the lab needs to run containers. */
 import { z } from 'zod';
 
-/** Pods with one of these run as processes of this machine; kwok leaves them alone but for their deletion. */
+/** Pods with one of these labels run as local processes. kwok handles only their deletion. */
 export const RUN_LABELS = ['antipode.dev/drill-probe', 'antipode.dev/mover'];
 
 const containerSchema = z.object({
@@ -26,7 +26,7 @@ const stateSchema = z.union([
       exitCode: z.number(),
       reason: z.string(),
       message: z.string().optional(),
-      // The API server writes null for a time that nobody gave.
+      // The API server returns null for an unset time.
       startedAt: z.string().nullish(),
       finishedAt: z.string().nullish(),
     }),
@@ -68,12 +68,12 @@ export const podSchema = z.object({
 });
 export type Pod = z.infer<typeof podSchema>;
 
-/** Those that run, one after the other: the init containers and the first of the others. */
+/** Returns the containers that run, in order: the init containers, then the first regular container. */
 export function containersOf(pod: Pod): readonly Container[] {
   return [...pod.spec.initContainers, ...pod.spec.containers.slice(0, 1)];
 }
 
-/** How far they were when somebody last said so, in the same order; empty before the first has started. */
+/** Returns the last reported states in the same order, or an empty list if no container has started. */
 export function reportedStates(pod: Pod): readonly ContainerState[] {
   const { initContainerStatuses = [], containerStatuses = [] } = pod.status ?? {};
   return [...initContainerStatuses, ...containerStatuses].map(({ state }) => state);

@@ -1,8 +1,8 @@
-/** Whether network policies keep the Pods of a namespace from calling anybody, as the lab enforces them: wholly. */
+/** Checks whether a namespace has an egress NetworkPolicy. The lab treats any such policy as deny-all. */
 import { z } from 'zod';
 import { type ApiClient, listSchema } from '../api-client.ts';
 
-/** On `kube-system`, with the value `ignored`: the network of this cluster enforces no policies. */
+/** Setting this annotation to `ignored` on `kube-system` disables NetworkPolicy enforcement in the cluster. */
 const POLICIES = 'lab.antipode.dev/policies';
 
 const policySchema = z.object({ spec: z.object({ policyTypes: z.array(z.string()).default([]) }) });
@@ -10,7 +10,7 @@ const namespaceSchema = z.object({
   metadata: z.object({ annotations: z.record(z.string(), z.string()).default({}) }),
 });
 
-/** @throws Error when the API server does not say */
+/** @throws Error if an API request fails */
 export async function forbidEgress(api: ApiClient, namespace: string): Promise<boolean> {
   const [system, policies] = await Promise.all([
     api.ok('GET', '/api/v1/namespaces/kube-system'),

@@ -1,4 +1,4 @@
-/** One Pod from its first container to its last, with each change told to the API server until that has heard it. */
+/** Runs a Pod's containers in order and reports each state change, retrying until the API server accepts it. */
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
@@ -16,23 +16,23 @@ export interface PodHost {
   readonly api: ApiClient;
   readonly apiPort: number;
   readonly launcher: Launcher;
-  /** Each Pod gets a folder in it, for as long as it is here. */
+  /** Contains one directory for each Pod that the kubelet tracks. */
   readonly directory: string;
-  /** Where failures are noted. */
+  /** The log file for failures. */
   readonly logPath: string;
 }
 
 const RETRY_MS = 500;
-/** As container runtimes say that a process never began. */
+/** The state that container runtimes report for a process that failed to start. */
 const NOT_STARTED = { exitCode: 128, reason: 'StartError' };
 
 /**
- * Resolves when the Pod has ended and the API server knows, or when `ending` aborts and its processes are gone.
- * One that had begun before is not begun again: it is reported as lost.
+ * Resolves when the Pod's final status is reported, or when the signal aborts and its processes have exited.
+ * A Pod that had already started is not restarted. It is reported as lost.
  */
-export async function runPod(host: PodHost, pod: Pod, ending: AbortSignal): Promise<void> {
+export async function runPod(host: PodHost, pod: Pod, signal: AbortSignal): Promise<void> {
   const report = (states: readonly ContainerState[]) =>
-    untilDone(host, ending, () => reportStatus(host.api, pod, podStatus(pod, states, now())));
+    retryUntilDone(host, signal, () => reportStatus(host.api, pod, podStatus(pod, states, now())));
   const before = reportedStates(pod);
   if (before.length > 0) return report(lost(before));
   const directory = podDirectory(host, pod);
@@ -40,18 +40,18 @@ export async function runPod(host: PodHost, pod: Pod, ending: AbortSignal): Prom
   let states: readonly ContainerState[] = containers.map(() => WAITING);
   for (const [index, container] of containers.entries()) {
     const startedAt = now();
-    const end = await runContainer(host, { pod, container, directory }, ending, () => {
+    const end = await runContainer(host, { pod, container, directory }, signal, () => {
       states = states.with(index, { running: { startedAt } });
       return report(states);
     });
-    if (ending.aborted) return;
+    if (signal.aborted) return;
     states = states.with(index, { terminated: { ...end, startedAt, finishedAt: now() } });
     await report(states);
     if (end.exitCode !== 0) return;
   }
 }
 
-/** Where its containers work and their output is. */
+/** Returns the directory in which the Pod's containers run and write their logs. */
 export function podDirectory({ directory }: PodHost, { metadata }: Pod): string {
   return join(directory, metadata.uid);
 }
@@ -59,12 +59,12 @@ export function podDirectory({ directory }: PodHost, { metadata }: Pod): string 
 async function runContainer(
   host: PodHost,
   place: Place,
-  ending: AbortSignal,
+  signal: AbortSignal,
   onStarted: () => Promise<void>,
 ): Promise<ReturnType<typeof terminated>> {
   const { namespace } = place.pod.metadata;
-  const isolated = await untilDone(host, ending, () => forbidEgress(host.api, namespace));
-  await untilDone(host, ending, () => mountVolumes(host.api, place));
+  const isolated = await retryUntilDone(host, signal, () => forbidEgress(host.api, namespace));
+  await retryUntilDone(host, signal, () => mountVolumes(host.api, place));
   if (isolated === undefined) return NOT_STARTED;
   let component: Component;
   try {
@@ -74,16 +74,16 @@ async function runContainer(
       host,
       { ...place, container },
       isolated ? await withoutNetwork(command) : command,
-      ending,
+      signal,
     );
   } catch (error) {
     return { ...NOT_STARTED, message: error instanceof Error ? error.message : String(error) };
   }
   const kill = () => void component.kill();
-  ending.addEventListener('abort', kill, { once: true });
+  signal.addEventListener('abort', kill, { once: true });
   await onStarted();
   const exitCode = await component.ended;
-  ending.removeEventListener('abort', kill);
+  signal.removeEventListener('abort', kill);
   const end = terminated(place.container, exitCode, readFileSync(component.logPath));
   const message = terminationMessage(place);
   return message === undefined ? end : { ...end, message };
@@ -92,43 +92,43 @@ async function runContainer(
 function launch(
   { launcher, apiPort }: PodHost,
   { pod, container, directory }: Place,
-  [executable = '', ...words]: readonly string[],
-  ending: AbortSignal,
+  [executable = '', ...args]: readonly string[],
+  signal: AbortSignal,
 ): Component {
   const environment = environmentOf(container, apiPort);
-  // Nobody would kill what starts after the end.
-  ending.throwIfAborted();
+  // A process that started after the abort would never be killed.
+  signal.throwIfAborted();
   return launcher.launch({
     name: `${pod.metadata.namespace}/${pod.metadata.name}/${container.name}`,
     executable,
-    arguments: words,
+    arguments: args,
     environment,
     logPath: join(directory, `${container.name}.log`),
     directory,
   });
 }
 
-/** @throws Error when the API server does not take it; that the Pod is gone, or another one of its name, is no error */
+/** @throws Error if the API server rejects the update, unless the Pod was deleted or replaced */
 async function reportStatus(api: ApiClient, { metadata }: Pod, status: object): Promise<void> {
   const path = `/api/v1/namespaces/${metadata.namespace}/pods/${metadata.name}/status`;
   const patch = { metadata: { uid: metadata.uid }, status };
-  // Conditions of others, such as the scheduler's, stay as they are.
+  // A strategic merge keeps other conditions, such as the scheduler's.
   const answer = await api.send('PATCH', path, patch, 'application/strategic-merge-patch+json');
   if (answer.status >= 300 && answer.status !== 404 && answer.status !== 409) throw new Error(answer.text);
 }
 
-/** Repeats what fails while the API server is away. @returns undefined when `ending` aborts first */
-async function untilDone<T>(
+/** Retries `work` until it succeeds. @returns undefined if the signal aborts first */
+async function retryUntilDone<T>(
   { logPath }: PodHost,
-  ending: AbortSignal,
+  signal: AbortSignal,
   work: () => Promise<T>,
 ): Promise<T | undefined> {
-  while (!ending.aborted) {
+  while (!signal.aborted) {
     try {
       return await work();
     } catch (error) {
       noteTrouble(logPath, 'Pods', error);
-      await pause(RETRY_MS, undefined, { signal: ending }).catch(() => undefined);
+      await pause(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
   }
   return undefined;
