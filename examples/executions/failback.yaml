@@ -1,0 +1,11 @@
+# Returns the application to its primary region without data loss. It is down during the move.
+# Requires bothWays=true in both regions. See docs/recover/switchover-and-failback.md.
+apiVersion: antipode.dev/v1alpha1
+kind: DRExecution
+metadata:
+  name: shop-failback-1
+  namespace: dr
+spec:
+  scenario: shop
+  kind: Failback
+  reason: eu-west has recovered

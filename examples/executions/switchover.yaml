@@ -1,0 +1,12 @@
+# Moves the application to its recovery region without data loss. It is down during the move.
+# Requires bothWays=true in both regions. See docs/recover/switchover-and-failback.md.
+apiVersion: antipode.dev/v1alpha1
+kind: DRExecution
+metadata:
+  name: shop-switchover-1
+  namespace: dr
+spec:
+  scenario: shop
+  kind: Switchover
+  from: eu-west # optional: refuses the switchover if the application is active elsewhere
+  reason: maintenance in eu-west
