@@ -6,7 +6,11 @@ import path from 'node:path';
 import { z } from 'zod';
 import { schemasOf } from '../src/api/crd.ts';
 import { kinds } from '../src/api/v1alpha1/kinds.ts';
-import { KIND_CONDITIONS, SIGN_CONDITIONS, SIGN_FIELDS } from '../src/domain/graph/readiness/known-signs.ts';
+import {
+  KIND_CONDITIONS,
+  SIGNAL_CONDITIONS,
+  SIGNAL_FIELDS,
+} from '../src/domain/graph/readiness/known-signals.ts';
 import { kindReadiness } from '../src/domain/graph/readiness.ts';
 import { executionReport, REPORT_FORMAT } from '../src/report/report.ts';
 import { catalogues } from './generate/catalogues.ts';
@@ -37,9 +41,9 @@ process.exitCode = await writeOrCheck(
       path: `${PAGES}/readiness.md`,
       text: readinessPage({
         kinds: kindReadiness,
-        conditions: SIGN_CONDITIONS,
+        conditions: SIGNAL_CONDITIONS,
         kindConditions: KIND_CONDITIONS,
-        fields: SIGN_FIELDS,
+        fields: SIGNAL_FIELDS,
       }),
     },
     {

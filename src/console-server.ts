@@ -5,7 +5,7 @@ import { systemClock } from './clock.ts';
 import { createClusterHandler } from './console/cluster/handler.ts';
 import { pagesIn } from './console/pages.ts';
 import { serveConsole } from './console/serve.ts';
-import { connectionForOthers } from './kube/in-cluster.ts';
+import { unauthenticatedConnection } from './kube/in-cluster.ts';
 import { describeError } from './kube/log.ts';
 import { unobservedClient } from './kube/observers.ts';
 import { createTransport } from './kube/transport.ts';
@@ -45,7 +45,7 @@ async function main(): Promise<string | undefined> {
   const { 'certificate-authority': caFile } = values;
   // The file is read again for each request, so that it can be rotated. Fail now if it is missing.
   await access(caFile);
-  const transport = createTransport(connectionForOthers({ host, port }, caFile), {
+  const transport = createTransport(unauthenticatedConnection({ host, port }, caFile), {
     cluster: 'objective',
     clock: systemClock,
     random: Math.random,

@@ -4,13 +4,13 @@ import { dirname } from 'node:path';
 import { pino } from 'pino';
 import { decodeText } from './api/text-file.ts';
 import { systemClock } from './clock.ts';
-import { endNow, LAST_MOMENTS_MILLIS } from './ending.ts';
+import { EXIT_GRACE_MILLIS, forceExit } from './force-exit.ts';
 import { inClusterConnection } from './kube/in-cluster.ts';
 import { type Connection, parseKubeconfig } from './kube/kubeconfig.ts';
 import { describeError } from './kube/log.ts';
 import { runOperator } from './operator.ts';
 import { type Options, parseOptions } from './options.ts';
-import { threadsFrom } from './store/file-turns.ts';
+import { threadsFrom } from './store/file-slots.ts';
 
 /**
  * Exit codes: 0 stopped by a signal, 1 could not continue (Kubernetes restarts it), 2 invalid command line, and 134 or
@@ -45,7 +45,7 @@ async function main(): Promise<number> {
     },
   );
   // The timer is unreferenced, so it fires only if something else keeps the process alive.
-  setTimeout(() => endNow(code, process, log), LAST_MOMENTS_MILLIS).unref();
+  setTimeout(() => forceExit(code, process, log), EXIT_GRACE_MILLIS).unref();
   return code;
 }
 

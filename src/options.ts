@@ -4,7 +4,7 @@ import { parseJson } from './api/fields.ts';
 import { notify } from './api/v1alpha1/dr-scenario-notify.ts';
 import type { NotifyOptions } from './controllers/notifications/audience.ts';
 import type { AccessPolicy } from './domain/access.ts';
-import type { FailoverLimits } from './domain/failover-queue/line.ts';
+import type { FailoverLimits } from './domain/failover-queue/order.ts';
 import { type Millis, parseDuration } from './domain/time.ts';
 import { type ListenAddress, parseListen } from './server/listen.ts';
 

@@ -7,8 +7,8 @@ import { createHookRuns } from './controllers/dr-execution/hook-runs.ts';
 import { evidenceReconciler } from './controllers/dr-execution/write-evidence.ts';
 import { drScenarioReconciler } from './controllers/dr-scenario/controller.ts';
 import { createScenarioJobs } from './controllers/dr-scenario/jobs.ts';
-import { drillGarbage } from './controllers/dr-test-cleanup.ts';
-import { failoverTurns } from './controllers/failover-queue/turns.ts';
+import { drTestCleanupReconciler } from './controllers/dr-test-cleanup.ts';
+import { createFailoverQueue } from './controllers/failover-queue/queue.ts';
 import type { Watched } from './controllers/notifications/audience.ts';
 import { notificationReconcilers } from './controllers/notifications/notifications.ts';
 import { objectiveRegionReader } from './controllers/objective-region.ts';
@@ -16,9 +16,9 @@ import { recoveryPointReconciler } from './controllers/recovery-point/controller
 import { regionHealthReconciler } from './controllers/region-health/controller.ts';
 import type { ObserverLinks } from './controllers/region-health/observer-links.ts';
 import { authority } from './dns/authoritative.ts';
-import { externalDnsAnnouncer } from './dns/external-dns.ts';
+import { externalDnsPublisher } from './dns/external-dns.ts';
 import { hostResolver } from './dns/resolve-host.ts';
-import type { Outline } from './domain/protection/vanished.ts';
+import type { PointOutline } from './domain/protection/mass-deletion.ts';
 import { type Clock, seconds } from './domain/time.ts';
 import type { Random } from './kube/backoff.ts';
 import type { Cluster, Clusters } from './kube/cluster.ts';
@@ -100,9 +100,9 @@ export function createReconcilers(
     events,
     engine: engines.of,
     engines,
-    announcer: externalDnsAnnouncer(objective),
+    announcer: externalDnsPublisher(objective),
     storePlace: (spec: DRScenarioSpec) => stores.place(spec),
-    outlines: new Map<string, readonly Outline[]>(),
+    outlines: new Map<string, readonly PointOutline[]>(),
     removed: new Set<string>(),
     assertLeading: (): void => leadership.assertLeading(),
   };
@@ -113,7 +113,7 @@ export function createReconcilers(
   const store = (spec: DRScenarioSpec) => stores.at(stores.place(spec));
   const jobs = createScenarioJobs({ ...common, ...dns, store, scenarios: queues.scenarios }, deps.declareJob);
   const hooks = createHookRuns({ ...queues, clock });
-  const turns = failoverTurns({ ...queues, clock, watched, limits: options.failovers });
+  const turns = createFailoverQueue({ ...queues, clock, watched, limits: options.failovers });
   const { notify, namespace } = options;
   return {
     ...notificationReconcilers({ ...common, ...queues, watched, notify, namespace }),
@@ -137,7 +137,7 @@ export function createReconcilers(
     }),
     scenarios: drScenarioReconciler({ ...common, metrics, jobs, transfers }),
     points: recoveryPointReconciler(common),
-    drills: drillGarbage({ clusters, objectiveUid, log }),
+    drills: drTestCleanupReconciler({ clusters, objectiveUid, log }),
     executions: drExecutionReconciler({
       ...common,
       ...dns,

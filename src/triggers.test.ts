@@ -18,7 +18,7 @@ function watching() {
       synced: async () => undefined,
       staleness: () => undefined,
       position: () => undefined,
-      refusal: () => undefined,
+      lastError: () => undefined,
     };
   };
   const woken = new Set<string>();

@@ -15,8 +15,8 @@ import type { Watched } from './controllers/notifications/audience.ts';
 import { resourceOf } from './controllers/resources.ts';
 import { AUTOMATIC_LABEL } from './domain/execution/admit.ts';
 import { isEndPhase } from './domain/execution/ended.ts';
-import { priorityOf } from './domain/failover-queue/sight.ts';
-import { saidBy } from './domain/notify/said.ts';
+import { priorityOf } from './domain/failover-queue/snapshot.ts';
+import { notificationsOf } from './domain/notify/from-status.ts';
 import type { Cluster, Informer } from './kube/cluster.ts';
 import { type Key, keyText } from './kube/reconciler.ts';
 import type { WorkQueue } from './kube/work-queue.ts';
@@ -132,7 +132,7 @@ const userChanges = (object: KubeObject): string =>
   JSON.stringify([object.metadata.deletionTimestamp, storedPoint(object).spec?.keep]);
 /** The IDs of the notifications that the object's state implies. */
 const noticeIds = (object: KubeObject): string =>
-  saidBy(object)
+  notificationsOf(object)
     .map(({ id }) => id)
     .join(' ');
 const runsIn = ({ metadata }: KubeObject): string => metadata.annotations?.[RUNS_IN_ANNOTATION] ?? '';

@@ -1,22 +1,22 @@
 import { describe, expect, it } from 'vitest';
 import {
   KIND_CONDITIONS,
-  SIGN_CONDITIONS,
-  SIGN_FIELDS,
-} from '../../src/domain/graph/readiness/known-signs.ts';
+  SIGNAL_CONDITIONS,
+  SIGNAL_FIELDS,
+} from '../../src/domain/graph/readiness/known-signals.ts';
 import { kindReadiness } from '../../src/domain/graph/readiness.ts';
 import { readinessPage } from './readiness-page.ts';
 
 describe('readinessPage', () => {
   const page = readinessPage({
     kinds: kindReadiness,
-    conditions: SIGN_CONDITIONS,
+    conditions: SIGNAL_CONDITIONS,
     kindConditions: KIND_CONDITIONS,
-    fields: SIGN_FIELDS,
+    fields: SIGNAL_FIELDS,
   });
 
   it('has a row for each rule, and each rule a sentence', () => {
-    for (const { kinds, sentence } of kindReadiness) {
+    for (const { kinds, description: sentence } of kindReadiness) {
       expect(sentence).toMatch(/^[A-Z].*\.$/);
       expect(page).toContain(`| ${kinds.map((kind) => `\`${kind}\``).join(', ')} | ${sentence} |`);
     }
@@ -28,6 +28,6 @@ describe('readinessPage', () => {
       '| `RabbitmqCluster.rabbitmq.com` | the conditions `AllReplicasReady`, `ClusterAvailable` |',
     );
     expect(page).toContain('| `status.health` is `green` or `yellow` |');
-    for (const condition of SIGN_CONDITIONS) expect(page).toContain(`\`${condition}\``);
+    for (const condition of SIGNAL_CONDITIONS) expect(page).toContain(`\`${condition}\``);
   });
 });

@@ -1,6 +1,6 @@
 /** Generates the readiness reference from the built-in rules. Pure. */
 
-import type { KindConditions, SignField } from '../../src/domain/graph/readiness/known-signs.ts';
+import type { KindConditions, SignalField } from '../../src/domain/graph/readiness/known-signals.ts';
 import type { KindReadiness } from '../../src/domain/graph/readiness.ts';
 import { table } from './reference-page.ts';
 
@@ -8,7 +8,7 @@ export interface ReadinessRules {
   readonly kinds: readonly KindReadiness[];
   readonly conditions: readonly string[];
   readonly kindConditions: readonly KindConditions[];
-  readonly fields: readonly SignField[];
+  readonly fields: readonly SignalField[];
 }
 
 const code = (text: string): string => `\`${text}\``;
@@ -25,7 +25,7 @@ export function readinessPage({ kinds, conditions, kindConditions, fields }: Rea
     '## Built-in kinds',
     table(
       ['Kind', 'Ready when'],
-      [...kinds.map((rule) => [codes(rule.kinds), rule.sentence]), ['any other', 'It exists.']],
+      [...kinds.map((rule) => [codes(rule.kinds), rule.description]), ['any other', 'It exists.']],
     ),
     '## Custom resources',
     [

@@ -18,14 +18,14 @@ export const PURPOSE_LABEL = 'antipode.dev/volume-purpose';
 /** Annotation on restored objects: the recovery point they were last restored from. */
 export const RECOVERY_POINT_ANNOTATION = 'antipode.dev/recovery-point';
 /** Annotation on restored objects: digest of the desired state, used to skip identical writes. */
-export const WISH_ANNOTATION = 'antipode.dev/wished';
+export const DESIRED_DIGEST_ANNOTATION = 'antipode.dev/wished';
 
 /** Label on a fence's policy and binding. The value is the same as for {@link SCENARIO_LABEL}. */
-export const GATE_LABEL = 'antipode.dev/gate';
+export const FENCE_LABEL = 'antipode.dev/gate';
 /** Annotation on objects that fencing has parked: a suspended Job, a Pod saved in a PodTemplate, webhooks set to fail open. */
 export const PARKED_ANNOTATION = 'antipode.dev/parked';
 /** Annotation set to the unfencing epoch on Pod controllers, so that they retry creating Pods immediately. */
-export const OPENED_ANNOTATION = 'antipode.dev/opened';
+export const UNFENCED_ANNOTATION = 'antipode.dev/opened';
 
 /** Annotation that a user sets on a DRScenario to confirm that missing points are lost: names separated by commas or spaces. */
 export const POINTS_GONE_ANNOTATION = 'antipode.dev/points-gone';
@@ -38,9 +38,9 @@ const HASH_LENGTH = 16;
  * Returns `text` if it fits in `limit` characters. Otherwise returns a prefix and a
  * hash of the whole text, so that texts with the same prefix stay distinct.
  */
-export function bounded(text: string, limit: number): string {
+export function boundedName(text: string, limit: number): string {
   if (text.length <= limit) return text;
-  return `${beginningOf(text, limit)}-${hashOf(text)}`;
+  return `${prefixBeforeHash(text, limit)}-${hashOf(text)}`;
 }
 
 /**
@@ -49,19 +49,19 @@ export function bounded(text: string, limit: number): string {
  */
 export function distinctName(text: string, identity: readonly string[], limit: number): string {
   const hash = hashOf(JSON.stringify(identity));
-  return `${beginningOf(text, limit)}-${hash}`;
+  return `${prefixBeforeHash(text, limit)}-${hash}`;
 }
 
 const hashOf = (text: string): string =>
   createHash('sha256').update(text).digest('hex').slice(0, HASH_LENGTH);
 
 /** The longest prefix that leaves room for a hash within `limit`. */
-export const beginningOf = (text: string, limit: number): string =>
+export const prefixBeforeHash = (text: string, limit: number): string =>
   text.slice(0, limit - HASH_LENGTH - 1).replace(/[^A-Za-z0-9]+$/, '');
 
 /** The value of {@link SCENARIO_LABEL} for a scenario. */
 export function scenarioLabel(scenario: { readonly namespace: string; readonly name: string }): string {
-  return bounded(`${scenario.namespace}.${scenario.name}`, LABEL_LIMIT);
+  return boundedName(`${scenario.namespace}.${scenario.name}`, LABEL_LIMIT);
 }
 
 export function isOurs(

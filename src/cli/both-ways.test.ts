@@ -10,7 +10,13 @@ import {
   spec,
   status,
 } from '../../test/support/cli/program.ts';
-import { closable, fenced, givenUp, plannedMove, turnedRound } from '../../test/support/moves.ts';
+import {
+  abortedMoveStatus,
+  closable,
+  fenced,
+  plannedMove,
+  reversedStatus,
+} from '../../test/support/moves.ts';
 import { anObject } from '../../test/support/objects.ts';
 import { anEnded, plan } from '../../test/support/report/execution.ts';
 import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
@@ -18,7 +24,7 @@ import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 const home = scenario({ status: { ...status, conditions: [closable] } });
 const acceptedSpec = drScenarioSpec.parse(spec);
 const away = scenario({
-  status: { ...status, ...turnedRound(), acceptedSpec, conditions: [closable, fenced] },
+  status: { ...status, ...reversedStatus(), acceptedSpec, conditions: [closable, fenced] },
 });
 const options = { course: [anEnded().status] };
 const switchover = (more: object) =>
@@ -73,7 +79,7 @@ describe('antipode switchover and failback', () => {
   it('one that went back exits with 1, and its report says so', async () => {
     const { code, stdout, stderr } = await run(['switchover', 'shop', '--yes', '-o', 'json'], {
       objective: [home],
-      options: { course: [givenUp()] },
+      options: { course: [abortedMoveStatus()] },
     });
 
     expect(code).toBe(1);
@@ -85,7 +91,7 @@ describe('antipode switchover and failback', () => {
     ['Succeeded', 'was given up: the application stays where it was'],
     ['Failed', 'failed'],
   ] as const)('when the way back has %s, the report says that the move %s', async (phase, words) => {
-    const { stdout } = await run(['report', 'storm'], { objective: [switchover(givenUp(phase))] });
+    const { stdout } = await run(['report', 'storm'], { objective: [switchover(abortedMoveStatus(phase))] });
 
     expect(stdout).toContain(`Switchover of shop ${words}\n`);
   });
@@ -102,7 +108,7 @@ describe('antipode switchover and failback', () => {
 describe('antipode open', () => {
   it('says what it does not do, and annotates the scenario with an epoch after all that are known', async () => {
     const { code, stdout, objective } = await run(['open', 'shop', 'eu-west'], {
-      objective: [away, switchover(givenUp())],
+      objective: [away, switchover(abortedMoveStatus())],
       answer: 'shop',
     });
 
@@ -114,7 +120,7 @@ describe('antipode open', () => {
   });
 
   it('goes by the gates when nothing else tells of a move', async () => {
-    const objective = [scenario({ status: { gates: turnedRound().gates } })];
+    const objective = [scenario({ status: { gates: reversedStatus().gates } })];
 
     const { stdout } = await run(['open', 'shop', 'eu-west', '--yes', '-o', 'json'], { objective });
 

@@ -11,7 +11,7 @@ import { recoveryPointKind } from '../api/v1alpha1/recovery-point.ts';
 import { storedPoint, storedScenario } from '../api/v1alpha1/stored.ts';
 import { resourceOf } from '../controllers/resources.ts';
 import type { ResourceType } from '../kube/cluster.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { CliContext } from './context.ts';
 import { line } from './terminal-escape.ts';
 import { type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
@@ -40,11 +40,7 @@ const RESOURCE_BY_ARGUMENT: ReadonlyMap<string, ResourceType> = new Map([
 ]);
 
 /** @param words the arguments after the program name; the last one is incomplete */
-export async function complete(
-  program: Command,
-  words: readonly string[],
-  cli: Surroundings,
-): Promise<string> {
+export async function complete(program: Command, words: readonly string[], cli: CliContext): Promise<string> {
   const last = words.at(-1) ?? '';
   const { lines, isFile } = await candidates(program, words.slice(0, -1), last, cli);
   const matching = lines.filter((text) => text.startsWith(last));
@@ -60,7 +56,7 @@ async function candidates(
   program: Command,
   before: readonly string[],
   last: string,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Candidates> {
   const { command, given, open } = parsePosition(program, before);
   if (open !== undefined)
@@ -107,7 +103,7 @@ function parsePosition(program: Command, words: readonly string[]): Position {
 async function namesFromCluster(
   argumentName: string,
   words: readonly string[],
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Candidates> {
   const type = RESOURCE_BY_ARGUMENT.get(argumentName);
   if (type === undefined)

@@ -1,20 +1,20 @@
 /** Shows the data loss and risks of a failover, and asks for confirmation. */
 import { counted } from '../domain/counted.ts';
 import { firstFew } from '../domain/first-few.ts';
-import { isReversed, type Surveyed } from '../domain/overview/facts.ts';
+import { isReversed, type ScenarioFacts } from '../domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../domain/overview/failover-preview.ts';
 import { unverifiedData } from '../domain/overview/volume-lines.ts';
-import { announcement, askFor, type Consent } from './confirm.ts';
+import { announcement, promptForName, type YesOption } from './confirm.ts';
+import type { CliContext } from './context.ts';
+import { span } from './durations.ts';
 import type { Outcome } from './outcome.ts';
-import { span } from './span.ts';
-import { type StartOptions, teller } from './start-execution.ts';
-import type { Surroundings } from './surroundings.ts';
+import { progressPrinter, type StartOptions } from './start-execution.ts';
 
 /** @returns the outcome if the user declined, or undefined to proceed */
 export function confirmFailover(
-  facts: Surveyed,
-  options: StartOptions & Consent,
-  cli: Surroundings,
+  facts: ScenarioFacts,
+  options: StartOptions & YesOption,
+  cli: CliContext,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
   const preview = previewFailover(facts, options.point ?? 'latest');
@@ -31,8 +31,8 @@ export function confirmFailover(
         ]
       : []),
   ];
-  teller(options.output, cli)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
-  return askFor(name, 'fail over', options, cli);
+  progressPrinter(options.output, cli)(announcement(`Failover of ${name} from ${from} to ${to}`, lines));
+  return promptForName(name, 'fail over', options, cli);
 }
 
 const mayServe = ({ source }: FailoverPreview): boolean => source === 'Serves' || source === 'Unknown';

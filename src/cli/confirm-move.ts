@@ -1,10 +1,10 @@
 /** Shows the steps of a switchover or failback, and asks for confirmation. */
-import type { Surveyed } from '../domain/overview/facts.ts';
+import type { ScenarioFacts } from '../domain/overview/facts.ts';
 import { type MovePreview, type PlannedKind, previewMove } from '../domain/overview/move-preview.ts';
-import { announcement, askFor, type Consent } from './confirm.ts';
+import { announcement, promptForName, type YesOption } from './confirm.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
-import { type StartOptions, teller } from './start-execution.ts';
-import type { Surroundings } from './surroundings.ts';
+import { progressPrinter, type StartOptions } from './start-execution.ts';
 
 export const VERBS: Readonly<Record<PlannedKind, string>> = {
   Switchover: 'switch over',
@@ -14,20 +14,20 @@ export const VERBS: Readonly<Record<PlannedKind, string>> = {
 /** @returns the outcome if it is impossible or the user declined, or undefined to proceed */
 export async function confirmMove(
   kind: PlannedKind,
-  facts: Surveyed,
-  options: StartOptions & Consent,
-  cli: Surroundings,
+  facts: ScenarioFacts,
+  options: StartOptions & YesOption,
+  cli: CliContext,
 ): Promise<Outcome | undefined> {
   const { name } = facts.scenario;
   const preview = previewMove(facts);
-  const obstacle = checkDirection(kind, options.from, preview) ?? preview.against;
+  const obstacle = checkDirection(kind, options.from, preview) ?? preview.blocker;
   if (obstacle !== undefined) return problem(`${name} cannot ${VERBS[kind]}: ${obstacle}`);
-  const lines = ['the application is DOWN during the move', ...preview.course];
-  teller(
+  const lines = ['the application is DOWN during the move', ...preview.consequences];
+  progressPrinter(
     options.output,
     cli,
   )(announcement(`${kind} of ${name} from ${preview.from} to ${preview.to}`, lines));
-  return askFor(name, VERBS[kind], options, cli);
+  return promptForName(name, VERBS[kind], options, cli);
 }
 
 /** Running the same command twice must not move the application back. */

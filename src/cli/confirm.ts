@@ -1,32 +1,32 @@
 /** The confirmation prompt shared by commands that change production. */
 import type { Command } from 'commander';
-import { type Surveyed, survey } from '../domain/overview/facts.ts';
+import { gatherScenarioFacts, type ScenarioFacts } from '../domain/overview/facts.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import type { Surroundings } from './surroundings.ts';
 import { line } from './terminal-escape.ts';
 
-export interface Consent {
+export interface YesOption {
   readonly yes?: true;
 }
 
 /** Adds `--yes`, which is required without a terminal. @param verb completes "to …" */
-export const withConsent = (command: Command, verb: string, { ask }: Surroundings): Command =>
+export const withYesOption = (command: Command, verb: string, { ask }: CliContext): Command =>
   command
     .option('--yes', 'skip the confirmation prompt; required without a terminal')
     .hook('preAction', () => {
-      if (command.opts<Consent>().yes !== true && ask === undefined)
+      if (command.opts<YesOption>().yes !== true && ask === undefined)
         command.error(`error: cannot prompt for confirmation without a terminal: pass --yes to ${verb}`);
     });
 
 /** @returns the outcome if the user declined; undefined if they typed the name or passed --yes */
-export async function askFor(
+export async function promptForName(
   name: string,
   verb: string,
-  { yes }: Consent,
-  { ask }: Surroundings,
+  { yes }: YesOption,
+  { ask }: CliContext,
 ): Promise<Outcome | undefined> {
   if (yes === true) return undefined;
   const answer = await ask?.(`Type ${name} to ${verb}: `);
@@ -42,11 +42,11 @@ export const announcement = (title: string, lines: readonly string[]): string =>
 export async function readSurveyed(
   objective: Cluster,
   { namespace, name }: ScenarioKey,
-  { clock, signal }: Surroundings,
-): Promise<{ readonly kind: 'found'; readonly facts: Surveyed } | ReturnType<typeof problem>> {
+  { clock, signal }: CliContext,
+): Promise<{ readonly kind: 'found'; readonly facts: ScenarioFacts } | ReturnType<typeof problem>> {
   const { value, notes } = await readFacts(objective, { namespace, name }, signal);
   const scenario = value.scenarios.find((one) => one.name === name);
   return scenario === undefined
     ? { ...problem(`there is no DRScenario ${namespace}/${name}: choose its namespace with -n`), notes }
-    : { kind: 'found', facts: survey(scenario, { ...value, now: clock.now() }) };
+    : { kind: 'found', facts: gatherScenarioFacts(scenario, { ...value, now: clock.now() }) };
 }

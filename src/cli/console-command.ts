@@ -10,9 +10,9 @@ import type { Clock } from '../domain/time.ts';
 import { onAbort } from '../kube/deadline.ts';
 import type { Transport } from '../kube/transport.ts';
 import { ANTIPODE_VERSION } from '../version.ts';
+import type { ConsoleEnvironment } from './context.ts';
 import { chooseConnection, type KubeconfigChoice } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
-import type { ConsoleMeans } from './surroundings.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions } from './with-objective.ts';
 
 export interface ConsoleOptions extends CommonOptions {
@@ -21,7 +21,7 @@ export interface ConsoleOptions extends CommonOptions {
 }
 
 interface ConsoleSurroundings extends Pick<KubeconfigChoice, 'environment' | 'read'> {
-  readonly console: ConsoleMeans;
+  readonly console: ConsoleEnvironment;
   readonly stdout: (text: string) => void;
   readonly stderr: (text: string) => void;
   readonly clock: Clock;
@@ -108,5 +108,5 @@ function printUrl(
   const urlWith = (token: string): string => `http://127.0.0.1:${port}/?token=${token}`;
   stdout(`${urlWith(session.token)}\n`);
   stderr('The console runs until you press Ctrl-C. Anyone with this URL can act with your permissions.\n');
-  if (open) openBrowser(urlWith(session.tokenForOnce()));
+  if (open) openBrowser(urlWith(session.createOneTimeToken()));
 }

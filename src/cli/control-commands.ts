@@ -3,12 +3,12 @@ import type { Command } from 'commander';
 import type { Control } from '../api/v1alpha1/dr-execution-control.ts';
 import { maySkip } from '../domain/execution/control.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
-import { tooLateToCancel, whenCancelled } from '../domain/execution/went-back.ts';
+import { describeCancellation, tooLateToCancel } from '../domain/execution/rollback-status.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
-import type { Surroundings } from './surroundings.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
 /** Returns the patch for `spec.control` and the message to print, or a problem. */
@@ -16,11 +16,11 @@ type Change = (execution: ReadExecution) => Changed | Problem;
 interface Changed {
   readonly kind: 'changed';
   readonly control: Control;
-  readonly said: string;
+  readonly message: string;
 }
 type Problem = ReturnType<typeof problem>;
 
-const changed = (control: Control, message: string): Changed => ({ kind: 'changed', control, said: message });
+const changed = (control: Control, message: string): Changed => ({ kind: 'changed', control, message });
 
 interface SkipOptions extends CommonOptions {
   readonly comment: string;
@@ -66,7 +66,7 @@ const CONTROL_COMMANDS: readonly {
     change: ({ status }) => {
       const late = tooLateToCancel(status);
       return late === undefined
-        ? changed({ cancelled: true }, whenCancelled(status))
+        ? changed({ cancelled: true }, describeCancellation(status))
         : problem(`${late}. Nothing was changed`);
     },
   },
@@ -109,7 +109,7 @@ const applyControl = (
   target: string,
   change: Change,
   options: CommonOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> =>
   withObjective(
     options,
@@ -122,7 +122,7 @@ const applyControl = (
       if (answer.kind === 'problem') return answer;
       const patch = { spec: { control: answer.control } };
       await objective.mergePatch(EXECUTIONS, { namespace, name }, patch, cli.signal);
-      return { kind: 'done', text: `${name} ${answer.said}\n`, notes: [] };
+      return { kind: 'done', text: `${name} ${answer.message}\n`, notes: [] };
     },
     { patch: EXECUTIONS },
   );

@@ -5,10 +5,10 @@ import { hasEnded } from '../domain/execution/ended.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import { locateReport, reportForbidden, unpackReport } from '../report/published-report.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import type { Surroundings } from './surroundings.ts';
 import { json } from './terminal-escape.ts';
 import type { TextFormat } from './with-objective.ts';
 
@@ -22,7 +22,7 @@ export async function downloadReport(
   objective: Cluster,
   key: ScenarioKey,
   { directory, output }: DownloadOptions,
-  { name: program, createPrivateFile, signal }: Surroundings,
+  { name: program, createPrivateFile, signal }: CliContext,
 ): Promise<Outcome> {
   const { namespace, name } = key;
   const object = await objective.get(EXECUTIONS, key, signal);

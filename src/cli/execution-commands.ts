@@ -1,16 +1,22 @@
 /** `antipode test`, `failover`, `switchover`, `failback` and `restore`: each creates a DRExecution and follows it to its end. */
 import type { Command } from 'commander';
-import type { Surveyed } from '../domain/overview/facts.ts';
+import type { ScenarioFacts } from '../domain/overview/facts.ts';
 import { type PlannedKind } from '../domain/overview/move-preview.ts';
-import { type Consent, readSurveyed, withConsent } from './confirm.ts';
+import { readSurveyed, withYesOption, type YesOption } from './confirm.ts';
 import { confirmFailover } from './confirm-failover.ts';
 import { confirmMove, VERBS } from './confirm-move.ts';
+import type { CliContext } from './context.ts';
 import type { Outcome } from './outcome.ts';
-import { executionsOnly, type StartOptions, start, type Wish, wishOf } from './start-execution.ts';
-import type { Surroundings } from './surroundings.ts';
+import {
+  type ExecutionRequest,
+  executionRequest,
+  executionsOnly,
+  type StartOptions,
+  start,
+} from './start-execution.ts';
 import { type AddCommand, withAnswerOptions, withObjective } from './with-objective.ts';
 
-interface FailoverOptions extends StartOptions, Consent {
+interface FailoverOptions extends StartOptions, YesOption {
   readonly leaveOut?: readonly string[];
 }
 
@@ -30,10 +36,10 @@ const withFrom = (command: Command): Command =>
 
 /** @param confirm returns an outcome to abort. Default: no confirmation */
 const startFor = (
-  request: Wish,
+  request: ExecutionRequest,
   options: StartOptions,
-  cli: Surroundings,
-  confirm?: (facts: Surveyed) => Promise<Outcome | undefined>,
+  cli: CliContext,
+  confirm?: (facts: ScenarioFacts) => Promise<Outcome | undefined>,
 ): Promise<Outcome> =>
   withObjective(
     options,
@@ -55,7 +61,7 @@ export const addTestCommand: AddCommand = (program, cli, ended) => {
         'Run a DR test: restore into isolated namespaces, run the configured checks, then clean up',
       ),
   ).action(async (scenario: string, options: StartOptions) => {
-    ended(await startFor(wishOf(scenario, 'Test', options), options, cli));
+    ended(await startFor(executionRequest(scenario, 'Test', options), options, cli));
   });
 };
 
@@ -67,7 +73,7 @@ export const addRestoreCommand: AddCommand = (program, cli, ended) => {
   )
     .argument('<object...>', 'objects to restore, as Kind/namespace/name')
     .action(async (scenario: string, objects: string[], options: StartOptions) => {
-      const request = { ...wishOf(scenario, 'Restore', options), objects };
+      const request = { ...executionRequest(scenario, 'Restore', options), objects };
       ended(await startFor(request, options, cli));
     });
 };
@@ -76,12 +82,12 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
   const command = program
     .command('failover')
     .description('Fail over: restore the newest recovery point in the other region and switch DNS');
-  withConsent(withFrom(withStartOptions(command)), 'fail over', cli)
+  withYesOption(withFrom(withStartOptions(command)), 'fail over', cli)
     .option('--leave-out <object...>', 'objects to exclude, as Kind/namespace/name')
     .action(async (scenario: string, options: FailoverOptions) => {
       const { leaveOut } = options;
       const request = {
-        ...wishOf(scenario, 'Failover', options),
+        ...executionRequest(scenario, 'Failover', options),
         ...(leaveOut && { leaveOut: [...leaveOut] }),
       };
       ended(await startFor(request, options, cli, (facts) => confirmFailover(facts, options, cli)));
@@ -90,10 +96,10 @@ export const addFailoverCommand: AddCommand = (program, cli, ended) => {
 
 export const addMoveCommands: AddCommand = (program, cli, ended) => {
   const add = (kind: PlannedKind, where: string): Command =>
-    withConsent(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], cli)
+    withYesOption(withFollowOptions(program.command(kind.toLowerCase())), VERBS[kind], cli)
       .description(`Move the application ${where} without data loss; it is down during the move`)
-      .action(async (scenario: string, options: StartOptions & Consent) => {
-        const request = wishOf(scenario, kind, options);
+      .action(async (scenario: string, options: StartOptions & YesOption) => {
+        const request = executionRequest(scenario, kind, options);
         ended(await startFor(request, options, cli, (facts) => confirmMove(kind, facts, options, cli)));
       });
   withFrom(add('Switchover', 'to its recovery region'));

@@ -2,8 +2,8 @@
 
 import { hasEnded } from '../domain/execution/ended.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { recordOf } from '../report/build-report.ts';
 import type { ExecutionRecord } from '../report/report.ts';
-import { recordOf } from '../report/report-of.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';

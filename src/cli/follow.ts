@@ -6,10 +6,10 @@ import { spanOf } from '../domain/execution/step-span.ts';
 import { elapsed, seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
+import type { CliContext } from './context.ts';
+import { span } from './durations.ts';
 import { EXECUTIONS, executionOf, type ReadExecution } from './read-overview.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import { span } from './span.ts';
-import type { Surroundings } from './surroundings.ts';
 import { line } from './terminal-escape.ts';
 
 const POLL_INTERVAL = seconds(1);
@@ -28,7 +28,7 @@ export type Followed =
 export async function follow(
   objective: Cluster,
   key: ScenarioKey,
-  { clock, signal }: Pick<Surroundings, 'clock' | 'signal'>,
+  { clock, signal }: Pick<CliContext, 'clock' | 'signal'>,
   print: (text: string) => void,
 ): Promise<Followed> {
   const printedSteps = new Set<string>();

@@ -1,6 +1,6 @@
 /** `antipode graph`: shows the published graph of a scenario. */
 import type { DRScenarioStatus } from '../api/v1alpha1/dr-scenario.ts';
-import { describeLack } from '../domain/feasibility/missing-dependencies/lack.ts';
+import { describeMissingDependency } from '../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { renderDot, renderJson, renderMermaid } from '../domain/graph/render/diagram.ts';
 import { count } from '../domain/graph/render/names.ts';
 import { type GraphRecord, omissionText } from '../domain/graph/render/record.ts';
@@ -49,7 +49,7 @@ export async function showGraph(
     ...directionNotes(found.status.acceptedSpec, found.status),
     ...ageNotes(record, found.status),
     ...(found.status.graph?.warnings ?? []),
-    ...(found.status.feasibility?.notes ?? []).map(describeLack),
+    ...(found.status.feasibility?.notes ?? []).map(describeMissingDependency),
     ...(format === 'mermaid' && record.edges.length > MERMAID_EDGES ? [TOO_MANY_EDGES] : []),
     // The tree format already includes this note.
     ...(omission === undefined || format === 'tree' ? [] : [omission]),

@@ -6,8 +6,8 @@ import { KEY_SECRET, parseRecoveryKey, type RecoveryKey } from '../domain/mover/
 import { toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { SECRETS } from '../kube/resource-types.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
-import type { Surroundings } from './surroundings.ts';
 import {
   type AddCommand,
   type CommonOptions,
@@ -21,7 +21,7 @@ interface KeyOptions extends CommonOptions {
   readonly replace?: boolean;
 }
 
-type Action = (file: string, objective: Cluster, options: KeyOptions, cli: Surroundings) => Promise<Outcome>;
+type Action = (file: string, objective: Cluster, options: KeyOptions, cli: CliContext) => Promise<Outcome>;
 
 const RIGHTS = { create: ({ metadata }: KubeObject) => metadata.name === KEY_SECRET.name, patch: SECRETS };
 
@@ -42,7 +42,7 @@ export const addKeyCommand: AddCommand = (program, cli, ended) => {
 };
 
 /** @returns the key, or the problem and its fix */
-export async function readKeyFile(file: string, { read }: Surroundings): Promise<RecoveryKey | string> {
+export async function readKeyFile(file: string, { read }: CliContext): Promise<RecoveryKey | string> {
   const text = await read(file);
   if (text === undefined)
     return `${file} does not exist or cannot be read: pass the file that key create wrote`;

@@ -5,20 +5,20 @@ import { findCondition } from '../domain/conditions.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { moves } from '../domain/execution/move-kinds.ts';
 import { nextEpoch } from '../domain/fencing/epochs.ts';
-import { aimOf, newestOf } from '../domain/fencing/placement.ts';
+import { intendedPlacement, newestOf } from '../domain/fencing/placement.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { announcement, askFor, type Consent, withConsent } from './confirm.ts';
+import { announcement, promptForName, withYesOption, type YesOption } from './confirm.ts';
+import type { CliContext } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario, SCENARIOS, type Scenario, type ScenarioKey } from './read-scenario.ts';
-import { teller } from './start-execution.ts';
-import type { Surroundings } from './surroundings.ts';
+import { progressPrinter } from './start-execution.ts';
 import { json } from './terminal-escape.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
 
-type OpenOptions = AnswerOptions & Consent;
+type OpenOptions = AnswerOptions & YesOption;
 
 export const addOpenCommand: AddCommand = (program, cli, ended) => {
-  withConsent(withAnswerOptions(program.command('open')), 'open a region', cli)
+  withYesOption(withAnswerOptions(program.command('open')), 'open a region', cli)
     .description('Make REGION the active region and fence the other one. Does not copy data or change DNS')
     .argument('<scenario>', 'name of the DRScenario')
     .argument('<region>', 'the region to activate')
@@ -35,14 +35,14 @@ async function open(
   key: ScenarioKey,
   region: string,
   options: OpenOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> {
   const { name, namespace } = key;
   const opening = await readOpening(objective, key, region, cli.signal);
   if (opening.kind === 'problem') return opening;
   const { epoch, course } = opening;
-  teller(options.output, cli)(announcement(`Activate ${region} for ${name}`, course));
-  const declined = await askFor(name, `open ${region}`, options, cli);
+  progressPrinter(options.output, cli)(announcement(`Activate ${region} for ${name}`, course));
+  const declined = await promptForName(name, `open ${region}`, options, cli);
   if (declined !== undefined) return declined;
   // The prompt may have been open for a while, and the operator ignores a request with an outdated epoch.
   const since = await readOpening(objective, key, region, cli.signal);
@@ -108,7 +108,9 @@ function regionsOfLastMove(
   executions: readonly ExecutionView[],
 ): readonly string[] {
   const { placement, gates = [] } = status;
-  const aims = executions.filter((one) => one.status.plan?.scenarioUid === object.metadata.uid).map(aimOf);
+  const aims = executions
+    .filter((one) => one.status.plan?.scenarioUid === object.metadata.uid)
+    .map(intendedPlacement);
   const last = newestOf([placement, ...aims].filter((one) => one?.left !== undefined));
   if (last?.left !== undefined) return [last.active.region, last.left.region];
   return gates.some(({ state }) => state !== undefined) ? gates.map(({ region }) => region) : [];

@@ -4,7 +4,7 @@
  * planned graph, the plan shows only the spec changes.
  */
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { type Compared, nothing } from '../domain/graph/diff/plan-diff.ts';
+import { type ComparedGraph, EMPTY_GRAPH } from '../domain/graph/diff/plan-diff.ts';
 import type { TransformReport } from './plan-transforms.ts';
 import { readPublishedGraph, type Scenario, type ScenarioKey } from './read-scenario.ts';
 import { type SourceDeps, type SourceGraph, sourceGraph } from './source-graph.ts';
@@ -12,8 +12,8 @@ import { type SourceDeps, type SourceGraph, sourceGraph } from './source-graph.t
 type Comparison =
   | {
       readonly kind: 'compared';
-      readonly before: Compared;
-      readonly after: Compared;
+      readonly before: ComparedGraph;
+      readonly after: ComparedGraph;
       readonly missingNamespaces: readonly string[];
       readonly transforms: TransformReport | undefined;
       readonly notes: readonly string[];
@@ -51,7 +51,7 @@ export async function compareGraphs(
     transforms: next.transforms,
     notes: next.warnings,
   };
-  if (present === undefined || before === undefined) return { ...compared, before: nothing };
+  if (present === undefined || before === undefined) return { ...compared, before: EMPTY_GRAPH };
   const now = await sourceGraph(before, deps, signal);
   if (now.kind === 'graph') return { ...compared, before: now.graph };
   const published = await fromPublished(key, present, now, deps, signal);
@@ -65,10 +65,10 @@ async function fromPublished(
   why: Exclude<SourceGraph, { kind: 'graph' }>,
   { objective }: SourceDeps,
   signal: AbortSignal,
-): Promise<{ readonly before: Compared; readonly notes: readonly string[] }> {
+): Promise<{ readonly before: ComparedGraph; readonly notes: readonly string[] }> {
   const published = await readPublishedGraph(objective, key, present, signal);
   if (published.kind === 'none')
-    return { before: nothing, notes: [`everything counts as new, because ${published.message}`] };
+    return { before: EMPTY_GRAPH, notes: [`everything counts as new, because ${published.message}`] };
   return {
     before: published.record,
     notes: [

@@ -2,12 +2,12 @@
 
 import { rpoFindings } from '../domain/feasibility/feasibility.ts';
 import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
-import { isSame, type PlanDiff, type Prediction } from '../domain/graph/diff/plan-diff.ts';
+import { isEmptyDiff, type PlanDiff, type Prediction } from '../domain/graph/diff/plan-diff.ts';
 import { NAMESPACE_RULE } from '../domain/graph/infer/namespace-rule.ts';
-import { bytesText, count, leftOutText, shortened, shortener } from '../domain/graph/render/names.ts';
+import { bytesText, count, keyShortener, leftOutText, truncateMiddle } from '../domain/graph/render/names.ts';
 import type { Evidence } from '../domain/graph/render/record.ts';
 import type { Style } from '../domain/graph/render/style.ts';
-import { ruleText, wrapped } from '../domain/graph/render/tree.ts';
+import { ruleText, wrapText } from '../domain/graph/render/tree.ts';
 import type { SpecChange } from '../domain/protection/spec-diff.ts';
 import { formatDuration, millis, parseDuration } from '../domain/time.ts';
 import { type TransformReport, transformLines } from './plan-transforms.ts';
@@ -79,11 +79,11 @@ function transformSection(report: TransformReport, style: Style): readonly strin
     ...report.transforms.flatMap(({ changes, replaced }) => [...changes, ...replaced]),
     ...report.mentions,
   ];
-  return transformLines(report, shortener(keys.map(({ object }) => object)), style);
+  return transformLines(report, keyShortener(keys.map(({ object }) => object)), style);
 }
 
 function graphSections(diff: PlanDiff, style: Style): readonly (readonly string[])[] {
-  const short = shortener(keysOf(diff));
+  const short = keyShortener(keysOf(diff));
   return [
     objectSection(diff, short, style),
     edgeSection(diff, short, style),
@@ -115,7 +115,7 @@ function objectSection(diff: PlanDiff, short: Short, style: Style): readonly str
   const title =
     `Objects: ${changed(objects.before, objects.after, String)}` +
     `, ${changed(bytes.before, bytes.after, bytesText)}`;
-  if (isSame(diff)) return [style.bold(title), '  the same objects in the same order'];
+  if (isEmptyDiff(diff)) return [style.bold(title), '  the same objects in the same order'];
   const rows = [
     ...added.map((object) => [`+ ${short(object.key)}`, bytesText(object.bytes), whyAdded(object, short)]),
     ...dropped.map(({ key, bytes: size, leftOut }) => [
@@ -172,7 +172,7 @@ function edgeSection(diff: PlanDiff, short: Short, style: Style): readonly strin
 function evidenceLine(evidence: Evidence, short: Short): string {
   const start = `      ${short(evidence.from)} `;
   const end = ` ${ruleText(evidence)}`;
-  return `${start}${shortened(evidence.field, Math.max(24, WIDTH - start.length - end.length))}${end}`;
+  return `${start}${truncateMiddle(evidence.field, Math.max(24, WIDTH - start.length - end.length))}${end}`;
 }
 
 function orderSection({ reordered }: PlanDiff, short: Short, style: Style): readonly string[] {
@@ -201,7 +201,7 @@ function objectivesSection(plan: Plan, style: Style): readonly string[] {
 }
 
 const indented = (text: string): readonly string[] =>
-  wrapped(text, WIDTH - 2, '  ').map((line) => `  ${line}`);
+  wrapText(text, WIDTH - 2, '  ').map((line) => `  ${line}`);
 
 function rpoText(plan: Plan): string {
   const estimate = estimatedCapture(plan);

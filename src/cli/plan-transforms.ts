@@ -8,7 +8,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { firstLines } from '../domain/first-few.ts';
 import { count } from '../domain/graph/render/names.ts';
 import type { Style } from '../domain/graph/render/style.ts';
-import { wrapped } from '../domain/graph/render/tree.ts';
+import { wrapText } from '../domain/graph/render/tree.ts';
 import { compileTransforms } from '../domain/transforms/compile.ts';
 import { describeFailure, transformForRecovery } from '../replication/points/transformed-point.ts';
 
@@ -95,7 +95,7 @@ export function transformLines(
     style.bold(`Transforms: ${count(transforms.length, 'transform')}`),
     ...transforms.flatMap((effect) => effectLines(effect, short, style)),
     ...limited(problems).flatMap((text) =>
-      wrapped(`! ${text}`, WIDTH - 2, '  ').map((line) => style.warning(`  ${line}`)),
+      wrapText(`! ${text}`, WIDTH - 2, '  ').map((line) => style.warning(`  ${line}`)),
     ),
   ];
 }

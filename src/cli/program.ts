@@ -5,10 +5,11 @@
 import { Command, CommanderError, Option } from 'commander';
 import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
-import { visible } from '../report/words.ts';
+import { visible } from '../report/text.ts';
 import { COMPLETE, complete } from './completion.ts';
 import { addCompletionCommand } from './completion-command.ts';
 import { addConsoleCommand } from './console-command.ts';
+import { type CliContext, styleOf } from './context.ts';
 import { addControlCommands } from './control-commands.ts';
 import { addDoctorCommand } from './doctor/doctor-command.ts';
 import {
@@ -25,10 +26,9 @@ import { PLAN_FORMATS, type PlanFormat, plan } from './plan-command.ts';
 import { addPointsCommand } from './points-command.ts';
 import { addReportCommand } from './report-command.ts';
 import { addResticCommand } from './restic-command.ts';
-import { harmless } from './restricted-client.ts';
+import { restrictedClient } from './restricted-client.ts';
 import { readScenarioFile } from './scenario-file.ts';
 import { addStatusCommand } from './status-command.ts';
-import { type Surroundings, styleOf } from './surroundings.ts';
 import {
   type AddCommand,
   type CommonOptions,
@@ -73,7 +73,7 @@ interface PlanOptions extends CommonOptions {
  * @param args without the program's own name
  * @returns the exit code: 0 on success, 1 for a problem (printed on stderr), 2 for wrong usage
  */
-export async function runProgram(args: readonly string[], cli: Surroundings): Promise<number> {
+export async function runProgram(args: readonly string[], cli: CliContext): Promise<number> {
   let outcome: Outcome | undefined;
   const program = new Command(cli.name)
     .description('Disaster recovery for Kubernetes: check protection, run DR tests, fail over and fail back.')
@@ -103,7 +103,7 @@ export async function runProgram(args: readonly string[], cli: Surroundings): Pr
   return outcome === undefined ? OK : report(outcome, cli);
 }
 
-function report(outcome: Outcome, { stdout, stderr }: Surroundings): number {
+function report(outcome: Outcome, { stdout, stderr }: CliContext): number {
   if (outcome.text !== undefined) stdout(outcome.text);
   for (const note of outcome.notes ?? []) stderr(`note: ${visible(note)}\n`);
   if (outcome.kind === 'done') return OK;
@@ -140,7 +140,7 @@ function addPlanCommand(program: Command, run: (options: PlanOptions) => Promise
     .action(run);
 }
 
-function runGraph(name: string, options: GraphOptions, cli: Surroundings): Promise<Outcome> {
+function runGraph(name: string, options: GraphOptions, cli: CliContext): Promise<Outcome> {
   const { output: format, point } = options;
   return withObjective(options, cli, (objective, namespace) => {
     const scenario = { namespace, name };
@@ -148,14 +148,14 @@ function runGraph(name: string, options: GraphOptions, cli: Surroundings): Promi
   });
 }
 
-async function runPlan(options: PlanOptions, cli: Surroundings): Promise<Outcome> {
+async function runPlan(options: PlanOptions, cli: CliContext): Promise<Outcome> {
   const { filename, namespace, output, operatorNamespace } = options;
   const text = await cli.read(filename);
   if (text === undefined) return problem(`${filename} does not exist or cannot be read: pass -f FILE`);
   return withObjective(options, cli, async (objective, fallback) => {
     const file = readScenarioFile(text, { name: filename, namespace, fallback });
     if (file.kind === 'invalid') return problem(file.message);
-    const connect = (connection: Connection, name: string) => harmless(cli.connect(connection, name));
+    const connect = (connection: Connection, name: string) => restrictedClient(cli.connect(connection, name));
     const { clock, signal } = cli;
     const deps = { objective, operatorNamespace, connect, clock, style: styleOf(cli) };
     return plan(file, output, deps, signal);

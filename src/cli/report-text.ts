@@ -1,7 +1,7 @@
 /** Renders an execution's report for the terminal. Pure. */
 import { counted } from '../domain/counted.ts';
 import type { ExecutionRecord } from '../report/report.ts';
-import { headline, judged, moment, whoAsked } from '../report/words.ts';
+import { describeObjective, describeRequester, headline, moment } from '../report/text.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 
@@ -9,10 +9,10 @@ import { line } from './terminal-escape.ts';
 export function summaryOf(report: ExecutionRecord): string {
   const { execution, outcome, objectives, warnings } = report;
   const against = (value: string, objective: (typeof objectives)['rpo']): string =>
-    objective === undefined ? value : `${value} (${judged(objective)})`;
+    objective === undefined ? value : `${value} (${describeObjective(objective)})`;
   const lines: readonly (readonly [string, string | undefined])[] = [
     ['execution', `${execution.namespace}/${execution.name}, ended ${moment(report.finishedAt)}`],
-    ['requester', whoAsked(report)],
+    ['requester', describeRequester(report)],
     ['reason', execution.reason],
     ['result', outcome.message],
     // A Restore loses no data. Its result message gives the age of the objects.

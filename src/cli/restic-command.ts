@@ -4,12 +4,12 @@ import type { VolumeStatus } from '../api/v1alpha1/dr-scenario-volumes.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { RecoveryKey } from '../domain/mover/recovery-key.ts';
 import { repositoryOf, repositoryPassword, repositoryUrl } from '../domain/mover/repository.ts';
-import { claimName } from '../domain/volumes/unprotected.ts';
+import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
+import type { CliContext } from './context.ts';
 import { readKeyFile } from './key-command.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readScenario } from './read-scenario.ts';
 import { readScenarioFile } from './scenario-file.ts';
-import type { Surroundings } from './surroundings.ts';
 import { type AddCommand, type CommonOptions, withCommonOptions, withObjective } from './with-objective.ts';
 
 interface ResticOptions extends CommonOptions {
@@ -46,7 +46,7 @@ export const addResticCommand: AddCommand = (program, cli, ended) => {
 const fromCluster = (
   { scenario: name, claim, key }: Request,
   options: ResticOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> =>
   withObjective(options, cli, async (objective, namespace) => {
     const scenario = await readScenario(objective, { namespace, name }, cli.signal);
@@ -56,10 +56,10 @@ const fromCluster = (
       );
     const { acceptedSpec, volumes = [] } = scenario.status;
     const copied = volumes.filter(({ repository }) => repository !== undefined);
-    const volume = copied.find((one) => claimName(one.claim) === claim);
+    const volume = copied.find((one) => pvcNameFromKey(one.claim) === claim);
     if (volume !== undefined && acceptedSpec !== undefined) return describe(acceptedSpec, volume, key);
     const names = firstFew(
-      copied.map((one) => claimName(one.claim)),
+      copied.map((one) => pvcNameFromKey(one.claim)),
       10,
     );
     return problem(`status.volumes lists no copy of ${claim} by the mover. It lists: ${names || 'none'}`);
@@ -69,7 +69,7 @@ async function fromFile(
   { scenario, claim, key }: Request,
   filename: string,
   { namespace }: ResticOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> {
   const [, claimNamespace, name] = /^([^/]+)\/([^/]+)$/.exec(claim) ?? [];
   if (name === undefined)

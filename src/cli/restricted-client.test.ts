@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { fakeCluster } from '../../test/support/cli/clusters.ts';
 import { anObject } from '../../test/support/objects.ts';
-import { harmless } from './restricted-client.ts';
+import { restrictedClient } from './restricted-client.ts';
 
 const { signal } = new AbortController();
 const object = anObject('Secret', 'shop/a');
@@ -11,7 +11,7 @@ const types = SECRETS === undefined ? [] : [SECRETS];
 describe('a harmless cluster', () => {
   it.each(types)('reads and dry-runs', async (type) => {
     const fake = fakeCluster('objective', [object]);
-    const cluster = harmless(fake.cluster);
+    const cluster = restrictedClient(fake.cluster);
 
     expect(await cluster.get(type, { namespace: 'shop', name: 'a' }, signal)).toBe(object);
     await cluster.apply(object, { fieldManager: 'x', dryRun: true }, signal);
@@ -21,7 +21,7 @@ describe('a harmless cluster', () => {
 
   it.each(types)('refuses whatever would change something, before it is sent', async (type) => {
     const fake = fakeCluster('objective', [object]);
-    const cluster = harmless(fake.cluster);
+    const cluster = restrictedClient(fake.cluster);
     const key = { namespace: 'shop', name: 'a' };
 
     const attempts = [

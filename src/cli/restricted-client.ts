@@ -16,13 +16,16 @@ export class WriteRefusedError extends Error {
 }
 
 /** What a command may write. Default of each: nothing. */
-export interface Rights {
+export interface AllowedWrites {
   readonly create?: (object: KubeObject) => boolean;
   /** The type of the objects that it may change. */
   readonly patch?: ResourceType;
 }
 
-export function harmless(cluster: Cluster, { create: mayCreate, patch: changeable }: Rights = {}): Cluster {
+export function restrictedClient(
+  cluster: Cluster,
+  { create: mayCreate, patch: changeable }: AllowedWrites = {},
+): Cluster {
   const refuse = async (): Promise<never> => {
     throw new WriteRefusedError(`the command line never writes to ${cluster.name}`);
   };

@@ -1,19 +1,19 @@
 /** The data for `antipode status SCENARIO`: unhealthy conditions, the running execution and the last DR test. Pure. */
 import type { Condition } from '../api/v1alpha1/common.ts';
-import { type DivergenceStatus, type GateStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
+import { type DivergenceStatus, type FenceStatus } from '../api/v1alpha1/dr-scenario-fencing.ts';
 import { hasEnded } from '../domain/execution/ended.ts';
 import { conditionOf } from '../domain/overview/assessment.ts';
 import {
   directionOf,
   type ExecutionObject,
+  gatherScenarioFacts,
   isReversed,
   type OverviewFacts,
   type ScenarioObject,
-  survey,
 } from '../domain/overview/facts.ts';
+import { isHealthyCondition } from '../domain/overview/healthy-condition.ts';
 import { lineOf, type ScenarioLine } from '../domain/overview/overview.ts';
 import { type VolumeLine, volumeLines } from '../domain/overview/volume-lines.ts';
-import { isWell } from '../domain/overview/well.ts';
 
 interface ExecutionLine {
   readonly name: string;
@@ -30,7 +30,7 @@ export interface ScenarioDetail {
   readonly direction: { readonly from: string; readonly to: string; readonly reversed: boolean };
   /** Absent before its first move. */
   readonly fenced?: Pick<Condition, 'status' | 'reason' | 'message'>;
-  readonly gates?: readonly GateStatus[];
+  readonly gates?: readonly FenceStatus[];
   readonly divergence?: DivergenceStatus;
   readonly volumes?: readonly VolumeLine[];
   readonly running?: ExecutionLine;
@@ -38,7 +38,7 @@ export interface ScenarioDetail {
 }
 
 export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): ScenarioDetail {
-  const surveyed = survey(scenario, facts);
+  const surveyed = gatherScenarioFacts(scenario, facts);
   const [lastTest] = facts.executions
     .filter((one) => one.spec.scenario === scenario.name && one.spec.kind === 'Test' && hasEnded(one))
     .toSorted((a, b) => (b.status.finishedAt ?? '').localeCompare(a.status.finishedAt ?? ''));
@@ -53,7 +53,7 @@ export function detailOf(scenario: ScenarioObject, facts: OverviewFacts): Scenar
     ...(divergence && { divergence }),
     ...(volumes.length > 0 && { volumes }),
     conditions: (scenario.status.conditions ?? [])
-      .filter((condition) => !isWell(condition))
+      .filter((condition) => !isHealthyCondition(condition))
       .map(({ type, status, reason, message }) => ({ type, status, reason, message })),
     ...(surveyed.running === undefined ? {} : { running: executionLine(surveyed.running) }),
     ...(lastTest === undefined ? {} : { lastTest: executionLine(lastTest) }),

@@ -9,7 +9,7 @@ import { refKey } from '../api/object.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import { regionHealthKind } from '../api/v1alpha1/region-health.ts';
 import { resourceOf } from '../controllers/resources.ts';
-import type { Compared } from '../domain/graph/diff/plan-diff.ts';
+import type { ComparedGraph } from '../domain/graph/diff/plan-diff.ts';
 import { describeCycle, describeUnknownEdge } from '../domain/graph/explain.ts';
 import { buildGraph } from '../domain/graph/order.ts';
 import { InvalidRulesError } from '../domain/graph/user-rules/compiled.ts';
@@ -18,14 +18,14 @@ import type { Cluster } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Connection } from '../kube/kubeconfig.ts';
 import {
+  kubeconfigSecretRef,
   kubeconfigText,
   type RegionConnection,
   regionConnection,
   regionNotFound,
-  secretPlace,
 } from '../kube/region-access.ts';
 import { SECRETS } from '../kube/resource-types.ts';
-import { type Collection, collect, evidenceOf } from '../replication/capture/collect.ts';
+import { type Collection, collect, dependencyDetailsOf } from '../replication/capture/collect.ts';
 import { explainFailure } from './outcome.ts';
 import { type TransformReport, transformReport } from './plan-transforms.ts';
 
@@ -43,7 +43,7 @@ export interface SourceDeps {
 export type SourceGraph =
   | {
       readonly kind: 'graph';
-      readonly graph: Compared;
+      readonly graph: ComparedGraph;
       readonly missingNamespaces: readonly string[];
       /** Warnings about the graph, such as ignored uncertain dependencies. */
       readonly warnings: readonly string[];
@@ -85,7 +85,7 @@ async function connectionOf(
 ): Promise<RegionConnection> {
   const region = await objective.get(REGIONS, { name }, signal);
   if (region === undefined) return regionNotFound(name);
-  const place = secretPlace(region, operatorNamespace);
+  const place = kubeconfigSecretRef(region, operatorNamespace);
   if ('kind' in place) return place;
   const key = { namespace: place.namespace, name: place.secretName };
   const text = kubeconfigText(await objective.get(SECRETS, key, signal), place);
@@ -94,7 +94,7 @@ async function connectionOf(
 
 function graphOf(spec: DRScenarioSpec, collection: Collection): SourceGraph {
   const { included, leftOut, missingNamespaces, support } = collection;
-  const { dangling } = evidenceOf(collection);
+  const { dangling } = dependencyDetailsOf(collection);
   const objects = [...included.values()].map(({ object }) => object);
   if (objects.every(({ kind }) => kind === 'Namespace'))
     return { kind: 'impossible', message: nothing(missingNamespaces) };
@@ -107,7 +107,7 @@ function graphOf(spec: DRScenarioSpec, collection: Collection): SourceGraph {
   return {
     kind: 'graph',
     missingNamespaces,
-    warnings: [...collection.strange, ...result.warnings],
+    warnings: [...collection.unknownNameWarnings, ...result.warnings],
     transforms: transformReport(objects, spec),
     graph: {
       objects: [...included].map(([key, { object }]) => ({

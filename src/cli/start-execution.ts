@@ -3,20 +3,20 @@ import type { z } from 'zod';
 import type { KubeObject } from '../api/object.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { drExecutionKind, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
-import { wentBack } from '../domain/execution/went-back.ts';
+import { wasRolledBack } from '../domain/execution/rollback-status.ts';
 import { type Instant, toRfc3339 } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import type { CliContext } from './context.ts';
 import { describeEnd } from './execution-report.ts';
 import { follow } from './follow.ts';
 import { type Outcome, problem } from './outcome.ts';
 import type { ScenarioKey } from './read-scenario.ts';
-import type { Rights } from './restricted-client.ts';
-import type { Surroundings } from './surroundings.ts';
+import type { AllowedWrites } from './restricted-client.ts';
 import { json } from './terminal-escape.ts';
 import { SELF_REVIEW, whoAmI } from './who-am-i.ts';
 import type { AnswerOptions, TextFormat } from './with-objective.ts';
 
-export type Wish = z.input<typeof drExecutionSpec>;
+export type ExecutionRequest = z.input<typeof drExecutionSpec>;
 
 export interface StartOptions extends AnswerOptions {
   readonly reason?: string;
@@ -26,20 +26,22 @@ export interface StartOptions extends AnswerOptions {
   readonly wait: boolean;
 }
 
-export const executionsOnly: Rights = {
+export const executionsOnly: AllowedWrites = {
   create: ({ apiVersion, kind }) =>
     (apiVersion === API_VERSION && kind === drExecutionKind.kind) || kind === SELF_REVIEW.kind,
 };
 
 /** Where progress is printed: stderr if stdout carries JSON. */
-export const teller = (output: TextFormat, { stdout, stderr }: Surroundings): ((text: string) => void) =>
-  output === 'json' ? stderr : stdout;
+export const progressPrinter = (
+  output: TextFormat,
+  { stdout, stderr }: CliContext,
+): ((text: string) => void) => (output === 'json' ? stderr : stdout);
 
-export const wishOf = (
+export const executionRequest = (
   scenario: string,
-  kind: Wish['kind'],
+  kind: ExecutionRequest['kind'],
   { reason, point, from }: StartOptions,
-): Wish => ({
+): ExecutionRequest => ({
   scenario,
   kind,
   ...(reason === undefined ? {} : { reason }),
@@ -51,9 +53,9 @@ export const wishOf = (
 export async function start(
   objective: Cluster,
   namespace: string,
-  request: Wish,
+  request: ExecutionRequest,
   { output, wait }: StartOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> {
   const spec = drExecutionSpec.safeParse(request);
   if (!spec.success)
@@ -67,7 +69,7 @@ export async function start(
     spec: { ...request, ...(requestedBy === undefined ? {} : { requestedBy }) },
   };
   await objective.create(execution, cli.signal);
-  const print = teller(output, cli);
+  const print = progressPrinter(output, cli);
   const report = `${cli.name} report ${key.name} -n ${namespace}`;
   if (!wait) {
     const text =
@@ -97,7 +99,7 @@ function outcomeOf(
         ? { kind: 'done', text, notes: [] }
         : {
             ...problem(
-              `${name} ${wentBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
+              `${name} ${wasRolledBack(status) ? 'was rolled back' : status.phase?.toLowerCase()}: ${status.message ?? 'see its report'}`,
             ),
             text,
           };

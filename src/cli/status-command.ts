@@ -1,11 +1,11 @@
 /** `antipode status`: shows the state of regions and scenarios, and what needs attention. */
 import { overviewOf } from '../domain/overview/overview.ts';
 import type { Cluster } from '../kube/cluster.ts';
+import { type CliContext, styleOf } from './context.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { readFacts } from './read-overview.ts';
 import { detailOf } from './scenario-detail.ts';
 import { detailText, overviewText } from './status-text.ts';
-import { type Surroundings, styleOf } from './surroundings.ts';
 import { json } from './terminal-escape.ts';
 import { watch } from './watch.ts';
 import { type AddCommand, type AnswerOptions, withAnswerOptions, withObjective } from './with-objective.ts';
@@ -39,7 +39,7 @@ async function show(
   objective: Cluster,
   { namespace, name }: { readonly namespace: string; readonly name: string | undefined },
   { output, allNamespaces }: StatusOptions,
-  cli: Surroundings,
+  cli: CliContext,
 ): Promise<Outcome> {
   const isAll = allNamespaces === true && name === undefined;
   const { value, notes } = await readFacts(

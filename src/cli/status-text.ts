@@ -5,21 +5,21 @@ import type { Style } from '../domain/graph/render/style.ts';
 import type { Urgency } from '../domain/overview/assessment.ts';
 import type { Overview, RegionLine, ScenarioLine } from '../domain/overview/overview.ts';
 import { type Instant, millis } from '../domain/time.ts';
-import { moment } from '../report/words.ts';
+import { moment } from '../report/text.ts';
+import { since, span } from './durations.ts';
 import type { ScenarioDetail } from './scenario-detail.ts';
-import { since, span } from './span.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 import { volumesText } from './volumes-text.ts';
 
-export interface Shown {
+export interface RenderOptions {
   readonly style: Style;
   readonly now: Instant;
   /** The name that the program was called by. */
   readonly program: string;
 }
 
-export function overviewText({ regions, scenarios }: Overview, options: Shown): string {
+export function overviewText({ regions, scenarios }: Overview, options: RenderOptions): string {
   const names = new Set(scenarios.map(({ namespace }) => namespace));
   const blocks = [regionLines(regions, options), scenarioLines(scenarios, names.size > 1, options)];
   return `${blocks
@@ -28,7 +28,7 @@ export function overviewText({ regions, scenarios }: Overview, options: Shown): 
     .join('\n\n')}\n`;
 }
 
-function regionLines(regions: readonly RegionLine[], { style, now }: Shown): readonly string[] {
+function regionLines(regions: readonly RegionLine[], { style, now }: RenderOptions): readonly string[] {
   const rows = regions.map(({ name, verdict, since: start, zones, message }) => [
     name,
     verdict,
@@ -49,7 +49,7 @@ const paintVerdict = (region: RegionLine | undefined, style: Style): ((text: str
 function scenarioLines(
   scenarios: readonly ScenarioLine[],
   isNamespaceShown: boolean,
-  options: Shown,
+  options: RenderOptions,
 ): readonly string[] {
   if (scenarios.length === 0) return ['No scenarios in this namespace. Use -A to list all namespaces.'];
   const place = (namespace: string) => (isNamespaceShown ? [namespace] : []);
@@ -69,7 +69,7 @@ function scenarioLines(
   return [options.style.dim(head), ...withAdvice];
 }
 
-const figures = (one: ScenarioLine, { now }: Shown): readonly string[] => [
+const figures = (one: ScenarioLine, { now }: RenderOptions): readonly string[] => [
   `${one.lossMillis === undefined ? '-' : span(one.lossMillis)} / ${span(one.rpoMillis)}`,
   `${one.recoveryMillis === undefined ? '-' : span(one.recoveryMillis)} / ${span(one.rtoMillis)}`,
   one.provenAt === undefined ? 'never' : since(one.provenAt, now),
@@ -81,7 +81,7 @@ const paint = (urgency: Urgency, style: Style): ((text: string) => string) => {
   return urgency === 'Look' || urgency === 'Moved' ? style.warning : (text) => text;
 };
 
-function advice(one: ScenarioLine, { program }: Shown): readonly string[] {
+function advice(one: ScenarioLine, { program }: RenderOptions): readonly string[] {
   const command = one.remedy === undefined ? '' : ` (${program} ${one.remedy.toLowerCase()} ${one.name})`;
   return [
     ...(one.why === undefined ? [] : [`  why:   ${line(one.why)}`]),
@@ -90,7 +90,7 @@ function advice(one: ScenarioLine, { program }: Shown): readonly string[] {
 }
 
 /** One scenario with its unhealthy conditions. */
-export function detailText(detail: ScenarioDetail, options: Shown): string {
+export function detailText(detail: ScenarioDetail, options: RenderOptions): string {
   const { scenario, conditions, running, lastTest } = detail;
   const blocks = [
     scenarioLines([scenario], false, options),

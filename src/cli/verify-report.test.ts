@@ -1,8 +1,8 @@
 import { describe, expect, it } from 'vitest';
 import { run } from '../../test/support/cli/program.ts';
 import { anEnded } from '../../test/support/report/execution.ts';
+import { recordOf } from '../report/build-report.ts';
 import { makeKeyPair, readPrivateKey } from '../report/keys.ts';
-import { recordOf } from '../report/report-of.ts';
 import { signReport } from '../report/signed-report.ts';
 import { bytesOf } from './file-size.ts';
 

@@ -1,7 +1,7 @@
 /** `antipode report verify`: summarises a report file and verifies its signature. Needs no cluster. */
 import { type PublicKey, readPublicKey } from '../report/keys.ts';
 import { readReport } from '../report/signed-report.ts';
-import { visible } from '../report/words.ts';
+import { visible } from '../report/text.ts';
 import { FileTooLargeError } from './file-size.ts';
 import { type Outcome, problem } from './outcome.ts';
 import { summaryOf } from './report-text.ts';

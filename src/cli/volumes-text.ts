@@ -3,8 +3,8 @@ import type { Style } from '../domain/graph/render/style.ts';
 import { describeProgress, formatBytes } from '../domain/mover/progress.ts';
 import type { VolumeLine } from '../domain/overview/volume-lines.ts';
 import type { Instant } from '../domain/time.ts';
-import { claimName } from '../domain/volumes/unprotected.ts';
-import { since } from './span.ts';
+import { pvcNameFromKey } from '../domain/volumes/unprotected.ts';
+import { since } from './durations.ts';
 import { table } from './table.ts';
 import { line } from './terminal-escape.ts';
 
@@ -16,7 +16,7 @@ export function volumesText(
 ): readonly string[] {
   if (volumes.length === 0) return [];
   const rows = volumes.map(({ claim, strategy = '-', consistency = '-', bytes, instant, prefill }) => [
-    claimName(claim),
+    pvcNameFromKey(claim),
     strategy,
     consistency,
     bytes === undefined ? '-' : formatBytes(bytes),

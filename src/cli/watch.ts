@@ -5,8 +5,8 @@
  */
 import { seconds } from '../domain/time.ts';
 import { KubeError } from '../kube/errors.ts';
+import type { CliContext } from './context.ts';
 import { explainFailure, type Outcome } from './outcome.ts';
-import type { Surroundings } from './surroundings.ts';
 
 const REFRESH_INTERVAL = seconds(2);
 
@@ -18,7 +18,7 @@ const OPEN = '\u001b[?7l\u001b[2J';
 const CLOSE = '\u001b[?7h';
 
 /** @returns immediately if the first result is a problem, otherwise when the user interrupts */
-export async function watch(render: () => Promise<Outcome>, cli: Surroundings): Promise<Outcome> {
+export async function watch(render: () => Promise<Outcome>, cli: CliContext): Promise<Outcome> {
   const { stdout, isTerminal, clock, signal } = cli;
   let outcome = await render();
   if (outcome.kind === 'problem') return outcome;

@@ -1,10 +1,10 @@
 /** Options and connection handling shared by commands that use the objective cluster. */
 import { type Command, Option } from 'commander';
 import type { Cluster } from '../kube/cluster.ts';
+import type { CliContext } from './context.ts';
 import { chooseConnection } from './objective.ts';
 import { type Outcome, problem } from './outcome.ts';
-import { harmless, type Rights } from './restricted-client.ts';
-import type { Surroundings } from './surroundings.ts';
+import { type AllowedWrites, restrictedClient } from './restricted-client.ts';
 
 export interface CommonOptions {
   readonly namespace?: string;
@@ -18,7 +18,7 @@ export interface AnswerOptions extends CommonOptions {
 }
 
 /** Registers a command. It passes its outcome to `ended`. */
-export type AddCommand = (program: Command, cli: Surroundings, ended: (outcome: Outcome) => void) => void;
+export type AddCommand = (program: Command, cli: CliContext, ended: (outcome: Outcome) => void) => void;
 
 const TEXT_FORMATS = ['text', 'json'] as const;
 export type TextFormat = (typeof TEXT_FORMATS)[number];
@@ -56,15 +56,15 @@ export const withAnswerOptions = (command: Command): Command =>
  */
 export async function withObjective(
   options: CommonOptions,
-  cli: Surroundings,
+  cli: CliContext,
   use: (objective: Cluster, namespace: string) => Promise<Outcome>,
-  rights?: Rights,
+  rights?: AllowedWrites,
 ): Promise<Outcome> {
   const { environment, read, clock, connect } = cli;
   const { kubeconfig, context } = options;
   const chosen = await chooseConnection({ kubeconfig, context, environment, read }, clock.now());
   if (chosen.kind === 'problem') return problem(chosen.message);
-  const objective = harmless(connect(chosen.connection, 'objective'), rights);
+  const objective = restrictedClient(connect(chosen.connection, 'objective'), rights);
   try {
     return await use(objective, options.namespace ?? chosen.namespace);
   } finally {

@@ -1,7 +1,7 @@
 import { randomBytes } from 'node:crypto';
 import { describe, expect, it } from 'vitest';
 import { loopbackGuard } from './guard.ts';
-import type { Question } from './routes.ts';
+import type { ConsoleRequest } from './routes.ts';
 import { createSession } from './session.ts';
 
 const PORT = 4321;
@@ -10,10 +10,11 @@ const guard = loopbackGuard(PORT, session);
 const known = { host: `127.0.0.1:${PORT}`, cookie: `other=1; antipode-console-${PORT}=${session.cookie}` };
 const allowed = { kind: 'allowed' };
 
-const ask = (headers: Question['headers'], method = 'GET', url = '/') => guard({ method, url, headers });
+const ask = (headers: ConsoleRequest['headers'], method = 'GET', url = '/') =>
+  guard({ method, url, headers });
 
 describe('the guard of a console on loopback', () => {
-  it.each<[string, Question['headers']]>([
+  it.each<[string, ConsoleRequest['headers']]>([
     ['its own pages', { ...known, origin: `http://127.0.0.1:${PORT}`, 'sec-fetch-site': 'same-origin' }],
     ['a typed URL', { ...known, 'sec-fetch-site': 'none' }],
     ['localhost', { ...known, host: `localhost:${PORT}`, origin: `http://localhost:${PORT}` }],
@@ -21,7 +22,7 @@ describe('the guard of a console on loopback', () => {
     expect(ask(headers)).toEqual(allowed);
   });
 
-  it.each<[string, Question['headers'], RegExp]>([
+  it.each<[string, ConsoleRequest['headers'], RegExp]>([
     ['another host name', { ...known, host: `evil.example:${PORT}` }, /address/],
     ['another port', { ...known, host: '127.0.0.1:80' }, /address/],
     ['no host', { cookie: known.cookie }, /address/],
@@ -62,7 +63,7 @@ describe('the guard of a console on loopback', () => {
   });
 
   it('accepts a one-time token once, and afterwards only with the session cookie', () => {
-    const url = `/?token=${session.tokenForOnce()}`;
+    const url = `/?token=${session.createOneTimeToken()}`;
 
     expect(ask({ host: known.host }, 'GET', url)).toMatchObject({ kind: 'enter' });
     expect(ask({ host: known.host }, 'GET', url)).toMatchObject({ kind: 'refused' });

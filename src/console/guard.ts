@@ -3,7 +3,7 @@
  * machine can connect to it. So a request must have the right Host, the right origin and the session cookie.
  */
 import { cookieOf } from './cookies.ts';
-import { type Question, splitUrl } from './routes.ts';
+import { type ConsoleRequest, splitUrl } from './routes.ts';
 import type { Session } from './session.ts';
 
 export type Verdict =
@@ -12,7 +12,7 @@ export type Verdict =
   | { readonly kind: 'enter'; readonly cookie: string }
   | { readonly kind: 'refused'; readonly message: string };
 
-export type Guard = (question: Question) => Verdict;
+export type Guard = (question: ConsoleRequest) => Verdict;
 
 const refused = (message: string): Verdict => ({ kind: 'refused', message });
 
@@ -31,7 +31,7 @@ export function loopbackGuard(port: number, session: Session): Guard {
       return refused('Requests from another site are not allowed.');
     if (site !== undefined && site !== 'same-origin' && site !== 'none')
       return refused('Navigation from another site is not allowed.');
-    const isKnown = session.knows(cookieOf(cookie, cookieName));
+    const isKnown = session.isValidCookie(cookieOf(cookie, cookieName));
     const { path, query } = splitUrl(url);
     const token = new URLSearchParams(query).get('token');
     if (method === 'GET' && path === '/' && token !== null)

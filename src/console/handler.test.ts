@@ -5,7 +5,7 @@ import { gunzipSync } from 'node:zlib';
 import { afterEach, describe, expect, it } from 'vitest';
 import { send, startConsole, textOf } from '../../test/support/console/console.ts';
 import { seconds } from '../domain/time.ts';
-import { LONGEST_BODY } from './read-body.ts';
+import { MAX_BODY_BYTES } from './read-body.ts';
 
 const SCENARIOS = '/api/kube/apis/antipode.dev/v1alpha1/drscenarios';
 const EXECUTIONS = '/api/kube/apis/antipode.dev/v1alpha1/namespaces/dr/drexecutions';
@@ -113,8 +113,8 @@ describe('the console', () => {
       ask(EXECUTIONS, { method: 'POST', body, headers: { 'content-type': 'application/json', ...more } });
 
     expect(await make('{"kind":"DRExecution","ü":1}')).toMatchObject({ status: 200 });
-    expect(await make('x'.repeat(LONGEST_BODY + 1))).toMatchObject({ status: 413 });
-    expect(await make('x'.repeat(LONGEST_BODY + 1), { 'transfer-encoding': 'chunked' })).toMatchObject({
+    expect(await make('x'.repeat(MAX_BODY_BYTES + 1))).toMatchObject({ status: 413 });
+    expect(await make('x'.repeat(MAX_BODY_BYTES + 1), { 'transfer-encoding': 'chunked' })).toMatchObject({
       status: 413,
     });
     expect(seen.map(({ body }) => body)).toEqual(['{"kind":"DRExecution","ü":1}']);

@@ -1,11 +1,11 @@
 /** The console's request handler: checks access, routes the request, then serves or forwards it. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../kube/transport.ts';
-import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './answers.ts';
 import type { Guard } from './guard.ts';
 import type { ReadPage } from './pages.ts';
 import { createPassThrough, type PassThrough } from './pass-through.ts';
-import { isForPrograms, type Route, routeOf } from './routes.ts';
+import { sendJson, sendPage, sendRefusal, setCommonHeaders } from './responses.ts';
+import { isApiRequest, type Route, routeOf } from './routes.ts';
 
 /** The user and cluster information that `/api/session` returns. */
 export interface SessionFacts {
@@ -29,18 +29,18 @@ export interface ConsoleParts {
   readonly sessionOf: (request: IncomingMessage) => Promise<SessionFacts | undefined>;
   readonly readPage: ReadPage;
   /** The limit of concurrent watches. @default 64, enough for several windows with one watch per kind */
-  readonly mostWatches?: number;
+  readonly maxWatches?: number;
 }
 
 export type Handler = (request: IncomingMessage, response: ServerResponse) => void;
 
 export function createHandler(parts: ConsoleParts): Handler {
-  const passThrough = createPassThrough(parts.mostWatches);
-  return answeredBy((request, response) => answer(parts, passThrough, request, response));
+  const passThrough = createPassThrough(parts.maxWatches);
+  return withErrorResponse((request, response) => answer(parts, passThrough, request, response));
 }
 
 /** Ensures that every request gets a response with the common headers, even if `work` throws. */
-export function answeredBy(
+export function withErrorResponse(
   work: (request: IncomingMessage, response: ServerResponse) => Promise<void>,
 ): Handler {
   return (request, response) => {
@@ -66,7 +66,7 @@ async function answer(
   }
   if (verdict.kind === 'refused') {
     const { message } = verdict;
-    return isForPrograms(request.url ?? '')
+    return isApiRequest(request.url ?? '')
       ? sendJson(response, 403, { message })
       : sendRefusal(response, message);
   }

@@ -68,7 +68,7 @@ const CONTENT_TYPES: Readonly<Partial<Record<string, string>>> = {
   DELETE: 'application/json',
 };
 
-export interface KubeQuestion {
+export interface KubeRequest {
   readonly method: string;
   /** The path below the API server's URL, exactly as sent. */
   readonly path: string;
@@ -77,7 +77,7 @@ export interface KubeQuestion {
   readonly contentType: string | undefined;
 }
 
-export function kubeRouteOf({ method, path, query, accept, contentType }: KubeQuestion): KubeRoute {
+export function kubeRouteOf({ method, path, query, accept, contentType }: KubeRequest): KubeRoute {
   const rule = ALLOWED.find((candidate) => candidate.method === method && candidate.path.test(path));
   if (rule === undefined) return { kind: 'unknown' };
   const parameters = new URLSearchParams(query);

@@ -6,10 +6,10 @@ import type { IncomingMessage, ServerResponse } from 'node:http';
 import { pipeline } from 'node:stream/promises';
 import type { ApiRequest } from '../kube/api-request.ts';
 import { KubeError } from '../kube/errors.ts';
-import type { RelayedAnswer, Transport } from '../kube/transport.ts';
-import { sendJson } from './answers.ts';
+import type { StreamedResponse, Transport } from '../kube/transport.ts';
 import type { KubeRoute } from './kube-routes.ts';
 import { readBody } from './read-body.ts';
+import { sendJson } from './responses.ts';
 
 export type PassThrough = (
   route: Extract<KubeRoute, { kind: 'allowed' }>,
@@ -54,7 +54,7 @@ async function relay(
 ): Promise<void> {
   const disconnected = new AbortController();
   response.once('close', () => disconnected.abort());
-  let answer: RelayedAnswer;
+  let answer: StreamedResponse;
   try {
     answer = await transport.relay(sent, disconnected.signal);
   } catch (error) {

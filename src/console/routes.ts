@@ -11,11 +11,11 @@ export type Route =
   | { readonly kind: 'unknown' };
 
 /** The parts of a request that routing and access control use. */
-export type Question = Pick<IncomingMessage, 'method' | 'url' | 'headers'>;
+export type ConsoleRequest = Pick<IncomingMessage, 'method' | 'url' | 'headers'>;
 
 const KUBE = '/api/kube';
 
-export function routeOf({ method = '', url = '', headers }: Question): Route {
+export function routeOf({ method = '', url = '', headers }: ConsoleRequest): Route {
   const { path, query } = splitUrl(url);
   if (path.startsWith(`${KUBE}/`)) {
     const { accept, 'content-type': contentType } = headers;
@@ -36,4 +36,4 @@ export function splitUrl(url: string): { readonly path: string; readonly query: 
 }
 
 /** Whether the request is for the API, and therefore expects JSON instead of HTML. */
-export const isForPrograms = (url: string): boolean => splitUrl(url).path.startsWith('/api/');
+export const isApiRequest = (url: string): boolean => splitUrl(url).path.startsWith('/api/');

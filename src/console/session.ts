@@ -11,11 +11,11 @@ export interface Session {
   /** The value of the session cookie. */
   readonly cookie: string;
   /** Creates a one-time token. */
-  tokenForOnce(): string;
+  createOneTimeToken(): string;
   /** Whether the token is valid. A one-time token is consumed by this call. */
   redeem(token: string): boolean;
   /** Whether the value is the session cookie. */
-  knows(cookie: string): boolean;
+  isValidCookie(cookie: string): boolean;
 }
 
 const TOKEN_BYTES = 32;
@@ -28,7 +28,7 @@ export function createSession(randomBytes: (size: number) => Buffer): Session {
   return {
     token,
     cookie,
-    tokenForOnce: () => {
+    createOneTimeToken: () => {
       const oneTimeToken = newToken();
       oneTimeTokens.add(oneTimeToken);
       return oneTimeToken;
@@ -37,7 +37,7 @@ export function createSession(randomBytes: (size: number) => Buffer): Session {
       const found = [...oneTimeTokens].find((one) => isSame(one, given));
       return found === undefined ? isSame(token, given) : oneTimeTokens.delete(found);
     },
-    knows: (given) => isSame(cookie, given),
+    isValidCookie: (given) => isSame(cookie, given),
   };
 }
 

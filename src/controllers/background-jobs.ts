@@ -4,7 +4,7 @@
  * the job writes the result, so neither overwrites the other.
  */
 import { between, type Clock, type Millis, type Tick } from '../domain/time.ts';
-import { follow } from '../kube/deadline.ts';
+import { linkAbort } from '../kube/deadline.ts';
 import { done, type Key, keyText, type Next, type Reconcile } from '../kube/reconciler.ts';
 import type { WorkQueue } from '../kube/work-queue.ts';
 
@@ -111,7 +111,7 @@ async function runJob<Request, Result>(
     between(lastRun.endedAt, cache.clock.tick()) < cache.refreshAfter(result);
   if (isFresh) return next(result);
   const stop = new AbortController();
-  const subscriptions = [follow(signal, stop), follow(cancellation.signal, stop)];
+  const subscriptions = [linkAbort(signal, stop), linkAbort(cancellation.signal, stop)];
   try {
     job.result = await work(request, result, stop.signal);
   } catch (error) {

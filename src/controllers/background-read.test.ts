@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { breakOff, LONGEST_READ, type LongRead, readBeside, unread } from './background-read.ts';
+import {
+  type BackgroundRead,
+  cancelRead,
+  createBackgroundRead,
+  MAX_READ_DURATION,
+  readInBackground,
+} from './background-read.ts';
 
 const never = new AbortController().signal;
 
@@ -12,7 +18,7 @@ function store({ takes, heeds = true }: { readonly takes: number; readonly heeds
   const begun: string[] = [];
   const ended: string[] = [];
   const answers: (string | Error)[] = [];
-  const slot: LongRead<string> = unread();
+  const slot: BackgroundRead<string> = createBackgroundRead();
   const readFrom = (id: string) => async (signal: AbortSignal) => {
     begun.push(id);
     try {
@@ -26,7 +32,7 @@ function store({ takes, heeds = true }: { readonly takes: number; readonly heeds
   };
   const deps = { clock, lifetime: life.signal };
   const ask = (id = 'p1', pass = never) =>
-    readBeside(slot, { id, what: `recovery point ${id}`, read: readFrom(id) }, deps, pass);
+    readInBackground(slot, { id, what: `recovery point ${id}`, read: readFrom(id) }, deps, pass);
   /** Runs one reconcile and advances the clock past its wait. */
   const pass = async (id?: string) => {
     const asked = ask(id).catch((error: unknown) => error);
@@ -80,7 +86,7 @@ describe('background reads', () => {
   test.each([true, false])('times out when it never finishes (honours its signal: %s)', async (heeds) => {
     const { clock, pass, begun } = store({ takes: 100_000, heeds });
     expect(await pass()).toMatchObject({ kind: 'reading' });
-    await clock.advance(LONGEST_READ);
+    await clock.advance(MAX_READ_DURATION);
     expect(await pass()).toMatchObject({
       code: 'ReadTimeout',
       message: expect.stringContaining('recovery point p1 was not read within 30m'),
@@ -100,7 +106,7 @@ describe('background reads', () => {
   test('stops when it is cancelled or the operator stops', async () => {
     const unneeded = store({ takes: 150 });
     await unneeded.pass();
-    breakOff(unneeded.slot);
+    cancelRead(unneeded.slot);
     const stopped = store({ takes: 150 });
     await stopped.pass();
     stopped.life.abort(new Error('the lease is lost'));

@@ -4,10 +4,10 @@
  * restart it.
  */
 import { between, type Clock, formatDuration, millis, minutes, seconds, type Tick } from '../domain/time.ts';
-import { DeadlineExceededError, follow, withDeadline } from '../kube/deadline.ts';
+import { DeadlineExceededError, linkAbort, withDeadline } from '../kube/deadline.ts';
 
 /** Enough for a 200 MB archive at 1 Mbit/s. A read that takes longer is considered stuck. */
-export const LONGEST_READ = minutes(30);
+export const MAX_READ_DURATION = minutes(30);
 /** A read that succeeds or fails within this time is handled in the reconcile that requested it. */
 const WAIT_PER_RECONCILE = seconds(5);
 /** Callers within this time count as one reconcile, and get the same error. */
@@ -22,13 +22,13 @@ export class ReadTimeoutError extends Error {
   /** @param what describes the data that was being read */
   constructor(what: string) {
     super(
-      `${what} was not read within ${formatDuration(LONGEST_READ)}: check that its store is reachable and fast enough`,
+      `${what} was not read within ${formatDuration(MAX_READ_DURATION)}: check that its store is reachable and fast enough`,
     );
   }
 }
 
 /** State that the caller keeps between reconciles. */
-export interface LongRead<T> {
+export interface BackgroundRead<T> {
   underWay: ActiveRead<T> | undefined;
   /** The error of the last failed read, if any. */
   problem: Error | undefined;
@@ -48,7 +48,7 @@ export interface ReadDeps {
   readonly lifetime: AbortSignal;
 }
 
-export type Reading<T> =
+export type ReadProgress<T> =
   | { readonly kind: 'read'; readonly value: T }
   /** `problem` is the error of an earlier attempt, if there was one. */
   | { readonly kind: 'reading'; readonly problem: Error | undefined };
@@ -68,7 +68,7 @@ type Outcome<T> =
   | { readonly kind: 'read'; readonly value: T }
   | { readonly kind: 'failed'; readonly error: Error };
 
-export const unread = <T>(): LongRead<T> => ({ underWay: undefined, problem: undefined });
+export const createBackgroundRead = <T>(): BackgroundRead<T> => ({ underWay: undefined, problem: undefined });
 
 /**
  * Starts or joins the read, and returns its value if it finishes soon. The value is cached for later calls.
@@ -76,13 +76,13 @@ export const unread = <T>(): LongRead<T> => ({ underWay: undefined, problem: und
  * @throws the error of the read, to all callers in one reconcile; the next reconcile starts a new read
  * @throws ReadTimeoutError after {@link MAX_READ_DURATION}
  */
-export async function readBeside<T>(
-  read: LongRead<T>,
+export async function readInBackground<T>(
+  read: BackgroundRead<T>,
   request: ReadRequest<T>,
   deps: ReadDeps,
   signal: AbortSignal,
-): Promise<Reading<T>> {
-  if (read.underWay?.id !== request.id) breakOff(read);
+): Promise<ReadProgress<T>> {
+  if (read.underWay?.id !== request.id) cancelRead(read);
   if (isErrorReported(read.underWay, deps.clock.tick())) read.underWay = undefined;
   const underWay = (read.underWay ??= startRead(request, deps));
   if (underWay.outcome === undefined) await waitBriefly(underWay.ended, deps.clock, signal);
@@ -94,7 +94,7 @@ export async function readBeside<T>(
     throw outcome.error;
   }
   // Some file systems ignore the abort signal.
-  if (between(startedAt, deps.clock.tick()) > LONGEST_READ) throw new ReadTimeoutError(request.what);
+  if (between(startedAt, deps.clock.tick()) > MAX_READ_DURATION) throw new ReadTimeoutError(request.what);
   return { kind: 'reading', problem: read.problem };
 }
 
@@ -102,7 +102,7 @@ const isErrorReported = (read: ActiveRead<unknown> | undefined, now: Tick): bool
   read?.reportedAt !== undefined && between(read.reportedAt, now) > SAME_RECONCILE_WINDOW;
 
 /** Cancels the read and discards its result. */
-export function breakOff(read: LongRead<unknown>): void {
+export function cancelRead(read: BackgroundRead<unknown>): void {
   read.underWay?.stop.abort(new Error('the read is no longer needed'));
   read.underWay = undefined;
   read.problem = undefined;
@@ -113,13 +113,13 @@ export function breakOff(read: LongRead<unknown>): void {
  * @param what describes the data in messages: `recovery point …`
  * @throws ReadTimeoutError, or the error of `read`
  */
-export function readBounded<T>(
+export function readWithDeadline<T>(
   what: string,
   read: (signal: AbortSignal) => Promise<T>,
   clock: Clock,
   signal: AbortSignal,
 ): Promise<T> {
-  return withDeadline(clock, LONGEST_READ, signal, (bounded) =>
+  return withDeadline(clock, MAX_READ_DURATION, signal, (bounded) =>
     read(bounded).catch((error: unknown) => {
       throw bounded.reason instanceof DeadlineExceededError ? new ReadTimeoutError(what) : error;
     }),
@@ -128,8 +128,8 @@ export function readBounded<T>(
 
 function startRead<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: ReadDeps): ActiveRead<T> {
   const stop = new AbortController();
-  const unfollow = follow(lifetime, stop);
-  const reading = readBounded(what, read, clock, stop.signal);
+  const unfollow = linkAbort(lifetime, stop);
+  const reading = readWithDeadline(what, read, clock, stop.signal);
   const underWay: ActiveRead<T> = {
     id,
     startedAt: clock.tick(),
@@ -152,7 +152,7 @@ function startRead<T>({ id, what, read }: ReadRequest<T>, { clock, lifetime }: R
 
 async function waitBriefly(ended: Promise<void>, clock: Clock, signal: AbortSignal): Promise<void> {
   const timer = new AbortController();
-  const unfollow = follow(signal, timer);
+  const unfollow = linkAbort(signal, timer);
   try {
     await Promise.race([ended, clock.sleep(WAIT_PER_RECONCILE, timer.signal)]);
   } finally {

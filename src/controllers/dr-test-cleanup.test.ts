@@ -4,9 +4,9 @@ import { partialCluster } from '../../test/support/region.ts';
 import { silent } from '../../test/support/silent-log.ts';
 import type { KubeObject } from '../api/object.ts';
 import { drExecutionKind } from '../api/v1alpha1/dr-execution.ts';
-import { marksOf } from '../dr-test/marks.ts';
+import { drTestMetadata } from '../dr-test/ownership.ts';
 import { KubeError } from '../kube/errors.ts';
-import { drillGarbage } from './dr-test-cleanup.ts';
+import { drTestCleanupReconciler } from './dr-test-cleanup.ts';
 
 const never = new AbortController().signal;
 const namespaceType = {
@@ -32,7 +32,7 @@ beforeEach(() => {
 
 /** Runs the cleanup on a region that has the namespace of one DR test. */
 function cleanUp() {
-  const marks = marksOf('x1', { namespace: 'dr', name: 'audit', uid: 'uid-1', objective });
+  const marks = drTestMetadata('x1', { namespace: 'dr', name: 'audit', uid: 'uid-1', objective });
   const namespace = anObject('Namespace', 'drill-x1-shop', { metadata: { uid: 'n-1', ...marks } });
   const region = partialCluster('eu-north', {
     discover: async () => [namespaceType],
@@ -55,7 +55,10 @@ function cleanUp() {
     objective: partialCluster('objective', { get: async () => execution() }),
     region: () => ({ kind: 'available', cluster: region }) as const,
   };
-  return drillGarbage({ clusters, objectiveUid: 'here', log: silent })({ name: 'eu-north' }, never);
+  return drTestCleanupReconciler({ clusters, objectiveUid: 'here', log: silent })(
+    { name: 'eu-north' },
+    never,
+  );
 }
 
 it('a test that is running keeps its namespaces', async () => {

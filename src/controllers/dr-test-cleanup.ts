@@ -3,17 +3,17 @@
  * the test ended, a failover interrupted the test, or its DRExecution was deleted.
  */
 import type { KubeObject } from '../api/object.ts';
-import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
+import { DR_TEST_LABEL } from '../domain/dr-test/policies.ts';
 import { seconds } from '../domain/time.ts';
-import { drillExecution } from '../dr-test/marks.ts';
-import { drillNamespaces, removeDrill } from '../dr-test/remove.ts';
+import { drTestOwnerOf } from '../dr-test/ownership.ts';
+import { listDrTestNamespaces, removeDrTest } from '../dr-test/remove.ts';
 import type { Clusters } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
 import type { Log } from '../kube/log.ts';
 import { after, done, type Reconcile } from '../kube/reconciler.ts';
-import { executionNamed } from './executions.ts';
+import { findExecution } from './executions.ts';
 
-export interface DrillGarbageDeps {
+export interface DrTestCleanupDeps {
   readonly clusters: Clusters;
   /** The UID of the objective cluster. Other installations may run tests in the same region. */
   readonly objectiveUid: string | undefined;
@@ -26,11 +26,11 @@ const POLL_INTERVAL = seconds(5);
 const RETRY_DELAY = seconds(30);
 
 /** The reconciler's keys are region names. */
-export function drillGarbage({ clusters, objectiveUid, log }: DrillGarbageDeps): Reconcile {
+export function drTestCleanupReconciler({ clusters, objectiveUid, log }: DrTestCleanupDeps): Reconcile {
   const isLeftover = async (namespace: KubeObject, signal: AbortSignal): Promise<boolean> => {
-    const owner = drillExecution(namespace);
+    const owner = drTestOwnerOf(namespace);
     if (owner === undefined || owner.objective !== objectiveUid) return false;
-    const execution = await executionNamed(owner, clusters.objective, signal);
+    const execution = await findExecution(owner, clusters.objective, signal);
     return execution === undefined || execution.uid !== owner.uid || execution.isEnded;
   };
   return async ({ name: region }, signal) => {
@@ -39,11 +39,11 @@ export function drillGarbage({ clusters, objectiveUid, log }: DrillGarbageDeps):
     const { cluster } = access;
     try {
       const leftovers = new Set<string>();
-      for (const namespace of await drillNamespaces(cluster, undefined, signal))
+      for (const namespace of await listDrTestNamespaces(cluster, undefined, signal))
         if (await isLeftover(namespace, signal))
-          leftovers.add(namespace.metadata.labels?.[DRILL_LABEL] ?? '');
+          leftovers.add(namespace.metadata.labels?.[DR_TEST_LABEL] ?? '');
       for (const id of leftovers) {
-        const deleting = await removeDrill(cluster, id, signal);
+        const deleting = await removeDrTest(cluster, id, signal);
         log.info({ cluster: region, drill: id, going: deleting }, 'removing the leftovers of a DR test');
       }
       return leftovers.size === 0 ? done : after(POLL_INTERVAL);

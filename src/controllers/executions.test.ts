@@ -3,7 +3,7 @@ import { partialCluster } from '../../test/support/region.ts';
 import { API_VERSION } from '../api/v1alpha1/common.ts';
 import { type DRExecutionStatus, drExecutionSpec } from '../api/v1alpha1/dr-execution.ts';
 import { KubeError } from '../kube/errors.ts';
-import { type ExecutionView, executionsOf, useOf } from './executions.ts';
+import { type ExecutionView, executionsOf, pointsUsedBy } from './executions.ts';
 
 const execution = (
   recoveryPoint: string,
@@ -30,22 +30,22 @@ const planWith = (recoveryPoint: string): NonNullable<DRExecutionStatus['plan']>
 });
 
 test('a running execution needs the point of its plan', () => {
-  const { inUse, undecided } = useOf([execution('latest', 'Running', 'p2')], ['p1', 'p2']);
+  const { inUse, undecided } = pointsUsedBy([execution('latest', 'Running', 'p2')], ['p1', 'p2']);
   expect([...inUse]).toEqual([['p2', 'DRExecution shop-1']]);
   expect(undecided).toBeUndefined();
 });
 
 test('a new execution needs the point that it names, even before it is reconciled', () => {
-  expect([...useOf([execution('p1')], []).inUse.keys()]).toEqual(['p1']);
+  expect([...pointsUsedBy([execution('p1')], []).inUse.keys()]).toEqual(['p1']);
 });
 
 test('one that will take the latest may need any point until it has chosen', () => {
-  expect(useOf([execution('latest')], ['p1']).undecided).toBe('DRExecution shop-1');
-  expect(useOf([execution('latest', 'Pending')], ['p1']).undecided).toBe('DRExecution shop-1');
+  expect(pointsUsedBy([execution('latest')], ['p1']).undecided).toBe('DRExecution shop-1');
+  expect(pointsUsedBy([execution('latest', 'Pending')], ['p1']).undecided).toBe('DRExecution shop-1');
 });
 
 test.each(['Succeeded', 'Failed', 'Refused'] as const)('one that is %s needs none', (phase) => {
-  const use = useOf([execution('latest', phase, 'p1'), execution('p2', phase)], ['p1']);
+  const use = pointsUsedBy([execution('latest', phase, 'p1'), execution('p2', phase)], ['p1']);
   expect(use).toEqual({ inUse: new Map(), offered: new Set(['p1']), undecided: undefined });
 });
 

@@ -71,7 +71,7 @@ function executionView(object: KubeObject): readonly ExecutionView[] {
 }
 
 /** @returns undefined if the execution does not exist. @throws KubeError */
-export async function executionNamed(
+export async function findExecution(
   key: Key,
   objective: Cluster,
   signal: AbortSignal,
@@ -82,7 +82,7 @@ export async function executionNamed(
 }
 
 /** Determines which of the available points the unfinished executions need. */
-export function useOf(executions: readonly ExecutionView[], offered: readonly string[]): PointUse {
+export function pointsUsedBy(executions: readonly ExecutionView[], offered: readonly string[]): PointUse {
   const inUse = new Map<string, string>();
   let undecided: string | undefined;
   for (const execution of executions) {

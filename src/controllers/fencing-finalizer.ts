@@ -1,12 +1,12 @@
 /** Manages the finalizer that delays the deletion of a scenario or an execution until its fences are reconciled. */
 import type { KubeObject } from '../api/object.ts';
 import type { KindDefinition } from '../api/v1alpha1/kind-definition.ts';
-import { GATES_FINALIZER } from '../api/v1alpha1/placement.ts';
+import { FENCING_FINALIZER } from '../api/v1alpha1/placement.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { resourceOf } from './resources.ts';
 
 export const hasFinalizer = ({ metadata }: KubeObject): boolean =>
-  metadata.finalizers?.includes(GATES_FINALIZER) === true;
+  metadata.finalizers?.includes(FENCING_FINALIZER) === true;
 
 /** Whether the object is deleted and has no fencing work left. */
 export const isGone = (object: KubeObject): boolean =>
@@ -23,8 +23,8 @@ export async function setFinalizer(
   if (hasFinalizer(object) === isWanted) return;
   const { finalizers: before = [], resourceVersion } = object.metadata;
   const finalizers = isWanted
-    ? [...before, GATES_FINALIZER]
-    : before.filter((finalizer) => finalizer !== GATES_FINALIZER);
+    ? [...before, FENCING_FINALIZER]
+    : before.filter((finalizer) => finalizer !== FENCING_FINALIZER);
   await objective.mergePatch(
     resourceOf(kind),
     object.metadata,

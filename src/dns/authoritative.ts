@@ -4,7 +4,12 @@
  */
 import { lookup } from 'node:dns/promises';
 import type { ServerReply, ServerView } from '../domain/dns/classify-answers.ts';
-import { type Claim, claimNames, parseClaim, type TxtNaming } from '../domain/dns/owner.ts';
+import {
+  ownershipRecordNames,
+  parseTxtOwnership,
+  type TxtNaming,
+  type TxtOwnership,
+} from '../domain/dns/owner.ts';
 import type { Millis } from '../domain/time.ts';
 import { nameServers } from './name-servers.ts';
 import { query, valuesOf, withResolver } from './query.ts';
@@ -25,7 +30,7 @@ export interface Authority {
     hostname: string,
     where: TxtNaming & { readonly authoritativeServers?: readonly string[] | undefined },
     signal: AbortSignal,
-  ): Promise<readonly Claim[]>;
+  ): Promise<readonly TxtOwnership[]>;
 }
 
 interface Server {
@@ -48,7 +53,7 @@ export function authority({ timeout }: { readonly timeout: Millis }): Authority 
     },
     async claims(hostname, { authoritativeServers, ...naming }, signal) {
       const list = await serversOf(hostname, authoritativeServers);
-      const names = claimNames(hostname, naming);
+      const names = ownershipRecordNames(hostname, naming);
       const lists = await Promise.all(
         list.map((server) => ownershipRecordsFrom(server, names, timeout, signal)),
       );
@@ -116,14 +121,14 @@ async function ownershipRecordsFrom(
   names: readonly string[],
   timeout: Millis,
   signal: AbortSignal,
-): Promise<readonly Claim[]> {
+): Promise<readonly TxtOwnership[]> {
   if (address === undefined) return [];
   return withResolver([address], timeout, signal, async (resolver) => {
     const records = await Promise.all(
       names.map(async (name) => {
         const answer = await query(resolver.resolveTxt(name));
         const texts = answer.kind === 'found' ? answer.values.map((chunks) => chunks.join('')) : [];
-        return texts.map((text) => parseClaim(name, text)).filter((claim) => claim !== undefined);
+        return texts.map((text) => parseTxtOwnership(name, text)).filter((claim) => claim !== undefined);
       }),
     );
     return records.flat();

@@ -3,7 +3,12 @@ import { memoryCluster } from '../../test/support/memory-cluster.ts';
 import { partialCluster } from '../../test/support/region.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { DnsRecord } from '../domain/dns/desired.ts';
-import { announcedNames, announcement, externalDnsAnnouncer, serviceName } from './external-dns.ts';
+import {
+  buildRecordService,
+  externalDnsPublisher,
+  listPublishedRecords,
+  serviceName,
+} from './external-dns.ts';
 
 const scenario = { namespace: 'dr', name: 'shop' };
 
@@ -17,7 +22,7 @@ describe('the Service that publishes a DNS record', () => {
         { type: 'A' as const, value: '192.0.2.2' },
       ],
     };
-    const service = announcement(scenario, desired, 'eu-west');
+    const service = buildRecordService(scenario, desired, 'eu-west');
     expect(service.metadata.annotations).toEqual({
       'antipode.dev/region': 'eu-west',
       'external-dns.alpha.kubernetes.io/hostname': 'shop.example.com',
@@ -50,7 +55,7 @@ describe('the published records of a scenario', () => {
     targets: [{ type: 'A' as const, value: '198.51.100.1' }],
   };
   const namesIn = (service: KubeObject) =>
-    announcedNames(
+    listPublishedRecords(
       partialCluster('objective', {
         list: async (_, { namespace, labelSelector }) => ({
           items:
@@ -65,7 +70,7 @@ describe('the published records of a scenario', () => {
     );
 
   test('include the region that each record points to', async () => {
-    expect(await namesIn(announcement(scenario, desired, 'eu-north'))).toEqual([
+    expect(await namesIn(buildRecordService(scenario, desired, 'eu-north'))).toEqual([
       {
         hostname: 'shop.example.com',
         service: serviceName('shop.example.com'),
@@ -76,7 +81,7 @@ describe('the published records of a scenario', () => {
   });
 
   test('have no region if the annotation was removed', async () => {
-    const { metadata, ...service } = announcement(scenario, desired, 'eu-north');
+    const { metadata, ...service } = buildRecordService(scenario, desired, 'eu-north');
     const { 'antipode.dev/region': _, ...annotations } = metadata.annotations ?? {};
 
     const names = await namesIn({ ...service, metadata: { ...metadata, annotations } });
@@ -97,7 +102,7 @@ describe('publishing', () => {
     const objective = memoryCluster('objective', { '': ['Service'] });
     const { cluster } = objective;
     const announce = (record: DnsRecord) =>
-      externalDnsAnnouncer(cluster).announce(
+      externalDnsPublisher(cluster).announce(
         { scenario, record, side: 'source', regionName: 'eu-west', region: { kind: 'available', cluster } },
         new AbortController().signal,
       );
@@ -106,7 +111,7 @@ describe('publishing', () => {
     await announce(recordOf('192.0.2.1', '198.51.100.1'));
 
     const refused = await announce(corrected);
-    objective.take(`Service/${service}`);
+    objective.remove(`Service/${service}`);
 
     expect(refused).toMatchObject({
       kind: 'refused',
@@ -121,7 +126,7 @@ describe('publishing', () => {
       const request = { scenario, record, side: 'source', regionName: 'eu-west' } as const;
       const region = { kind: 'available', cluster } as const;
       const { signal } = new AbortController();
-      const result = await externalDnsAnnouncer(cluster).announce({ ...request, region }, signal);
+      const result = await externalDnsPublisher(cluster).announce({ ...request, region }, signal);
       return result.kind === 'announced' && result.isChanged;
     };
     const record = recordOf('192.0.2.1', '198.51.100.1');

@@ -9,10 +9,10 @@ import type { KubeObject } from '../api/object.ts';
 import { FIELD_MANAGER, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { parseTarget, type Target } from '../domain/dns/address.ts';
 import {
-  announcementProblem,
   type Desired,
   type DnsRecord,
   desiredOf,
+  publishProblem,
   type Side,
   valuesOf,
 } from '../domain/dns/desired.ts';
@@ -35,7 +35,7 @@ export const REGION_ANNOTATION = 'antipode.dev/region';
 /** ExternalName Services require a name, which the `target` annotation overrides. RFC 2606 reserves `.invalid`. */
 const PLACEHOLDER = 'see-annotations.invalid';
 
-export interface AnnounceRequest {
+export interface PublishRecordRequest {
   readonly scenario: { readonly namespace: string; readonly name: string };
   readonly record: DnsRecord;
   readonly side: Side;
@@ -45,7 +45,7 @@ export interface AnnounceRequest {
   readonly region: ClusterAccess;
 }
 
-export type AnnounceResult =
+export type PublishRecordResult =
   | {
       readonly kind: 'announced';
       readonly desired: Desired;
@@ -59,16 +59,16 @@ export type AnnounceResult =
   /** The record cannot be published as specified. Nothing was written. */
   | { readonly kind: 'refused'; readonly message: string };
 
-export interface Announcer {
+export interface DnsPublisher {
   /**
    * Points the record's Service at the targets of the given side. Writes nothing if it is already up to date.
    * @throws KubeError
    */
-  announce(request: AnnounceRequest, signal: AbortSignal): Promise<AnnounceResult>;
+  announce(request: PublishRecordRequest, signal: AbortSignal): Promise<PublishRecordResult>;
 }
 
 /** A DNS record as currently published by its Service. */
-export interface AnnouncedName {
+export interface PublishedRecord {
   readonly hostname: string;
   /** Name of the Service, in the scenario's namespace. */
   readonly service: string;
@@ -77,15 +77,15 @@ export interface AnnouncedName {
   readonly targets: readonly Target[];
 }
 
-export function externalDnsAnnouncer(objective: Cluster): Announcer {
+export function externalDnsPublisher(objective: Cluster): DnsPublisher {
   return { announce: (request, signal) => publishRecord(objective, request, signal) };
 }
 
 async function publishRecord(
   objective: Cluster,
-  request: AnnounceRequest,
+  request: PublishRecordRequest,
   signal: AbortSignal,
-): Promise<AnnounceResult> {
+): Promise<PublishRecordResult> {
   const { scenario, record, side, regionName, region } = request;
   const { service, addresses: fixed } = record[side];
   const resolved =
@@ -97,7 +97,7 @@ async function publishRecord(
   if (result.kind === 'empty') return { kind: 'waiting', message: result.message };
   if (result.kind === 'refused') return result;
   const { desired } = result;
-  const wanted = announcement(scenario, desired, regionName);
+  const wanted = buildRecordService(scenario, desired, regionName);
   const name = wanted.metadata.name;
   const [existing, publishers] = await Promise.all([
     objective.get(SERVICES, { namespace: scenario.namespace, name }, signal),
@@ -129,8 +129,8 @@ export function serviceName(hostname: string): string {
  * Builds the Service that makes external-dns publish `desired`.
  * @param region the region that the targets belong to
  */
-export function announcement(
-  scenario: AnnounceRequest['scenario'],
+export function buildRecordService(
+  scenario: PublishRecordRequest['scenario'],
   desired: Desired,
   region: string,
 ): KubeObject {
@@ -174,7 +174,7 @@ const includes = (have: Texts = {}, want: Texts = {}): boolean =>
 
 /** Returns why the Service must not be written, or undefined if there is no conflict. */
 function conflict(
-  { scenario, record, side }: AnnounceRequest,
+  { scenario, record, side }: PublishRecordRequest,
   desired: Desired,
   existing: KubeObject | undefined,
   publishers: readonly KubeObject[],
@@ -197,15 +197,15 @@ function conflict(
     return `${desired.hostname} is already published by scenario ${owner} (${location}): remove the record from one of the two scenarios and delete that Service`;
   }
   const announced = { service, targets: publishedTargets(existing) };
-  return announcementProblem(record, side, desired.targets, announced);
+  return publishProblem(record, side, desired.targets, announced);
 }
 
 /** Lists the DNS records that a scenario's Services currently publish. @throws KubeError */
-export async function announcedNames(
+export async function listPublishedRecords(
   objective: Cluster,
-  scenario: AnnounceRequest['scenario'],
+  scenario: PublishRecordRequest['scenario'],
   signal: AbortSignal,
-): Promise<readonly AnnouncedName[]> {
+): Promise<readonly PublishedRecord[]> {
   const { namespace } = scenario;
   const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(scenario)},${RECORD_LABEL}`;
   const { items } = await objective.list(SERVICES, { namespace, labelSelector }, signal);

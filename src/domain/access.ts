@@ -6,8 +6,8 @@ import { normalize } from 'node:path/posix';
 import type { AccessRule } from '../api/v1alpha1/access.ts';
 import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
-import { renaming } from './renaming.ts';
-import { fits } from './wildcard.ts';
+import { namespaceMapper } from './namespace-mapping.ts';
+import { matchesWildcard } from './wildcard.ts';
 
 /** The `spec.access` rules of a RegionHealth, or undefined if the field is not set. */
 export type RegionAccess = readonly AccessRule[] | undefined;
@@ -45,7 +45,7 @@ export function accessProblem(
   { namespace, source, recovery, policy }: AccessFacts,
 ): string | undefined {
   const byDefault = policy.isClosed ? [] : undefined;
-  const renamed = renaming(spec);
+  const renamed = namespaceMapper(spec);
   const { hooks, transforms } = spec.replication;
   const hookRequests = (
     isAfterRestore: boolean,
@@ -72,7 +72,7 @@ export function accessProblem(
 }
 
 /** Returns why a scenario may not fence these namespaces. Permission to restore into a namespace includes fencing it. */
-export function closingProblem(
+export function fenceAccessProblem(
   { region, namespaces }: { readonly region: string; readonly namespaces: readonly string[] },
   access: RegionAccess,
   { namespace, policy }: Pick<AccessFacts, 'namespace' | 'policy'>,
@@ -119,7 +119,7 @@ const PATCH: AccessRequest = {
 };
 
 const covers = (patterns: readonly string[], name: string): boolean =>
-  patterns.some((pattern) => fits(pattern, name));
+  patterns.some((pattern) => matchesWildcard(pattern, name));
 
 /** A scenario without a store uses the operator's default store, which is always allowed. */
 function storeProblem(store: StoreSpec, allowed: AccessPolicy['stores']): string | undefined {

@@ -1,13 +1,13 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
-import { fits } from './wildcard.ts';
+import { matchesWildcard } from './wildcard.ts';
 
 test('* matches any text, and the parts around it never overlap', () => {
   const text = fc.string({ unit: fc.constantFrom('a', 'b', '-'), maxLength: 6 });
   fc.assert(
     fc.property(fc.array(text, { minLength: 1, maxLength: 4 }), text, (parts, name) => {
       const expression = new RegExp(`^${parts.join('.*')}$`);
-      expect(fits(parts.join('*'), name)).toBe(expression.test(name));
+      expect(matchesWildcard(parts.join('*'), name)).toBe(expression.test(name));
     }),
   );
 });

@@ -1,7 +1,7 @@
 /** Matches names against user-supplied `*` patterns. */
 
 /** True if the text matches the pattern, in which `*` matches zero or more characters. */
-export function fits(pattern: string, text: string): boolean {
+export function matchesWildcard(pattern: string, text: string): boolean {
   const parts = pattern.split('*');
   const first = parts.shift() ?? '';
   const last = parts.pop();

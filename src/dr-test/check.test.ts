@@ -5,7 +5,7 @@ import type { KubeObject } from '../api/object.ts';
 import { verification } from '../api/v1alpha1/dr-scenario-verification.ts';
 import { seconds } from '../domain/time.ts';
 import type { Cluster, ExecResult, ServiceRequest } from '../kube/cluster.ts';
-import { ask } from './check.ts';
+import { runCheck } from './check.ts';
 
 const never = new AbortController().signal;
 const type = (kind: string) => ({
@@ -25,22 +25,22 @@ function run(check: object, calls: Partial<Cluster>, object?: KubeObject) {
     namespaceOf: (namespace: string) => `drill-x1-${namespace}`,
     object: () => object,
   };
-  return ask(parsed, seconds(30), place, never);
+  return runCheck(parsed, seconds(30), place, never);
 }
 
 describe('a request to a Service', () => {
-  const responding = (status: number, text = '') => ({ askService: async () => ({ status, text }) });
+  const responding = (status: number, text = '') => ({ proxyToService: async () => ({ status, text }) });
 
   it("is sent to the DR test's namespace, otherwise unchanged", async () => {
     const sent: ServiceRequest[] = [];
-    const askService = async (request: ServiceRequest) => {
+    const proxyToService = async (request: ServiceRequest) => {
       sent.push(request);
       return { status: 200, text: 'ok' };
     };
     const headers = [{ name: 'X-Test', value: 'yes' }];
     await run(
       { http: { service: 'shop/web:api', method: 'POST', path: '/o?a=1', headers, body: '{}' } },
-      { askService },
+      { proxyToService: proxyToService },
     );
     expect(sent).toMatchObject([
       {

@@ -9,13 +9,13 @@ import { distinctName } from '../api/ownership.ts';
 import type { CheckSpec } from '../api/v1alpha1/dr-scenario-verification.ts';
 import { formatDuration, type Millis, millis, seconds } from '../domain/time.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { createUnlessThere } from '../kube/create-unless-there.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
 import type { KubeError } from '../kube/errors.ts';
 import { podsFor } from '../replication/hooks/pods.ts';
 import { getOne } from '../replication/volumes/kinds.ts';
 
 /** Locates the resources of the DR test. */
-export interface CheckPlace {
+export interface CheckContext {
   readonly target: Cluster;
   /** Maps a source namespace to that of the DR test. */
   readonly namespaceOf: (namespace: string) => string;
@@ -23,7 +23,7 @@ export interface CheckPlace {
   readonly object: (key: string) => KubeObject | undefined;
 }
 
-export type CheckAnswer =
+export type CheckResult =
   | { readonly kind: 'good'; readonly message: string }
   /** The check may pass on a later attempt. */
   | { readonly kind: 'not-yet'; readonly message: string }
@@ -35,12 +35,12 @@ const MAX_ATTEMPT_TIME = seconds(60);
 const MAX_QUOTED_LENGTH = 200;
 
 /** @param remaining the time until the check times out. @throws KubeError */
-export function ask(
+export function runCheck(
   check: CheckSpec,
   remaining: Millis,
-  place: CheckPlace,
+  place: CheckContext,
   signal: AbortSignal,
-): Promise<CheckAnswer> {
+): Promise<CheckResult> {
   const timeout = millis(Math.min(Math.max(remaining, 1000), MAX_ATTEMPT_TIME));
   const { http, exec, job } = check;
   if (http !== undefined) return request(http, timeout, place, signal);
@@ -63,9 +63,9 @@ function parseReference(text: string): {
 async function request(
   { service, scheme, method, path, headers = [], body, expect }: NonNullable<CheckSpec['http']>,
   timeout: Millis,
-  { target, namespaceOf }: CheckPlace,
+  { target, namespaceOf }: CheckContext,
   signal: AbortSignal,
-): Promise<CheckAnswer> {
+): Promise<CheckResult> {
   const { namespace, name, port } = parseReference(service);
   const serviceRequest = {
     namespace: namespaceOf(namespace),
@@ -78,7 +78,7 @@ async function request(
     body,
     timeout,
   };
-  const { status, text } = await target.askService(serviceRequest, signal);
+  const { status, text } = await target.proxyToService(serviceRequest, signal);
   const excerpt = text === '' ? '' : `: ${beginningOf(text)}`;
   const isWanted = expect.status === undefined ? status >= 200 && status < 300 : status === expect.status;
   const summary = `${method} ${path} returned ${status}`;
@@ -109,9 +109,9 @@ function mismatch(pattern: string, text: string): string | undefined {
 async function command(
   { namespace, podSelector, container, command: words }: NonNullable<CheckSpec['exec']>,
   timeout: Millis,
-  { target, namespaceOf }: CheckPlace,
+  { target, namespaceOf }: CheckContext,
   signal: AbortSignal,
-): Promise<CheckAnswer> {
+): Promise<CheckResult> {
   const wanted = { namespace: namespaceOf(namespace), podSelector, container, when: 'AfterRestore' } as const;
   const found = await podsFor(wanted, target, signal);
   if ('problem' in found) return { kind: 'not-yet', message: found.problem };
@@ -139,9 +139,9 @@ const NAME_LIMIT = 63;
 async function runJob(
   { fromCronJob }: NonNullable<CheckSpec['job']>,
   check: string,
-  { target, namespaceOf, object }: CheckPlace,
+  { target, namespaceOf, object }: CheckContext,
   signal: AbortSignal,
-): Promise<CheckAnswer> {
+): Promise<CheckResult> {
   const { namespace: there, name: cronJob } = parseReference(fromCronJob);
   const namespace = namespaceOf(there);
   const template = fieldsAt(object(`CronJob.batch/${namespace}/${cronJob}`), 'spec', 'jobTemplate');
@@ -155,7 +155,7 @@ async function runJob(
   if (job === undefined) {
     const metadata = { namespace, name };
     const newJob = { apiVersion: 'batch/v1', kind: 'Job', metadata, spec: template['spec'] };
-    await createUnlessThere(newJob, target, signal);
+    await createIfAbsent(newJob, target, signal);
   }
   const ended = arrayAt(job, 'status', 'conditions').find(
     (condition) =>
@@ -177,5 +177,5 @@ function beginningOf(text: string): string {
 }
 
 /** Whether a retry may succeed. The API server also reports an unready Pod as an error. */
-export const mayPass = (error: KubeError): boolean =>
+export const isRetryableCheckError = (error: KubeError): boolean =>
   error.denial !== 'rbac' && error.code !== 'Unauthorized';

@@ -4,7 +4,7 @@ import { partialCluster } from '../../test/support/region.ts';
 import { type KubeObject, objectKey, refKey } from '../api/object.ts';
 import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { KubeError } from '../kube/errors.ts';
-import { isolate, type Room } from './isolate.ts';
+import { type DrTestSandbox, isolate } from './isolate.ts';
 
 const never = new AbortController().signal;
 const typeOf = (group: string, kind: string): ResourceType => ({
@@ -47,13 +47,13 @@ function region(services: readonly KubeObject[] = []) {
   return { cluster, made, end, objects };
 }
 
-const sandbox: Room = {
+const sandbox: DrTestSandbox = {
   id: 'x1',
   namespaces: new Map([
     ['drill-x1-shop', {}],
     ['drill-x1-data', { 'pod-security.kubernetes.io/enforce': 'baseline' }],
   ]),
-  maker: { namespace: 'dr', name: 'audit', uid: 'uid-1', objective: 'o' },
+  owner: { namespace: 'dr', name: 'audit', uid: 'uid-1', objective: 'o' },
   probeImage: 'antipode',
 };
 const POLICY = 'NetworkPolicy.networking.k8s.io/drill-x1-shop/antipode-drill';

@@ -4,18 +4,18 @@
  */
 import { arrayAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { drillPolicy } from '../domain/dr-test/policies.ts';
+import { isolationPolicy } from '../domain/dr-test/policies.ts';
 import { type ProbePhase, type ProbeTarget, probeName, probePod } from '../domain/dr-test/probe.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { createUnlessThere } from '../kube/create-unless-there.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { getOne, listOf, NAMESPACE, typeOf } from '../replication/volumes/kinds.ts';
-import { type Maker, marksOf } from './marks.ts';
+import { type DrTestOwner, drTestMetadata } from './ownership.ts';
 
-export interface Room {
+export interface DrTestSandbox {
   readonly id: string;
   /** The namespace names, with the labels that each needs. */
   readonly namespaces: ReadonlyMap<string, Readonly<Record<string, string>>>;
-  readonly maker: Maker;
+  readonly owner: DrTestOwner;
   /** The probe's image. Undefined if the isolation is not verified. */
   readonly probeImage: string | undefined;
 }
@@ -28,20 +28,24 @@ export type Isolation =
   | { readonly kind: 'open'; readonly message: string };
 
 /** @throws KubeError */
-export async function isolate(sandbox: Room, target: Cluster, signal: AbortSignal): Promise<Isolation> {
+export async function isolate(
+  sandbox: DrTestSandbox,
+  target: Cluster,
+  signal: AbortSignal,
+): Promise<Isolation> {
   const [first = '', ...others] = sandbox.namespaces.keys();
   // Never create a namespace that could not be deleted. Deleting a nonexistent one only tests the permission.
   const type = await typeOf(target, NAMESPACE, signal);
   const isNew = type !== undefined && (await target.get(type, { name: first }, signal)) === undefined;
   if (isNew) await target.remove(type, { name: first }, signal);
   for (const [name, labels] of sandbox.namespaces) {
-    const marks = marksOf(sandbox.id, sandbox.maker);
+    const marks = drTestMetadata(sandbox.id, sandbox.owner);
     const metadata = { name, ...marks, labels: { ...labels, ...marks.labels } };
-    await createUnlessThere({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);
+    await createIfAbsent({ apiVersion: 'v1', kind: 'Namespace', metadata }, target, signal);
   }
   const callers = await apiServers(target, signal);
   const applyPolicy = (name: string) =>
-    createUnlessThere(drillPolicy(name, sandbox.id, callers), target, signal);
+    createIfAbsent(isolationPolicy(name, sandbox.id, callers), target, signal);
   for (const name of others) await applyPolicy(name);
   if (sandbox.probeImage === undefined) {
     await applyPolicy(first);
@@ -91,7 +95,7 @@ async function runProbe(
   const pod = await getOne(target, { group: '', kind: 'Pod' }, { namespace, name }, signal);
   if (pod === undefined) {
     const newPod = probePod(namespace, phase, image, await dnsMetricsTarget(target, signal));
-    await createUnlessThere(newPod, target, signal);
+    await createIfAbsent(newPod, target, signal);
   }
   const state = textAt(pod, 'status', 'phase');
   const output = pod === undefined ? '' : podOutput(pod);

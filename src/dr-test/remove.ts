@@ -2,17 +2,17 @@
 import { arrayAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
-import { drillIdentity } from '../domain/dr-test/names.ts';
-import { DRILL_LABEL } from '../domain/dr-test/policies.ts';
+import { drTestIdentity } from '../domain/dr-test/names.ts';
+import { DR_TEST_LABEL } from '../domain/dr-test/policies.ts';
 import type { Cluster } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
-import { letGo } from '../replication/volumes/clean/checks.ts';
+import { setReclaimPolicyDelete } from '../replication/volumes/clean/verification-leftovers.ts';
 import {
-  CLAIM,
   CONTENT,
   GROUP_CONTENT,
   listOf,
   NAMESPACE,
+  PVC,
   selectorOf,
   typeOf,
 } from '../replication/volumes/kinds.ts';
@@ -22,7 +22,7 @@ import { removeStaging } from '../replication/volumes/mover/hand-over.ts';
 const PARALLEL = 16;
 
 /** Lists the namespaces of one DR test, or of all if `id` is undefined. @throws KubeError */
-export const drillNamespaces = (
+export const listDrTestNamespaces = (
   target: Cluster,
   id: string | undefined,
   signal: AbortSignal,
@@ -30,7 +30,7 @@ export const drillNamespaces = (
   listOf(
     target,
     NAMESPACE,
-    { labelSelector: id === undefined ? DRILL_LABEL : `${DRILL_LABEL}=${id}` },
+    { labelSelector: id === undefined ? DR_TEST_LABEL : `${DR_TEST_LABEL}=${id}` },
     signal,
   );
 
@@ -39,31 +39,31 @@ export const drillNamespaces = (
  * @returns a description of what remains and why, or undefined if nothing does
  * @throws KubeError
  */
-export async function removeDrill(
+export async function removeDrTest(
   target: Cluster,
   id: string,
   signal: AbortSignal,
 ): Promise<string | undefined> {
-  const namespaces = await drillNamespaces(target, id, signal);
+  const namespaces = await listDrTestNamespaces(target, id, signal);
   const type = await typeOf(target, NAMESPACE, signal);
   await inParallel(namespaces, PARALLEL, async ({ metadata: { name, uid, deletionTimestamp } }) => {
     if (type === undefined || deletionTimestamp !== undefined) return;
-    const pvcs = await listOf(target, CLAIM, { namespace: name }, signal);
-    await inParallel(pvcs, PARALLEL, (pvc) => letGo(pvc, target, signal));
+    const pvcs = await listOf(target, PVC, { namespace: name }, signal);
+    await inParallel(pvcs, PARALLEL, (pvc) => setReclaimPolicyDelete(pvc, target, signal));
     await target.remove(type, { name }, signal, uid === undefined ? {} : { uid });
   });
   // Delete the data sources last, because the volumes may depend on them.
   if (namespaces.length === 0) {
     await removeImports(target, id, signal);
     if ((await settingsIn(target, signal)) !== undefined)
-      await removeStaging(target, selectorOf({ owner: drillIdentity(id) }, 'staging'), signal);
+      await removeStaging(target, selectorOf({ owner: drTestIdentity(id) }, 'staging'), signal);
   }
   return namespaces.length === 0 ? undefined : namespaces.map(describeRemaining).join('; ');
 }
 
 /** Deletes the imported snapshot contents. The underlying snapshots are kept. @throws KubeError */
 async function removeImports(target: Cluster, id: string, signal: AbortSignal): Promise<void> {
-  const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(drillIdentity(id))}`;
+  const labelSelector = `${SCENARIO_LABEL}=${scenarioLabel(drTestIdentity(id))}`;
   for (const kind of [CONTENT, GROUP_CONTENT]) {
     const type = await typeOf(target, kind, signal);
     const contents = await listOf(target, kind, { labelSelector }, signal);

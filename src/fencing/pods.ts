@@ -4,17 +4,17 @@
  */
 import { at, fieldsAt, numberAt, textAt } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { bounded, OPENED_ANNOTATION, PARKED_ANNOTATION } from '../api/ownership.ts';
+import { boundedName, PARKED_ANNOTATION, UNFENCED_ANNOTATION } from '../api/ownership.ts';
 import type { Placement, Side } from '../api/v1alpha1/placement.ts';
 import { counted } from '../domain/counted.ts';
 import { belongsTo } from '../domain/fencing/side.ts';
 import { firstFew } from '../domain/first-few.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import { createUnlessThere } from '../kube/create-unless-there.ts';
+import { createIfAbsent } from '../kube/create-if-absent.ts';
 import { inParallel } from '../kube/parallel.ts';
 import { JOBS, POD_CONTROLLERS, POD_TEMPLATES, PODS } from '../kube/resource-types.ts';
 import { normalize } from '../replication/objects/normalize.ts';
-import { AT_ONCE, listIn, removeExactly } from './requests.ts';
+import { listIn, MAX_FENCING_REQUESTS, removeExactly } from './requests.ts';
 import { parkWebhooks, unparkWebhooks, webhookConfigurations } from './webhooks.ts';
 
 export const hasEnded = (pod: KubeObject): boolean =>
@@ -24,7 +24,7 @@ export const isParked = ({ metadata }: KubeObject): boolean =>
   metadata.annotations?.[PARKED_ANNOTATION] !== undefined;
 
 /** Returns the name of the PodTemplate in which a Pod is parked. */
-export const parkedName = (pod: string): string => bounded(`antipode-parked-${pod}`, 253);
+export const parkedName = (pod: string): string => boundedName(`antipode-parked-${pod}`, 253);
 
 /** @throws KubeError */
 export async function livePods(
@@ -36,7 +36,7 @@ export async function livePods(
 }
 
 /** Includes each Pod's node, because a Pod on a lost node terminates only when the node returns or is deleted. */
-export function describeEnding(pods: readonly KubeObject[]): string {
+export function describeTerminating(pods: readonly KubeObject[]): string {
   const named = pods.map(
     (pod) =>
       `${pod.metadata.namespace}/${pod.metadata.name} on ${textAt(pod, 'spec', 'nodeName') ?? 'no node'}`,
@@ -45,7 +45,7 @@ export function describeEnding(pods: readonly KubeObject[]): string {
 }
 
 /** Deletes Pods gracefully, never by force, so that a deleted Pod is known to have stopped. @throws KubeError */
-export async function endPods(
+export async function terminatePods(
   cluster: Cluster,
   side: Side,
   pods: readonly KubeObject[],
@@ -57,14 +57,14 @@ export async function endPods(
     controllerUids.has(metadata.uid),
   );
   const running = jobs.filter((job) => at(job, 'spec', 'suspend') !== true);
-  await inParallel(running, AT_ONCE, (job) => suspend(cluster, job, true, signal));
-  await inParallel(pods, AT_ONCE, async (pod) => {
+  await inParallel(running, MAX_FENCING_REQUESTS, (job) => suspend(cluster, job, true, signal));
+  await inParallel(pods, MAX_FENCING_REQUESTS, async (pod) => {
     const controller = controllerOf(pod);
     const isEnding =
       pod.metadata.deletionTimestamp !== undefined ||
       jobs.some(({ metadata }) => metadata.uid === controller?.uid);
     if (isEnding) return;
-    if (controller === undefined) await createUnlessThere(parked(pod), cluster, signal);
+    if (controller === undefined) await createIfAbsent(parked(pod), cluster, signal);
     await removeExactly(cluster, PODS, pod, signal);
   });
 }
@@ -124,9 +124,11 @@ export async function wakePods(
   const parkedOf = async (type: typeof JOBS) =>
     (await listIn(cluster, type, placement.active, signal)).filter(isParked);
   await nudgeControllers(cluster, placement, signal);
-  await inParallel((await parkedOf(JOBS)).filter(isOwn), AT_ONCE, (job) => unpark(cluster, job, signal));
+  await inParallel((await parkedOf(JOBS)).filter(isOwn), MAX_FENCING_REQUESTS, (job) =>
+    unpark(cluster, job, signal),
+  );
   const templates = (await parkedOf(POD_TEMPLATES)).filter((template) => isOwn(podIn(template)));
-  const woken = await inParallel(templates, AT_ONCE, async (template) => {
+  const woken = await inParallel(templates, MAX_FENCING_REQUESTS, async (template) => {
     const pod = await unpark(cluster, template, signal);
     return (
       pod.metadata.deletionTimestamp === undefined && removeExactly(cluster, POD_TEMPLATES, template, signal)
@@ -147,10 +149,12 @@ export async function nudgeControllers(
   { active, epoch }: Placement,
   signal: AbortSignal,
 ): Promise<void> {
-  const patch = { metadata: { annotations: { [OPENED_ANNOTATION]: String(epoch) } } };
+  const patch = { metadata: { annotations: { [UNFENCED_ANNOTATION]: String(epoch) } } };
   for (const type of POD_CONTROLLERS) {
     const short = (await listIn(cluster, type, active, signal)).filter(belongsTo(active)).filter(lacksPods);
-    await inParallel(short, AT_ONCE, ({ metadata }) => cluster.mergePatch(type, metadata, patch, signal));
+    await inParallel(short, MAX_FENCING_REQUESTS, ({ metadata }) =>
+      cluster.mergePatch(type, metadata, patch, signal),
+    );
   }
 }
 

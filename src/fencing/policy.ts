@@ -5,7 +5,7 @@
  */
 import { parseJson } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
-import { GATE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
+import { FENCE_LABEL, SCENARIO_LABEL, scenarioLabel } from '../api/ownership.ts';
 import { type Placement, placement as placementSchema, type Side } from '../api/v1alpha1/placement.ts';
 import { isOpenIn } from '../domain/fencing/epochs.ts';
 import { GENERATED, MOVER_LABEL } from '../domain/fencing/side.ts';
@@ -14,21 +14,21 @@ import type { ScenarioName } from '../replication/scenario.ts';
 const PLACEMENT_ANNOTATION = 'antipode.dev/placement';
 const API_VERSION = 'admissionregistration.k8s.io/v1';
 
-export const gateName = (scenario: ScenarioName): string => `antipode-gate.${scenarioLabel(scenario)}`;
+export const fenceName = (scenario: ScenarioName): string => `antipode-gate.${scenarioLabel(scenario)}`;
 
 /** Returns the command that removes the fence without Antipode. */
 export const removalCommand = (scenario: ScenarioName): string =>
-  `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${gateName(scenario)}`;
+  `kubectl delete validatingadmissionpolicy,validatingadmissionpolicybinding ${fenceName(scenario)}`;
 
 export const placementIn = ({ metadata }: KubeObject): Placement | undefined =>
   placementSchema.safeParse(parseJson(metadata.annotations?.[PLACEMENT_ANNOTATION] ?? '')).data;
 
 /** The fence denies a PodTemplate with its own name with this message, which reveals the enforced epoch. */
-export const epochAnswer = (epoch: number): string => `epoch ${epoch} is in force`;
+export const epochMessage = (epoch: number): string => `epoch ${epoch} is in force`;
 
 const metadataOf = (scenario: ScenarioName) => ({
-  name: gateName(scenario),
-  labels: { [GATE_LABEL]: scenarioLabel(scenario) },
+  name: fenceName(scenario),
+  labels: { [FENCE_LABEL]: scenarioLabel(scenario) },
 });
 
 const creating = (group: string, ...resources: string[]) => ({
@@ -38,7 +38,7 @@ const creating = (group: string, ...resources: string[]) => ({
   operations: ['CREATE'],
 });
 
-export function gatePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
+export function fencePolicy(scenario: ScenarioName, placement: Placement, side: Side): KubeObject {
   const isClosed = !isOpenIn(placement, side.region);
   const closed = {
     expression: `object.kind == 'PodTemplate' || request.dryRun || ${IS_EXEMPT} || !(${side.members === undefined ? 'true' : IS_OWN})`,
@@ -65,18 +65,18 @@ export function gatePolicy(scenario: ScenarioName, placement: Placement, side: S
         { name: 'labels', expression: 'object.metadata.?labels.orValue({})' },
       ],
       validations: [
-        { expression: `${NAME} != '${gateName(scenario)}'`, message: epochAnswer(placement.epoch) },
+        { expression: `${NAME} != '${fenceName(scenario)}'`, message: epochMessage(placement.epoch) },
         ...(isClosed ? [closed] : []),
       ],
     },
   };
 }
 
-export const gateBinding = (scenario: ScenarioName): KubeObject => ({
+export const fenceBinding = (scenario: ScenarioName): KubeObject => ({
   apiVersion: API_VERSION,
   kind: 'ValidatingAdmissionPolicyBinding',
   metadata: metadataOf(scenario),
-  spec: { policyName: gateName(scenario), validationActions: ['Deny'] },
+  spec: { policyName: fenceName(scenario), validationActions: ['Deny'] },
 });
 
 const NAME = 'object.metadata.name';

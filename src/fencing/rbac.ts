@@ -15,9 +15,9 @@ const REQUIRED_PERMISSIONS = [
 const CACHE_TTL = seconds(20);
 
 /** Returns a message with the remedy if a permission is missing, otherwise undefined. @throws KubeError */
-export type GateRights = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
+export type FencePermissionCheck = (cluster: Cluster, signal: AbortSignal) => Promise<string | undefined>;
 
-export function gateRights(clock: Pick<Clock, 'tick'>): GateRights {
+export function createFencePermissionCheck(clock: Pick<Clock, 'tick'>): FencePermissionCheck {
   const known = new WeakMap<Cluster, { readonly missing: string | undefined; readonly at: Tick }>();
   return async (cluster, signal) => {
     const last = known.get(cluster);

@@ -5,7 +5,7 @@ import type { Cluster, ResourceType } from '../kube/cluster.ts';
 import { inParallel } from '../kube/parallel.ts';
 
 /** The maximum number of concurrent requests. */
-export const AT_ONCE = 8;
+export const MAX_FENCING_REQUESTS = 8;
 
 /** Lists all objects in the side's namespaces, whoever owns them. @throws KubeError */
 export async function listIn(
@@ -14,7 +14,7 @@ export async function listIn(
   { namespaces }: Pick<Side, 'namespaces'>,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const lists = await inParallel(namespaces, AT_ONCE, (namespace) =>
+  const lists = await inParallel(namespaces, MAX_FENCING_REQUESTS, (namespace) =>
     cluster.list(type, { namespace }, signal),
   );
   return lists.flatMap(({ items }) => items);

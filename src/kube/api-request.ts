@@ -26,7 +26,7 @@ export interface ApiRequest {
   readonly deadline?: Millis;
 }
 
-export type ApiAnswer =
+export type ApiResponse =
   | { readonly kind: 'ok'; readonly text: string }
   /** A GET or DELETE returned 404 because the named object is missing, while its kind and path exist. */
   | { readonly kind: 'object-missing' };

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { millis, seconds } from '../domain/time.ts';
-import { backoffDelay, between } from './backoff.ts';
+import { backoffDelay, randomBetween } from './backoff.ts';
 
 const policy = { base: millis(200), max: seconds(60) };
 
@@ -23,6 +23,6 @@ test('with the same randomness, delays never shrink from one attempt to the next
 });
 
 test('a duration is drawn from its range', () => {
-  expect(between(seconds(10), seconds(20), () => 0)).toBe(10_000);
-  expect(between(seconds(10), seconds(20), () => 0.5)).toBe(15_000);
+  expect(randomBetween(seconds(10), seconds(20), () => 0)).toBe(10_000);
+  expect(randomBetween(seconds(10), seconds(20), () => 0.5)).toBe(15_000);
 });

@@ -24,6 +24,6 @@ export function backoffDelay(policy: BackoffPolicy, attempt: number, random: Ran
 }
 
 /** A duration drawn evenly from [low, high). */
-export function between(low: Millis, high: Millis, random: Random): Millis {
+export function randomBetween(low: Millis, high: Millis, random: Random): Millis {
   return millis(low + (high - low) * random());
 }

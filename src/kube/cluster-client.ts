@@ -2,7 +2,6 @@
 import { at } from '../api/fields.ts';
 import type { KubeObject } from '../api/object.ts';
 import type { ApiRequest } from './api-request.ts';
-import { askService } from './ask-service.ts';
 import type { ApplyOptions, RemoveOptions, ResourceType } from './cluster.ts';
 import { createDiscovery, type Discovery } from './discovery.ts';
 import { KubeError } from './errors.ts';
@@ -15,10 +14,11 @@ import type { Log } from './log.ts';
 import { raw, serverTime } from './raw.ts';
 import type { Key } from './reconciler.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
-import { about, malformed } from './status-error.ts';
+import { proxyToService } from './service-proxy.ts';
+import { describeCall, malformed } from './status-error.ts';
 import { createTransport, type Transport, type TransportOptions } from './transport.ts';
 import { watchLog } from './watch-log.ts';
-import { collectionPath, objectPath, query, toAnswer, withoutManagedFields } from './wire.ts';
+import { collectionPath, objectPath, parseResponseObject, query, withoutManagedFields } from './wire.ts';
 
 export interface ClusterOptions extends Omit<TransportOptions, 'cluster'> {
   /** For logs, metrics and messages. */
@@ -55,9 +55,9 @@ export function createCluster(connection: Connection, options: ClusterOptions): 
     replace: (object, signal) => replace(client, object, signal),
     mergePatch: (type, key, patch, signal) => mergePatch(client, type, key, patch, signal),
     remove: (type, key, signal, how) => remove(client, type, key, how ?? {}, signal),
-    refusals: () => transport.refusals(),
+    throttledResponses: () => transport.throttledResponses(),
     exec: (pod, request, signal) => exec({ ...options, transport }, pod, request, signal),
-    askService: (request, signal) => askService(transport, request, signal),
+    proxyToService: (request, signal) => proxyToService(transport, request, signal),
     time: (signal) => serverTime(transport, signal),
     raw: (path, signal, how) => raw(transport, path, signal, how),
     informer: (type, informerOptions, signal) => {
@@ -221,7 +221,7 @@ async function send({ transport }: Client, request: ApiRequest, signal: AbortSig
   const response = await transport.call(request, signal);
   if (response.kind === 'ok') return objectFrom(transport, request, response.text);
   const { cluster } = transport;
-  throw new KubeError('NotFound', `${about({ cluster, ...request })}: it does not exist`, {
+  throw new KubeError('NotFound', `${describeCall({ cluster, ...request })}: it does not exist`, {
     cluster,
     status: 404,
   });
@@ -232,7 +232,7 @@ function objectFrom(
   request: { readonly verb: string; readonly kind: string; readonly name: string } | ApiRequest,
   text: string,
 ): KubeObject {
-  const object = toAnswer(text);
+  const object = parseResponseObject(text);
   if (object === undefined)
     throw malformed({ cluster, ...request }, 'the response is not a Kubernetes object');
   return object;
@@ -247,7 +247,7 @@ async function typeOf(
   const type = await discovery.typeFor(object, signal);
   if (type !== undefined) return type;
   const { apiVersion, kind, metadata } = object;
-  const context = about({ cluster, verb, kind, name: metadata.name });
+  const context = describeCall({ cluster, verb, kind, name: metadata.name });
   throw new KubeError('NotFound', `${context}: the cluster does not serve ${kind} of ${apiVersion}`, {
     cluster,
   });

@@ -4,7 +4,7 @@
  */
 import type { KubeObject, ObjectRef } from '../api/object.ts';
 import type { Instant, Millis } from '../domain/time.ts';
-import type { CredentialsEnd } from './credentials-end.ts';
+import type { CredentialsExpiry } from './credentials-expiry.ts';
 import type { KubeError } from './errors.ts';
 import type { Key } from './reconciler.ts';
 
@@ -103,7 +103,7 @@ export interface ServiceRequest {
 }
 
 /** `text` is the beginning of the body: at most 64 KiB. */
-export interface ServiceAnswer {
+export interface ServiceResponse {
   readonly status: number;
   readonly text: string;
 }
@@ -144,7 +144,7 @@ export interface Cluster {
   /** @returns false if the object does not exist or fails a precondition in `options`. */
   remove(type: ResourceType, key: Key, signal: AbortSignal, options?: RemoveOptions): Promise<boolean>;
   /** Counts the 429 and 503 responses so far, including those to calls that succeeded on a retry. */
-  refusals(): number;
+  throttledResponses(): number;
   /**
    * Runs a command in a container, without stdin, and waits for it to exit.
    * A command that times out keeps running, because the exec protocol cannot stop it.
@@ -159,7 +159,7 @@ export interface Cluster {
    * Sends one request to a Service through the API server's proxy, so no network route to the Service is needed.
    * @throws KubeError if the API server does not proxy it, for example without RBAC permission or a ready Pod
    */
-  askService(request: ServiceRequest, signal: AbortSignal): Promise<ServiceAnswer>;
+  proxyToService(request: ServiceRequest, signal: AbortSignal): Promise<ServiceResponse>;
   /** Returns the API server's time to the second, or undefined if it sends no Date header. @throws KubeError */
   time(signal: AbortSignal): Promise<Instant | undefined>;
   /** GETs a path such as `/readyz` as text. `attempts` limits the tries while the server is unreachable (default 3). */
@@ -190,7 +190,7 @@ export interface Informer {
    */
   position(): string | undefined;
   /** The server's error for the last list or watch; undefined if it succeeded or the server is unreachable. */
-  refusal(): KubeError | undefined;
+  lastError(): KubeError | undefined;
 }
 
 /**
@@ -202,7 +202,7 @@ export type ClusterAccess =
       readonly kind: 'available';
       readonly cluster: Cluster;
       /** When the kubeconfig's credentials expire, if known. */
-      readonly credentialsEnd?: CredentialsEnd | undefined;
+      readonly credentialsEnd?: CredentialsExpiry | undefined;
     }
   | { readonly kind: 'unavailable'; readonly reason: ClusterUnavailableReason; readonly message: string };
 

@@ -17,7 +17,7 @@ export const TCP_KEEP_ALIVE_MILLIS = 30_000;
 /** API servers close idle connections after 90 s. Closing earlier means that no request uses a closing connection. */
 const IDLE_MILLIS = 60_000;
 
-export type Use = 'calls' | 'watches';
+export type PoolKind = 'calls' | 'watches';
 
 export interface TlsOptions {
   readonly secureContext: SecureContext;
@@ -33,7 +33,7 @@ export interface Authenticated {
 
 export interface ConnectionPool {
   /** @throws CredentialsError */
-  authenticated(use: Use): Promise<Authenticated>;
+  authenticated(use: PoolKind): Promise<Authenticated>;
   /** Returns the current credentials for an unpooled connection, such as a WebSocket. @throws CredentialsError */
   unpooled(): Promise<{ readonly tls: TlsOptions; readonly headers: Readonly<Record<string, string>> }>;
   /** Aborts when the pool is closed. */
@@ -69,7 +69,7 @@ interface TlsMaterial {
 }
 
 export function createConnectionPool(connection: Connection, maxConnections: number): ConnectionPool {
-  const agents = new Map<Use, { readonly agent: Agent; readonly material: TlsMaterial }>();
+  const agents = new Map<PoolKind, { readonly agent: Agent; readonly material: TlsMaterial }>();
   const retired = new Set<Agent>();
   const closed = new AbortController();
   let credentials = credentialsFrom(connection);
@@ -143,7 +143,7 @@ function tlsOptions({ ca, cert, key, servername }: TlsMaterial): TlsOptions {
   };
 }
 
-function createAgent(use: Use, material: TlsMaterial, maxConnections: number): Agent {
+function createAgent(use: PoolKind, material: TlsMaterial, maxConnections: number): Agent {
   return new Agent({
     connect: {
       // All connections share one context, so retries to an unreachable region do not parse the certificates again.

@@ -38,14 +38,14 @@ export interface Controller {
 export async function runController(controller: Controller, signal: AbortSignal): Promise<void> {
   const { queue, workers } = controller;
   const undo = onAbort(signal, () => queue.shutDown());
-  const runs: Runs = { underWay: new Set(), slowKeys: new Set() };
+  const runs: Runs = { inProgress: new Set(), slowKeys: new Set() };
   await Promise.all(Array.from({ length: workers }, () => work(controller, runs, signal)));
-  await Promise.all(runs.underWay);
+  await Promise.all(runs.inProgress);
   undo();
 }
 
 interface Runs {
-  readonly underWay: Set<Promise<void>>;
+  readonly inProgress: Set<Promise<void>>;
   /** Keys whose last reconcile took longer than `slowAfter`. */
   readonly slowKeys: Set<string>;
 }
@@ -53,7 +53,7 @@ interface Runs {
 /** Runs one worker slot. */
 async function work(
   controller: Controller,
-  { underWay, slowKeys }: Runs,
+  { inProgress, slowKeys }: Runs,
   signal: AbortSignal,
 ): Promise<void> {
   const { queue, clock, slowAfter = SLOW_AFTER } = controller;
@@ -63,10 +63,10 @@ async function work(
     const { key, waited } = taken;
     const ended = new AbortController();
     const run = reconcileOne(controller, key, waited, signal).finally(() => {
-      underWay.delete(run);
+      inProgress.delete(run);
       ended.abort(FINISHED);
     });
-    underWay.add(run);
+    inProgress.add(run);
     const slowTimer = clock.sleep(slowAfter, ended.signal).then(
       () => slowKeys.add(key),
       // Rejects when the run ends first.

@@ -29,7 +29,7 @@ export function onAbort(signal: AbortSignal, listener: () => void): () => void {
 }
 
 /** Aborts `controller` when `parent` is or becomes aborted; call the result to undo it. */
-export function follow(parent: AbortSignal, controller: AbortController): () => void {
+export function linkAbort(parent: AbortSignal, controller: AbortController): () => void {
   return onAbort(parent, () => controller.abort(parent.reason));
 }
 
@@ -50,7 +50,7 @@ export async function withDeadline<T>(
   signal.throwIfAborted();
   const bounded = new AbortController();
   const finished = new AbortController();
-  const unfollow = follow(signal, bounded);
+  const unfollow = linkAbort(signal, bounded);
   clock.sleep(limit, finished.signal).then(
     () => bounded.abort(new DeadlineExceededError(limit)),
     // The sleep rejects only because the work finished first.
@@ -91,10 +91,10 @@ export async function openWithin<T>(
   open: (signal: AbortSignal) => Promise<T>,
 ): Promise<T> {
   const lifetime = new AbortController();
-  const unfollow = follow(signal, lifetime);
+  const unfollow = linkAbort(signal, lifetime);
   try {
     return await withDeadline(clock, limit, signal, (bounded) => {
-      follow(bounded, lifetime);
+      linkAbort(bounded, lifetime);
       return open(lifetime.signal);
     });
   } catch (error) {

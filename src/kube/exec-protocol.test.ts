@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { ExecReader, KEPT_OUTPUT } from './exec-protocol.ts';
+import { ExecReader, MAX_OUTPUT_BYTES } from './exec-protocol.ts';
 
 const message = (channel: number, text: string): Buffer =>
   Buffer.concat([Buffer.from([channel]), Buffer.from(text)]);
@@ -41,7 +41,7 @@ describe('ExecReader', () => {
     );
     expect(readerAfter([1, 'out'], [2, ''], [3, failed]).output).toBe('out');
     const long = readerAfter([2, 'x'.repeat(3000)], [2, `${'é'.repeat(600)}end`]).output;
-    expect(Buffer.byteLength(long)).toBeLessThanOrEqual(KEPT_OUTPUT);
+    expect(Buffer.byteLength(long)).toBeLessThanOrEqual(MAX_OUTPUT_BYTES);
     expect(long).toMatch(/^é+end$/);
   });
 });

@@ -16,7 +16,7 @@ const STDERR = 2;
 const STATUS = 3;
 
 /** How many bytes of output are kept. The tail is kept because it usually explains a failure. */
-export const KEPT_OUTPUT = 1024;
+export const MAX_OUTPUT_BYTES = 1024;
 
 export type ExecEnd =
   | { readonly kind: 'exited'; readonly code: number }
@@ -61,7 +61,7 @@ export class ExecReader {
 
 function tail(before: Buffer, more: Buffer): Buffer {
   const whole = Buffer.concat([before, more]);
-  return whole.length <= KEPT_OUTPUT ? whole : whole.subarray(whole.length - KEPT_OUTPUT);
+  return whole.length <= MAX_OUTPUT_BYTES ? whole : whole.subarray(whole.length - MAX_OUTPUT_BYTES);
 }
 
 /** Drops a truncated character at the start, and replaces control characters with spaces. */

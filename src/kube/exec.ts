@@ -8,7 +8,7 @@ import type { ExecRequest, ExecResult } from './cluster.ts';
 import { DeadlineExceededError, orAborted, withDeadline } from './deadline.ts';
 import { KubeError } from './errors.ts';
 import { EXEC_PROTOCOL, ExecReader } from './exec-protocol.ts';
-import { about, type CallContext, errorFromFailure, malformed } from './status-error.ts';
+import { type CallContext, describeCall, errorFromFailure, malformed } from './status-error.ts';
 import type { Transport } from './transport.ts';
 
 const NORMAL_CLOSURE = 1000;
@@ -48,9 +48,13 @@ export async function exec(
     throw error;
   }
   if (reader.end !== undefined) return { ...reader.end, output: reader.output };
-  throw new KubeError('Unreachable', `${about(context)}: the connection closed before the command finished`, {
-    cluster,
-  });
+  throw new KubeError(
+    'Unreachable',
+    `${describeCall(context)}: the connection closed before the command finished`,
+    {
+      cluster,
+    },
+  );
 }
 
 function pathOf(

@@ -3,7 +3,7 @@ import { KubeConfig } from '@kubernetes/client-node';
 import type { Connection } from './kubeconfig.ts';
 
 /** The API server's address, from the Pod's environment variables. */
-export interface InClusterPlace {
+export interface InClusterAddress {
   /** KUBERNETES_SERVICE_HOST. */
   readonly host: string;
   /** KUBERNETES_SERVICE_PORT. */
@@ -16,17 +16,17 @@ type User = Parameters<KubeConfig['loadFromClusterAndUser']>[1];
  * Authenticates as the Pod's ServiceAccount. The token is reread every minute, and the CA on every call.
  * @param directory the ServiceAccount mount, usually `/var/run/secrets/kubernetes.io/serviceaccount`
  */
-export const inClusterConnection = (apiServer: InClusterPlace, directory: string): Connection =>
+export const inClusterConnection = (apiServer: InClusterAddress, directory: string): Connection =>
   connectionAs(apiServer, `${directory}/ca.crt`, {
     name: 'user',
     authProvider: { name: 'tokenFile', config: { tokenFile: `${directory}/token` } },
   });
 
 /** Has no credentials, so each request must carry its own. The CA is reread on every call. */
-export const connectionForOthers = (apiServer: InClusterPlace, caFile: string): Connection =>
+export const unauthenticatedConnection = (apiServer: InClusterAddress, caFile: string): Connection =>
   connectionAs(apiServer, caFile, { name: 'nobody' });
 
-function connectionAs({ host, port }: InClusterPlace, caFile: string, user: User): Connection {
+function connectionAs({ host, port }: InClusterAddress, caFile: string, user: User): Connection {
   const address = `${host.includes(':') ? `[${host}]` : host}:${port}`;
   const server = `https://${address}`;
   const kubeConfig = new KubeConfig();

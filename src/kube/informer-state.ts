@@ -48,11 +48,11 @@ export interface InformerState {
   readonly stopped: AbortSignal;
   /** Where the next watch begins; undefined: list first. */
   resourceVersion: string | undefined;
-  lastHeard: Tick | undefined;
+  lastActivity: Tick | undefined;
   /** When the watch of this round was opened. */
   openedAt: Tick | undefined;
   /** Why the last list or watch was refused. */
-  refusal: KubeError | undefined;
+  lastError: KubeError | undefined;
   /** The last watch hit the idle timeout, and no event has arrived since. */
   silent: boolean;
 }

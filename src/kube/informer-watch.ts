@@ -7,8 +7,8 @@ import {
   millis,
   type Tick,
 } from '../domain/time.ts';
-import { between } from './backoff.ts';
-import { follow } from './deadline.ts';
+import { randomBetween } from './backoff.ts';
+import { linkAbort } from './deadline.ts';
 import { type InformerState, notify, transformed } from './informer-state.ts';
 import { watchEvents } from './watch-stream.ts';
 import { collectionPath, query } from './wire.ts';
@@ -32,19 +32,19 @@ export class SilentWatchError extends Error {
 export async function watch(running: InformerState): Promise<WatchEnd> {
   const { transport, clock, timing } = running.deps;
   const attempt = new AbortController();
-  const unfollow = follow(running.stopped, attempt);
+  const unfollow = linkAbort(running.stopped, attempt);
   try {
     const bytes = await transport.stream(watchRequest(running), attempt.signal);
     // The server accepted our resourceVersion and sends newer events immediately, so the cache counts as current.
     const opened = clock.tick();
-    running.lastHeard = opened;
+    running.lastActivity = opened;
     running.openedAt = opened;
-    running.refusal = undefined;
+    running.lastError = undefined;
     const finished = new AbortController();
     const watchdog = abortWhenIdle(
       clock,
       timing.silence,
-      () => running.lastHeard ?? opened,
+      () => running.lastActivity ?? opened,
       attempt,
       finished.signal,
     );
@@ -67,7 +67,7 @@ export async function watch(running: InformerState): Promise<WatchEnd> {
 /** Applies events to the cache until the server ends the watch. */
 async function takeEvents(running: InformerState, bytes: AsyncIterable<Uint8Array>): Promise<WatchEnd> {
   for await (const event of watchEvents(bytes)) {
-    running.lastHeard = running.deps.clock.tick();
+    running.lastActivity = running.deps.clock.tick();
     running.silent = false;
     switch (event.kind) {
       case 'unreadable':
@@ -118,7 +118,7 @@ function watchRequest({ deps: { random, timing }, type, options, resourceVersion
     watch: true,
     allowWatchBookmarks: true,
     resourceVersion,
-    timeoutSeconds: Math.ceil(between(timing.watchFrom, timing.watchTo, random) / 1000),
+    timeoutSeconds: Math.ceil(randomBetween(timing.watchFrom, timing.watchTo, random) / 1000),
     labelSelector,
     fieldSelector,
   });

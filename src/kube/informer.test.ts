@@ -65,7 +65,7 @@ async function pausesOf(server: {
     stream,
     pass: () => Promise.reject(new Error('not expected')),
     relay: () => Promise.reject(new Error('not expected')),
-    refusals: () => 0,
+    throttledResponses: () => 0,
     webSocket: unexpected,
     renew: unexpected,
     close: unexpected,

@@ -9,7 +9,7 @@
 import { between as elapsedBetween } from '../domain/time.ts';
 import { backoffDelay } from './backoff.ts';
 import type { Informer, InformerOptions, ResourceType } from './cluster.ts';
-import { follow, orAborted } from './deadline.ts';
+import { linkAbort, orAborted } from './deadline.ts';
 import { KubeError } from './errors.ts';
 import { type InformerDeps, type InformerState, notify, transformed } from './informer-state.ts';
 import { SilentWatchError, type WatchEnd, watch } from './informer-watch.ts';
@@ -26,7 +26,7 @@ export function startInformer(
   { signal, closed }: { readonly signal: AbortSignal; readonly closed: AbortSignal },
 ): Informer {
   const stop = new AbortController();
-  const unfollow = [follow(signal, stop), follow(closed, stop)];
+  const unfollow = [linkAbort(signal, stop), linkAbort(closed, stop)];
   const running: InformerState = {
     deps,
     type,
@@ -34,9 +34,9 @@ export function startInformer(
     cache: createObjectCache(),
     stopped: stop.signal,
     resourceVersion: undefined,
-    lastHeard: undefined,
+    lastActivity: undefined,
     openedAt: undefined,
-    refusal: undefined,
+    lastError: undefined,
     silent: false,
   };
   const synced = new Promise<void>((resolve, reject) => {
@@ -58,9 +58,11 @@ export function startInformer(
     list: () => running.cache.list(),
     synced: (waiting) => orAborted(synced, waiting),
     staleness: () =>
-      running.lastHeard === undefined ? undefined : elapsedBetween(running.lastHeard, deps.clock.tick()),
+      running.lastActivity === undefined
+        ? undefined
+        : elapsedBetween(running.lastActivity, deps.clock.tick()),
     position: () => running.resourceVersion,
-    refusal: () => running.refusal,
+    lastError: () => running.lastError,
   };
 }
 
@@ -116,7 +118,7 @@ function endOf(error: unknown, running: InformerState): WatchEnd {
   const context = { cluster: deps.transport.cluster, verb: 'watch', kind: type.kind };
   const cause = error instanceof KubeError ? error : errorFromFailure(error, context);
   const { code } = cause;
-  running.refusal = code === 'Unreachable' ? undefined : cause;
+  running.lastError = code === 'Unreachable' ? undefined : cause;
   return { reason: code, relist: mayBeOutdated(code), failed: code !== 'Gone', message };
 }
 
@@ -125,7 +127,7 @@ async function relist(running: InformerState): Promise<void> {
     transformed(running, object),
   );
   running.stopped.throwIfAborted();
-  running.lastHeard = running.deps.clock.tick();
+  running.lastActivity = running.deps.clock.tick();
   const changed = running.cache.replaceAll(items);
   running.resourceVersion = resourceVersion;
   for (const ref of changed) notify(running, ref);

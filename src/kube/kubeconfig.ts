@@ -9,7 +9,7 @@ import { load, YAMLException } from 'js-yaml';
 import { arrayAt, at, type Fields, fieldsAt, isFields, textAt } from '../api/fields.ts';
 import type { Instant } from '../domain/time.ts';
 import { checkCertificates, type Validity } from './certificates.ts';
-import { type CredentialsEnd, credentialsEnd } from './credentials-end.ts';
+import { type CredentialsExpiry, credentialsExpiry } from './credentials-expiry.ts';
 
 /** The address and credentials of one cluster, validated as far as possible without connecting. */
 export interface Connection {
@@ -24,7 +24,7 @@ export interface Connection {
   /** The client certificate's validity period; undefined for other credentials. */
   readonly validity: Validity | undefined;
   /** When the credentials expire; undefined if they do not state it. */
-  readonly end: CredentialsEnd | undefined;
+  readonly end: CredentialsExpiry | undefined;
 }
 
 export type ParsedKubeconfig =
@@ -63,7 +63,7 @@ export function parseKubeconfig(text: string, origin: KubeconfigOrigin, now: Ins
     const { server, host } = serverOf(kubeConfig);
     const fixed = externalAccessProblem(entries) === undefined;
     const { validity } = checked;
-    const end = credentialsEnd(kubeConfig.getCurrentUser()?.token, validity);
+    const end = credentialsExpiry(kubeConfig.getCurrentUser()?.token, validity);
     return { kind: 'valid', connection: { server, host, kubeConfig, fixed, validity, end } };
   } catch (error) {
     if (origin.kind === 'file' && textAt(error, 'syscall') !== undefined)

@@ -18,7 +18,7 @@ import {
   type Tick,
 } from '../domain/time.ts';
 import type { Random } from './backoff.ts';
-import { follow, onAbort, orAborted, withDeadline } from './deadline.ts';
+import { linkAbort, onAbort, orAborted, withDeadline } from './deadline.ts';
 import type { LeaseLock, ObservedLease } from './lease.ts';
 import { describeError, type Log } from './log.ts';
 
@@ -96,7 +96,7 @@ export async function runAsLeader(
   const { lock, identity, log } = deps;
   log.info({ lease: lock.name, identity }, 'leading');
   const term: Term = { ...won, end: new AbortController(), lost: new AbortController() };
-  const unfollow = follow(signal, term.end);
+  const unfollow = linkAbort(signal, term.end);
   const ended = new AbortController();
   // The lease is renewed until the work has actually ended, even after its signal aborts.
   const renewing = Promise.all([

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import type { ApiAnswer } from './api-request.ts';
+import type { ApiResponse } from './api-request.ts';
 import { KubeError } from './errors.ts';
 import { listAll } from './list.ts';
 import type { Transport } from './transport.ts';
@@ -16,7 +16,7 @@ function answering(answers: readonly (object | KubeError)[]): Transport & { read
     paths,
     cluster: 'test',
     host: 'test',
-    call: async ({ path }): Promise<ApiAnswer> => {
+    call: async ({ path }): Promise<ApiResponse> => {
       paths.push(path);
       const next = left.shift();
       if (next === undefined || next instanceof KubeError) throw next ?? new Error('not expected');
@@ -25,7 +25,7 @@ function answering(answers: readonly (object | KubeError)[]): Transport & { read
     stream: () => Promise.reject(new Error('not expected')),
     pass: () => Promise.reject(new Error('not expected')),
     relay: () => Promise.reject(new Error('not expected')),
-    refusals: () => 0,
+    throttledResponses: () => 0,
     webSocket: () => Promise.reject(new Error('not expected')),
     close: () => Promise.resolve(),
     renew: () => undefined,

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { CERTIFICATE, KEY_OF_CERTIFICATE } from '../../test/support/kube/certificates.ts';
 import type { KubeObject } from '../api/object.ts';
 import { instant } from '../domain/time.ts';
-import { expiry, kubeconfigText, regionConnection, secretPlace } from './region-access.ts';
+import { expiry, kubeconfigSecretRef, kubeconfigText, regionConnection } from './region-access.ts';
 
 const region: KubeObject = {
   apiVersion: 'antipode.dev/v1alpha1',
@@ -38,7 +38,7 @@ const IN_2026 = instant(Date.parse('2026-06-01T00:00:00Z'));
 const IN_2028 = instant(Date.parse('2028-06-01T00:00:00Z'));
 
 test('the Secret is the one the RegionHealth names, in the namespace of the operator', () => {
-  expect(secretPlace(region, 'antipode')).toEqual(place);
+  expect(kubeconfigSecretRef(region, 'antipode')).toEqual(place);
 });
 
 test('a missing Secret is reported with its name and the command to create it', () => {

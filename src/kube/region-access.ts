@@ -11,7 +11,7 @@ import type { ClusterUnavailableReason } from './cluster.ts';
 import { type Connection, parseKubeconfig } from './kubeconfig.ts';
 
 /** Where a region's kubeconfig is expected. */
-export interface SecretPlace {
+export interface KubeconfigSecretRef {
   readonly region: string;
   readonly namespace: string;
   readonly secretName: string;
@@ -32,7 +32,10 @@ export function regionNotFound(region: string): Unavailable {
 }
 
 /** Returns the Secret and key that `region` references. */
-export function secretPlace(region: KubeObject, namespace: string): SecretPlace | Unavailable {
+export function kubeconfigSecretRef(
+  region: KubeObject,
+  namespace: string,
+): KubeconfigSecretRef | Unavailable {
   const { name } = region.metadata;
   const secretName = textAt(region, 'spec', 'clusterRef', 'secretName');
   const key = textAt(region, 'spec', 'clusterRef', 'key') ?? 'kubeconfig';
@@ -44,7 +47,10 @@ export function secretPlace(region: KubeObject, namespace: string): SecretPlace 
 }
 
 /** Extracts the kubeconfig. @param secret undefined if the Secret does not exist */
-export function kubeconfigText(secret: KubeObject | undefined, secretRef: SecretPlace): KubeconfigText {
+export function kubeconfigText(
+  secret: KubeObject | undefined,
+  secretRef: KubeconfigSecretRef,
+): KubeconfigText {
   const { region, namespace, secretName, key } = secretRef;
   if (secret === undefined)
     return unavailable(
@@ -66,7 +72,11 @@ export function kubeconfigText(secret: KubeObject | undefined, secretRef: Secret
 }
 
 /** Checks a kubeconfig that came from `place`. */
-export function regionConnection(text: string, secretRef: SecretPlace, now: Instant): RegionConnection {
+export function regionConnection(
+  text: string,
+  secretRef: KubeconfigSecretRef,
+  now: Instant,
+): RegionConnection {
   const parsed = parseKubeconfig(text, { kind: 'secret' }, now);
   return parsed.kind === 'valid'
     ? { kind: 'connection', connection: parsed.connection }
@@ -85,14 +95,14 @@ export function isSameServer(first: Connection, second: Connection): boolean {
 /** Reports a client certificate that is no longer valid. Returns undefined while the connection is usable. */
 export function expiry(
   { validity }: Connection,
-  secretRef: SecretPlace,
+  secretRef: KubeconfigSecretRef,
   now: Instant,
 ): Unavailable | undefined {
   const problem = validity === undefined ? undefined : validityProblem(validity, now);
   return problem === undefined ? undefined : unusable(secretRef, problem);
 }
 
-function unusable({ region, namespace, secretName, key }: SecretPlace, problem: string): Unavailable {
+function unusable({ region, namespace, secretName, key }: KubeconfigSecretRef, problem: string): Unavailable {
   return unavailable(
     'KubeconfigInvalid',
     `the kubeconfig of RegionHealth ${region} (Secret ${namespace}/${secretName}, key ${key}) cannot be used: ` +

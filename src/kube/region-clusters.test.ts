@@ -51,7 +51,7 @@ async function world(first: string | undefined) {
       synced: async () => undefined,
       staleness: () => millis(0),
       position: () => '1',
-      refusal: () => undefined,
+      lastError: () => undefined,
     };
   };
   const clients: Client[] = [];

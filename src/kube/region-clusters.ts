@@ -14,11 +14,11 @@ import type { Log } from './log.ts';
 import {
   expiry,
   isSameServer,
+  type KubeconfigSecretRef,
+  kubeconfigSecretRef,
   kubeconfigText,
   regionConnection,
   regionNotFound,
-  type SecretPlace,
-  secretPlace,
   type Unavailable,
 } from './region-access.ts';
 import type { RenewableCluster } from './renewable-cluster.ts';
@@ -52,7 +52,7 @@ export interface RegionClusters extends Clusters {
 }
 
 interface Entry {
-  readonly place: SecretPlace;
+  readonly place: KubeconfigSecretRef;
   /** The kubeconfig that `state` was derived from. */
   readonly text: string;
   readonly state: Unavailable | ({ readonly kind: 'connected' } & Connected);
@@ -149,7 +149,7 @@ function sameProblem(before: Entry | undefined, next: Entry): boolean {
 function entryFor(state: State, region: KubeObject, before: Entry | undefined): Entry {
   const { namespace, clock, secretOf, log } = state;
   const { name } = region.metadata;
-  const place = secretPlace(region, namespace);
+  const place = kubeconfigSecretRef(region, namespace);
   if ('kind' in place) {
     const emptyRef = { region: name, namespace, secretName: '', key: '' };
     return { place: emptyRef, text: '', state: place };
@@ -177,7 +177,7 @@ function connected(
   before: Entry | undefined,
 ): RenewableCluster {
   const isRotated = before?.state.kind === 'connected' && isSameServer(before.state.connection, connection);
-  const cluster = isRotated ? before.state.cluster : retired.takeBack(name, connection);
+  const cluster = isRotated ? before.state.cluster : retired.reuse(name, connection);
   if (cluster === undefined) return connect(connection, name);
   cluster.renew(connection);
   return cluster;
@@ -187,7 +187,7 @@ function regionsOf(regions: Informer, namespace: string, secretName: string): st
   return regions
     .list()
     .filter((region) => {
-      const place = secretPlace(region, namespace);
+      const place = kubeconfigSecretRef(region, namespace);
       return !('kind' in place) && place.secretName === secretName;
     })
     .map((region) => region.metadata.name);

@@ -3,7 +3,7 @@
  * for a grace period, so that calls in progress can finish and a Secret that is recreated counts as a rotation.
  */
 import { type Clock, seconds } from '../domain/time.ts';
-import { follow } from './deadline.ts';
+import { linkAbort } from './deadline.ts';
 import type { Connection } from './kubeconfig.ts';
 import { describeError, type Log } from './log.ts';
 import { isSameServer } from './region-access.ts';
@@ -21,7 +21,7 @@ export interface RetiredClients {
   /** Closes the client after {@link CLOSE_GRACE} or at shutdown, unless it is reused first. */
   retire(connected: Connected): void;
   /** Returns the region's retired client for the server of `connection`, with its old credentials, if still open. */
-  takeBack(region: string, connection: Connection): RenewableCluster | undefined;
+  reuse(region: string, connection: Connection): RenewableCluster | undefined;
 }
 
 /** @param stopped ends every grace period */
@@ -33,7 +33,7 @@ export function createRetiredClients(
   const close = async (connected: Connected): Promise<void> => {
     const { cluster } = connected;
     const graceTimer = new AbortController();
-    const unfollow = follow(stopped, graceTimer);
+    const unfollow = linkAbort(stopped, graceTimer);
     retired.set(connected, graceTimer);
     // Rejects at shutdown, or when the client is reused, in which case it is no longer in the map.
     await clock.sleep(CLOSE_GRACE, graceTimer.signal).catch(() => undefined);
@@ -45,7 +45,7 @@ export function createRetiredClients(
   };
   return {
     retire: (connected) => void close(connected),
-    takeBack: (region, connection) => {
+    reuse: (region, connection) => {
       for (const [connected, graceTimer] of retired) {
         if (connected.cluster.name !== region || !isSameServer(connected.connection, connection)) continue;
         retired.delete(connected);

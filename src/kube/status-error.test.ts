@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { seconds } from '../domain/time.ts';
 import { CredentialsError } from './connection-pool.ts';
 import { DeadlineExceededError } from './deadline.ts';
-import { errorFromFailure, errorFromResponse, saysObjectMissing } from './status-error.ts';
+import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
 
 const context = { cluster: 'eu-west', verb: 'apply', kind: 'Deployment', name: 'shop/web' };
 const status = (fields: object): string => JSON.stringify({ kind: 'Status', status: 'Failure', ...fields });
@@ -120,9 +120,9 @@ test('a failing credential command is reported without its output', () => {
 
 test('a missing object is distinguished from a missing kind', () => {
   const missing = status({ reason: 'NotFound', details: { name: 'web', kind: 'deployments' } });
-  expect(saysObjectMissing(404, missing)).toBe(true);
-  expect(saysObjectMissing(404, '404 page not found')).toBe(false);
-  expect(saysObjectMissing(404, status({ reason: 'NotFound', details: {} }))).toBe(false);
+  expect(isObjectMissing(404, missing)).toBe(true);
+  expect(isObjectMissing(404, '404 page not found')).toBe(false);
+  expect(isObjectMissing(404, status({ reason: 'NotFound', details: {} }))).toBe(false);
 });
 
 test.each([

@@ -4,7 +4,7 @@
  * and bodies are never included.
  */
 import { arrayAt, isFields, parseJson, textAt } from '../api/fields.ts';
-import { cut } from '../api/fitted.ts';
+import { truncate } from '../api/truncate.ts';
 import { classifyNetworkError, type NetworkErrorCategory } from '../domain/network-errors.ts';
 import { formatDuration } from '../domain/time.ts';
 import { CredentialsError } from './connection-pool.ts';
@@ -32,7 +32,7 @@ export function errorFromResponse(status: number, body: string, context: CallCon
   const detail = hide ? answer.withoutValues : clean(answer.message);
   const fallback = `HTTP status ${status}${hide ? ', for a reason that is not shown for Secrets' : ''}`;
   const message = code === 'Unauthorized' ? UNAUTHORIZED : detail === '' ? fallback : detail;
-  return new KubeError(code, `${about(context)}: ${message}`, {
+  return new KubeError(code, `${describeCall(context)}: ${message}`, {
     cluster: context.cluster,
     status,
     ...(code === 'Forbidden' ? { denial: denialOf(answer.message) } : {}),
@@ -44,27 +44,29 @@ export function errorFromResponse(status: number, body: string, context: CallCon
 export function errorFromFailure(error: unknown, context: CallContext): KubeError {
   if (error instanceof KubeError) return error;
   if (error instanceof CredentialsError)
-    return new KubeError('Unauthorized', `${about(context)}: ${error.message}`, { cluster: context.cluster });
+    return new KubeError('Unauthorized', `${describeCall(context)}: ${error.message}`, {
+      cluster: context.cluster,
+    });
   const network = classifyNetworkError(codeOfFailure(error));
   const hint = network === undefined ? undefined : CERTIFICATE_HINTS[network.category];
   const code: KubeErrorCode = hint === undefined ? 'Unreachable' : 'UntrustedCertificate';
   const cause = network?.description ?? describeUnclassified(error);
   const message = hint === undefined ? cause : `${cause}: ${hint}`;
-  return new KubeError(code, `${about(context)}: ${message}`, { cluster: context.cluster });
+  return new KubeError(code, `${describeCall(context)}: ${message}`, { cluster: context.cluster });
 }
 
 /** For a response that does not have the expected form. */
 export function malformed(context: CallContext, problem: string): KubeError {
-  return new KubeError('Malformed', `${about(context)}: ${problem}`, { cluster: context.cluster });
+  return new KubeError('Malformed', `${describeCall(context)}: ${problem}`, { cluster: context.cluster });
 }
 
 /** `eu-west: cannot apply Deployment shop/web`. */
-export function about({ cluster, verb, kind, name }: CallContext): string {
+export function describeCall({ cluster, verb, kind, name }: CallContext): string {
   return `${cluster}: cannot ${verb} ${kind}${name === undefined ? '' : ` ${name}`}`;
 }
 
 /** True if a 404 is about a missing object, and not about an unknown kind or path. */
-export function saysObjectMissing(status: number, body: string): boolean {
+export function isObjectMissing(status: number, body: string): boolean {
   if (status !== 404) return false;
   const answer = parseJson(body);
   return textAt(answer, 'reason') === 'NotFound' && textAt(answer, 'details', 'name') !== undefined;
@@ -158,7 +160,7 @@ function clean(text: string): string {
     .replace(/&value\.valueUnstructured\{.*$/s, 'a value of another type')
     .replaceAll(/[\p{Cc}\s]+/gu, ' ')
     .trim();
-  return cut(line, MAX_MESSAGE_LENGTH);
+  return truncate(line, MAX_MESSAGE_LENGTH);
 }
 
 const UNAUTHORIZED = 'the server does not accept the credentials of the kubeconfig (expired or revoked?)';

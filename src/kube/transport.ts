@@ -14,16 +14,21 @@ import {
   seconds,
   type Tick,
 } from '../domain/time.ts';
-import type { ApiAnswer, ApiRequest } from './api-request.ts';
+import type { ApiRequest, ApiResponse } from './api-request.ts';
 import { type BackoffPolicy, backoffDelay, type Random } from './backoff.ts';
-import { type ConnectionPool, createConnectionPool, MAX_CONNECTIONS, type Use } from './connection-pool.ts';
+import {
+  type ConnectionPool,
+  createConnectionPool,
+  MAX_CONNECTIONS,
+  type PoolKind,
+} from './connection-pool.ts';
 import { DeadlineExceededError, openWithin, withDeadline } from './deadline.ts';
 import type { KubeError } from './errors.ts';
 import { contextOf, startHttp, toHttp } from './http-request.ts';
 import type { Connection } from './kubeconfig.ts';
 import type { ClientObserver } from './observers.ts';
 import { neverSent, retryAfter, worthRetrying } from './retries.ts';
-import { errorFromFailure, errorFromResponse, saysObjectMissing } from './status-error.ts';
+import { errorFromFailure, errorFromResponse, isObjectMissing } from './status-error.ts';
 import { connectWebSocket } from './websocket.ts';
 
 /** The time limit of a call, including its retries and the wait for a free connection. */
@@ -38,7 +43,7 @@ export interface Transport {
   readonly cluster: string;
   readonly host: string;
   /** @throws KubeError; the signal's reason if the caller aborted */
-  call(request: ApiRequest, signal: AbortSignal): Promise<ApiAnswer>;
+  call(request: ApiRequest, signal: AbortSignal): Promise<ApiResponse>;
   /**
    * Opens a stream that lasts until it ends, fails or `signal` aborts; `signal`
    * should be for this stream alone. The deadline covers only the opening.
@@ -49,15 +54,15 @@ export interface Transport {
    * Sends the request once and returns the response, whatever its status, with at most `maxBytes` of the body.
    * @throws KubeError if there is no response
    */
-  pass(request: ApiRequest, maxBytes: number, signal: AbortSignal): Promise<PassedAnswer>;
+  pass(request: ApiRequest, maxBytes: number, signal: AbortSignal): Promise<BufferedResponse>;
   /**
    * Sends the request once and returns as soon as the headers arrive, whatever the status. The body is streamed.
    * As for `stream`, `signal` should be for this response alone, and the deadline covers only the headers.
    * @throws KubeError if there is no response
    */
-  relay(request: ApiRequest, signal: AbortSignal): Promise<RelayedAnswer>;
+  relay(request: ApiRequest, signal: AbortSignal): Promise<StreamedResponse>;
   /** Counts the 429 and 503 responses so far, including those to calls that later succeeded. */
-  refusals(): number;
+  throttledResponses(): number;
   /**
    * Opens a WebSocket on a dedicated connection. The deadline covers only the handshake. The socket is returned
    * paused: the caller resumes and closes it.
@@ -70,14 +75,14 @@ export interface Transport {
   close(): Promise<void>;
 }
 
-export interface PassedAnswer {
+export interface BufferedResponse {
   readonly status: number;
   readonly text: string;
   /** The response's Date header. */
   readonly date: string | undefined;
 }
 
-export interface RelayedAnswer {
+export interface StreamedResponse {
   readonly status: number;
   readonly contentType: string | undefined;
   /** The response's Date header. */
@@ -111,7 +116,7 @@ export function createTransport(connection: Connection, options: TransportOption
     pass: (request, maxBytes, signal) =>
       observed(caller, request, signal, () => pass(caller, request, maxBytes, signal)),
     relay: (request, signal) => observed(caller, request, signal, () => relay(caller, request, signal)),
-    refusals: () => caller.refusals,
+    throttledResponses: () => caller.refusals,
     webSocket: (request, protocol, signal) =>
       observed(caller, request, signal, () => openWebSocket(caller, request, protocol, signal)),
     renew: (renewed) => {
@@ -156,7 +161,11 @@ async function observed<T>(
   }
 }
 
-async function callWithRetries(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<ApiAnswer> {
+async function callWithRetries(
+  caller: Caller,
+  request: ApiRequest,
+  signal: AbortSignal,
+): Promise<ApiResponse> {
   const { clock, random } = caller.options;
   const limit = limitOf(caller, request);
   const { attempts = CONNECTION_ATTEMPTS } = request;
@@ -183,7 +192,7 @@ function limitOf({ options }: Caller, request: ApiRequest): Millis {
 }
 
 type Outcome =
-  | ApiAnswer
+  | ApiResponse
   | {
       readonly kind: 'retry';
       readonly error: KubeError;
@@ -212,7 +221,7 @@ async function tryOnce(caller: Caller, request: ApiRequest, signal: AbortSignal)
   if (status >= 200 && status < 300) return { kind: 'ok', text };
   // For other methods, a 404 may mean that the namespace is missing, which is an error.
   const lookedUp = request.method === 'GET' || request.method === 'DELETE';
-  if (lookedUp && saysObjectMissing(status, text)) return { kind: 'object-missing' };
+  if (lookedUp && isObjectMissing(status, text)) return { kind: 'object-missing' };
   const error = errorFromResponse(status, text, context);
   // The credentials were rotated while the request was in flight. The server did not act on it, so a retry is safe.
   if (status === 401 && renewals !== caller.renewals) return { kind: 'retry', error, unanswered: false };
@@ -242,7 +251,7 @@ function pass(
   request: ApiRequest,
   maxBytes: number,
   signal: AbortSignal,
-): Promise<PassedAnswer> {
+): Promise<BufferedResponse> {
   return withDeadline(caller.options.clock, limitOf(caller, request), signal, async (bounded) => {
     const { statusCode, headers, body } = await sendOnce(caller, 'calls', request, bounded);
     const chunks: Buffer[] = [];
@@ -258,7 +267,7 @@ function pass(
   });
 }
 
-async function sendOnce(caller: Caller, use: Use, request: ApiRequest, signal: AbortSignal) {
+async function sendOnce(caller: Caller, use: PoolKind, request: ApiRequest, signal: AbortSignal) {
   const { dispatcher, headers } = await caller.pool.authenticated(use);
   return startHttp(dispatcher, toHttp(caller.connection, request, headers, signal), signal);
 }
@@ -276,7 +285,7 @@ function openStream(
   });
 }
 
-function relay(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<RelayedAnswer> {
+function relay(caller: Caller, request: ApiRequest, signal: AbortSignal): Promise<StreamedResponse> {
   return openWithin(caller.options.clock, limitOf(caller, request), signal, async (open) => {
     // The response can stay open indefinitely, so it must not occupy a connection that calls wait for.
     const { statusCode, headers, body } = await sendOnce(caller, 'watches', request, open);

@@ -14,7 +14,7 @@ const RESET_AFTER = minutes(5);
 interface LoggedWarning {
   readonly at: Tick;
   readonly pause: Millis;
-  lastHeard: Tick;
+  lastOccurred: Tick;
   /** The number of occurrences suppressed since the warning was last logged. */
   repeated: number;
 }
@@ -22,26 +22,26 @@ interface LoggedWarning {
 /** The kind is ignored, because all watches of an unreachable or starting cluster fail in the same way. */
 const reasonOf = (fields: object): string => textAt(fields, 'reason') ?? '';
 
-export const watchLog = (log: Log, clock: Clock): Log => sparingLog(log, clock, reasonOf);
+export const watchLog = (log: Log, clock: Clock): Log => throttledLog(log, clock, reasonOf);
 
 /**
  * Throttles any repeating warning.
  * @param keyOf returns a key; warnings with the same key and message count as repeats
  */
-export function sparingLog(log: Log, clock: Clock, keyOf: (fields: object) => string): Log {
+export function throttledLog(log: Log, clock: Clock, keyOf: (fields: object) => string): Log {
   const logged = new Map<string, LoggedWarning>();
   const warn = (fields: object, message: string): void => {
     const key = `${message} ${keyOf(fields)}`;
     const now = clock.tick();
     const known = logged.get(key);
-    const before = known !== undefined && between(known.lastHeard, now) <= RESET_AFTER ? known : undefined;
+    const before = known !== undefined && between(known.lastOccurred, now) <= RESET_AFTER ? known : undefined;
     if (before !== undefined && between(before.at, now) < before.pause) {
-      before.lastHeard = now;
+      before.lastOccurred = now;
       before.repeated += 1;
       return;
     }
     const pause = before === undefined ? INITIAL_INTERVAL : millis(Math.min(2 * before.pause, MAX_INTERVAL));
-    logged.set(key, { at: now, pause, lastHeard: now, repeated: 0 });
+    logged.set(key, { at: now, pause, lastOccurred: now, repeated: 0 });
     log.warn(before === undefined ? fields : { ...fields, repeated: before.repeated }, message);
   };
   return {

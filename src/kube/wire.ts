@@ -24,7 +24,7 @@ export function toObject(
 }
 
 /** Like toObject, but also accepts SelfSubject reviews, which are not stored and have no name. */
-export function toAnswer(text: string): KubeObject | undefined {
+export function parseResponseObject(text: string): KubeObject | undefined {
   const fields = parseFields(text);
   const isReview = textAt(fields, 'kind')?.startsWith('SelfSubject') === true;
   return toObject(isReview ? { ...fields, metadata: { name: '' } } : fields);

@@ -3,7 +3,7 @@ import type { Registry } from 'prom-client';
 import { type Clock, elapsed, type Instant, type Millis, toSeconds } from '../domain/time.ts';
 import { collectedGauges } from './collected-gauge.ts';
 
-export interface ProofFacts {
+export interface DrTestFacts {
   /** `spec.verification.every`. Undefined if no tests are scheduled. */
   readonly interval: Millis | undefined;
   /** When the newest test that succeeded ended; undefined before the first. */
@@ -12,10 +12,10 @@ export interface ProofFacts {
   readonly succeeded: boolean | undefined;
 }
 
-export function proofMetrics(registry: Registry, clock: Clock) {
-  const known = new Map<string, ProofFacts>();
+export function drTestMetrics(registry: Registry, clock: Clock) {
+  const known = new Map<string, DrTestFacts>();
   const gauge = collectedGauges(registry);
-  const addGauge = (name: string, help: string, read: (facts: ProofFacts) => number | undefined) =>
+  const addGauge = (name: string, help: string, read: (facts: DrTestFacts) => number | undefined) =>
     gauge(name, help, ['scenario'], (set) => {
       for (const [scenario, facts] of known) {
         const value = read(facts);
@@ -34,7 +34,7 @@ export function proofMetrics(registry: Registry, clock: Clock) {
     ({ succeeded }) => (succeeded === undefined ? undefined : Number(succeeded)),
   );
   return {
-    proof: (scenario: string, facts: ProofFacts) => void known.set(scenario, facts),
+    drTest: (scenario: string, facts: DrTestFacts) => void known.set(scenario, facts),
     forgetDrTest: (scenario: string) => void known.delete(scenario),
   };
 }

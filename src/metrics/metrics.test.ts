@@ -20,8 +20,8 @@ test('of a scenario that is forgotten, no gauge is left', async () => {
 test('the age of a proof grows, and is absent before the first', async () => {
   const clock = manualClock();
   const metrics = createMetrics(clock);
-  metrics.proof('dr/new', { interval: minutes(24 * 60), provenAt: undefined, succeeded: undefined });
-  metrics.proof('dr/shop', { interval: undefined, provenAt: instant(clock.now()), succeeded: true });
+  metrics.drTest('dr/new', { interval: minutes(24 * 60), provenAt: undefined, succeeded: undefined });
+  metrics.drTest('dr/shop', { interval: undefined, provenAt: instant(clock.now()), succeeded: true });
 
   await clock.advance(millis(90_000));
 

@@ -6,8 +6,8 @@ import { collectDefaultMetrics, Registry } from 'prom-client';
 import type { Verdict, ZoneState } from '../api/v1alpha1/region-health.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 import { type ConditionState, conditionMetrics } from './condition-metrics.ts';
-import { type ProofFacts, proofMetrics } from './dr-test-metrics.ts';
-import { type MachineryMetrics, machineryMetrics } from './machinery-metrics.ts';
+import { type MachineryMetrics, machineryMetrics } from './controller-metrics.ts';
+import { type DrTestFacts, drTestMetrics } from './dr-test-metrics.ts';
 import { executionMetrics, regionMetrics } from './operation-metrics.ts';
 import { type ScenarioFacts, scenarioMetrics } from './scenario-metrics.ts';
 import { type ScenarioState, stateMetrics } from './state-metrics.ts';
@@ -18,7 +18,7 @@ export interface Metrics extends MachineryMetrics {
   /** `scenario` is `namespace/name`. */
   scenario(scenario: string, facts: ScenarioFacts): void;
   scenarioState(scenario: string, state: ScenarioState): void;
-  proof(scenario: string, facts: ProofFacts): void;
+  drTest(scenario: string, facts: DrTestFacts): void;
   /** Also removes its state and DR test metrics. */
   forgetScenario(scenario: string): void;
   capture(scenario: string, result: 'succeeded' | 'unchanged' | 'failed'): void;
@@ -40,7 +40,7 @@ export function createMetrics(clock: Clock): Metrics {
   collectDefaultMetrics({ register: registry, prefix: 'antipode_' });
   const scenarios = scenarioMetrics(registry, clock);
   const states = stateMetrics(registry);
-  const drTests = proofMetrics(registry, clock);
+  const drTests = drTestMetrics(registry, clock);
   const regions = regionMetrics(registry);
   const regionConditions = conditionMetrics(registry, 'antipode_region_condition', 'region');
   return {

@@ -1,6 +1,6 @@
 /** Metrics per PVC: whether its data is protected, and the progress of its transfers. */
 import type { Transfer } from '../api/v1alpha1/dr-scenario-volumes.ts';
-import { claimName, type Unprotected } from '../domain/volumes/unprotected.ts';
+import { pvcNameFromKey, type Unprotected } from '../domain/volumes/unprotected.ts';
 import type { collectedGauges } from './collected-gauge.ts';
 
 export interface VolumeFacts {
@@ -25,13 +25,13 @@ export function addVolumeGauges(
     ['scenario', 'pvc', 'reason'],
     (set) => {
       for (const [scenario, { volumes }] of scenarios)
-        for (const { claim, reason } of volumes?.unprotected ?? []) set({ scenario, pvc: claim, reason }, 1);
+        for (const { claim: pvc, reason } of volumes?.unprotected ?? []) set({ scenario, pvc, reason }, 1);
     },
   );
   for (const [name, field, help] of TRANSFER_GAUGES)
     gauge(name, help, ['scenario', 'pvc', 'operation'], (set) => {
       for (const [scenario, { volumes }] of scenarios)
-        for (const { claim, operation, [field]: value } of volumes?.transfers ?? [])
-          if (value !== undefined) set({ scenario, pvc: claimName(claim), operation }, value);
+        for (const { claim: pvc, operation, [field]: value } of volumes?.transfers ?? [])
+          if (value !== undefined) set({ scenario, pvc: pvcNameFromKey(pvc), operation }, value);
     });
 }

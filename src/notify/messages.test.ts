@@ -1,7 +1,7 @@
 import { readFileSync } from 'node:fs';
 import { expect, it } from 'vitest';
 import { aRegion } from '../../test/support/notify/statuses.ts';
-import { saidBy } from '../domain/notify/said.ts';
+import { notificationsOf } from '../domain/notify/from-status.ts';
 import { instant } from '../domain/time.ts';
 import { webhookMessage } from './messages.ts';
 
@@ -10,7 +10,7 @@ it('the verification example in the docs accepts a signed webhook and rejects a 
   const code = /^```js\n([\s\S]*?)^```/m.exec(page)?.[1] ?? '';
   const { isGenuine } = await import(/* @vite-ignore */ `data:text/javascript,${encodeURIComponent(code)}`);
   const secret = `whsec_${Buffer.alloc(32, 1).toString('base64')}`;
-  const [news] = saidBy(aRegion('Failed', 0, 3));
+  const [news] = notificationsOf(aRegion('Failed', 0, 3));
   if (news === undefined) throw new Error('expected a notification for a failed region');
 
   const message = webhookMessage('https://hooks.example.com', news, secret, instant(Date.now()));

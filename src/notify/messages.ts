@@ -1,7 +1,7 @@
 /** Builds the HTTP requests for receivers: a signed CloudEvent for webhooks, or alerts for Alertmanager. */
 import type { Alert } from '../domain/notify/alerts.ts';
 import { cloudEventOf } from '../domain/notify/cloud-event.ts';
-import type { News } from '../domain/notify/news.ts';
+import type { StatusNotification } from '../domain/notify/notification.ts';
 import { type Instant, millis, toSeconds } from '../domain/time.ts';
 import type { Message } from './post.ts';
 import { signatureOf } from './sign.ts';
@@ -12,7 +12,7 @@ import { signatureOf } from './sign.ts';
  */
 export function webhookMessage(
   url: string,
-  news: News,
+  news: StatusNotification,
   secret: string | undefined,
   now: Instant,
 ): Message | undefined {

@@ -19,7 +19,7 @@ const MAX_REQUESTS = 10;
  * The request is cancelled when `signal` aborts.
  * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
  */
-export async function askHttp(probe: HttpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
+export async function probeHttp(probe: HttpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
   let { url } = probe;
   for (let requests = 0; requests < MAX_REQUESTS; requests += 1) {
     const { status, location } = await request(url, clock, signal);

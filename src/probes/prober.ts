@@ -6,9 +6,9 @@ import type { ProbeOutcome } from '../domain/health/probe-history.ts';
 import { between, type Clock, formatDuration, type Millis } from '../domain/time.ts';
 import { DeadlineExceededError, withDeadline } from '../kube/deadline.ts';
 import { explainFailure, type FailureText, ProbeFailure } from './failure.ts';
-import { askHttp } from './http.ts';
+import { probeHttp } from './http.ts';
 import type { ProbeTarget } from './target.ts';
-import { askTcp } from './tcp.ts';
+import { probeTcp } from './tcp.ts';
 
 /** @throws only the abort reason of `signal` */
 export type Prober = (target: ProbeTarget, timeout: Millis, signal: AbortSignal) => Promise<ProbeOutcome>;
@@ -21,7 +21,7 @@ export function proberFor(clock: Clock): Prober {
     try {
       await withDeadline(clock, timeout, signal, (bounded) => {
         deadline = bounded;
-        return target.kind === 'http' ? askHttp(target, clock, bounded) : askTcp(target, clock, bounded);
+        return target.kind === 'http' ? probeHttp(target, clock, bounded) : probeTcp(target, clock, bounded);
       });
       return { kind: 'passed', latency: between(started, clock.tick()) };
     } catch (error) {

@@ -11,7 +11,7 @@ import { resolveHost } from './resolve.ts';
 /** Bounds memory use. A response with larger headers is a failure. */
 const MAX_HEADER_BYTES = 16 * 1024;
 
-export interface OneRequest {
+export interface SingleRequest {
   readonly url: URL;
   readonly method: 'GET' | 'POST';
   readonly headers: Readonly<Record<string, string>>;
@@ -24,7 +24,7 @@ export interface OneRequest {
  * @throws ProbeFailure, or what the socket, TLS or HTTP parser threw
  */
 export async function requestOnce<T>(
-  { url, ...request }: OneRequest,
+  { url, ...request }: SingleRequest,
   clock: Clock,
   signal: AbortSignal,
   read: (response: Dispatcher.ResponseData) => T | Promise<T>,

@@ -12,7 +12,7 @@ export interface TcpProbe {
  * Resolves when the connection is established. The attempt is cancelled when `signal` aborts.
  * @throws ProbeFailure from name resolution, or what the socket threw
  */
-export async function askTcp(probe: TcpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
+export async function probeTcp(probe: TcpProbe, clock: Clock, signal: AbortSignal): Promise<void> {
   const address = await resolveHost(probe.host, clock, signal);
   const socket = connect({ host: address, port: probe.port, signal });
   try {

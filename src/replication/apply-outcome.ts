@@ -5,7 +5,7 @@ import type { Finding } from '../domain/feasibility/feasibility-finding.ts';
 import type { Clock, Millis } from '../domain/time.ts';
 
 /** Why an object was not applied and how to fix it. The outcome's `message` contains both. */
-export interface Why {
+export interface FailureExplanation {
   readonly cause: string;
   readonly remedy: string;
 }
@@ -18,29 +18,39 @@ export type ApplyOutcome =
       readonly kind: 'awaited';
       readonly key: string;
       readonly message: string;
-      readonly why?: Why;
+      readonly why?: FailureExplanation;
       /** Whether its volume data is still being copied. */
       readonly isProgressing?: boolean;
     }
   /** The object exists in the target and Antipode does not own it, so it is never modified. */
-  | { readonly kind: 'foreign'; readonly key: string; readonly message: string; readonly why?: Why }
+  | {
+      readonly kind: 'foreign';
+      readonly key: string;
+      readonly message: string;
+      readonly why?: FailureExplanation;
+    }
   /** A temporary rejection (quota, terminating namespace, webhook, unreachable) that is worth retrying. */
   | {
       readonly kind: 'blocked';
       readonly key: string;
       readonly message: string;
-      readonly why?: Why;
+      readonly why?: FailureExplanation;
       /** Set by a preflight that could not even read the target's objects of this kind. */
-      readonly isUnseen?: boolean;
+      readonly isUnreadable?: boolean;
     }
   /** A permanent rejection (invalid, forbidden, kind not served). */
-  | { readonly kind: 'refused'; readonly key: string; readonly message: string; readonly why?: Why };
+  | {
+      readonly kind: 'refused';
+      readonly key: string;
+      readonly message: string;
+      readonly why?: FailureExplanation;
+    };
 
 /**
  * The progress and findings of a dry run. Pass it back in to resume. It holds only plain values, so discarding it
  * loses nothing but time.
  */
-export interface Rehearsal {
+export interface DryRunProgress {
   /** Number of objects checked so far. */
   readonly done: number;
   /** Number of objects in the recovery point. */
@@ -48,7 +58,7 @@ export interface Rehearsal {
   /** Number of objects that the target would accept. */
   readonly accepted: number;
   /** Number of objects that could not be checked, by reason. */
-  readonly notRehearsed: ReadonlyMap<string, number>;
+  readonly unchecked: ReadonlyMap<string, number>;
   readonly findings: readonly Finding[];
   /** Non-blocking differences from the source, one sentence each. */
   readonly notes?: readonly string[];
@@ -57,7 +67,7 @@ export interface Rehearsal {
 }
 
 /** Limits the work of one call. */
-export interface RehearsalBudget {
+export interface DryRunBudget {
   readonly clock: Pick<Clock, 'tick'>;
   /** No new object is started after this time. Every call checks at least one batch, so it always makes progress. */
   readonly time: Millis;

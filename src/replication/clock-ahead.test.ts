@@ -60,7 +60,7 @@ async function cycle(offered: readonly string[]) {
     policy,
     listed: [],
     verified: new Set([...offered, name]),
-    proven: name,
+    justVerified: name,
     use: async () => ({ inUse: new Map(), offered: new Set(offered), undecided: undefined }),
   };
   const { kept } = await engine.prune(shop, request, signal);
@@ -93,7 +93,7 @@ test('a point verified in the current run is kept even if the store has a higher
     policy: { ...policy, keep: 1, maxAge: millis(1) },
     listed: [],
     verified: new Set<string>(),
-    proven: before.made,
+    justVerified: before.made,
     use: async () => ({ inUse: new Map(), offered: new Set<string>(), undecided: undefined }),
   };
   const { kept } = await engine.prune(shop, request, signal);

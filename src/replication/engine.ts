@@ -7,9 +7,9 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { GraphResult } from '../domain/graph/types.ts';
 import type { PointManifest } from '../domain/protection/point.ts';
 import type { Instant, Millis } from '../domain/time.ts';
-import type { Evidence } from '../domain/volumes/evidence.ts';
+import type { PvcDataState } from '../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../kube/cluster.ts';
-import type { ApplyOutcome, Rehearsal, RehearsalBudget, RestoreOptions } from './apply-outcome.ts';
+import type { ApplyOutcome, DryRunBudget, DryRunProgress, RestoreOptions } from './apply-outcome.ts';
 import type { KeptPoint, Pruned, PruneRequest } from './kept-points.ts';
 import type { ScenarioIdentity, ScenarioName } from './scenario.ts';
 import type { Removal, StandbyReport } from './standby-report.ts';
@@ -46,7 +46,7 @@ export type CaptureResult =
   | { readonly kind: 'nothing-selected'; readonly missingNamespaces: readonly string[] };
 
 /** What a capture would have published, without its archive. */
-export type SurveyResult =
+export type CapturePreview =
   | { readonly kind: 'seen'; readonly draft: Omit<PointManifest, 'archive'> }
   | Extract<CaptureResult, { kind: 'nothing-selected' | 'unorderable' }>;
 
@@ -120,12 +120,12 @@ export interface Engine {
     signal: AbortSignal,
   ): Promise<CaptureResult>;
   /** Previews a capture without changing the store or any region. @throws KubeError, InvalidRulesError */
-  survey(
+  preview(
     scenario: ScenarioIdentity,
     spec: DRScenarioSpec,
     regions: Regions,
     signal: AbortSignal,
-  ): Promise<SurveyResult>;
+  ): Promise<CapturePreview>;
   /**
    * Reads the point back from the store and compares it with the source.
    * @param spec the spec that the point was captured with
@@ -210,14 +210,14 @@ export interface Engine {
    * stops when the budget is spent. The dry run is complete when `done` equals `total`.
    * @throws KubeError if the target is unreachable, overloaded or rejects the credentials
    */
-  rehearse(
+  dryRun(
     point: OpenPoint,
     scenario: ScenarioIdentity,
     target: Cluster,
-    before: Rehearsal | undefined,
-    budget: RehearsalBudget,
+    before: DryRunProgress | undefined,
+    budget: DryRunBudget,
     signal: AbortSignal,
-  ): Promise<Rehearsal>;
+  ): Promise<DryRunProgress>;
   /**
    * Applies the given objects of a point, with owner references rebuilt and server-set fields removed. Idempotent.
    *
@@ -245,24 +245,24 @@ export interface Engine {
    * Objects used for the verification may be removed afterwards.
    * @param keys the keys of the PVCs. @throws KubeError
    */
-  prove(
+  verifyVolumes(
     point: OpenPoint,
     keys: readonly string[],
     target: Cluster,
     signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, Evidence>>;
+  ): Promise<ReadonlyMap<string, PvcDataState>>;
   /**
    * Maintains a stopped copy of a point's objects in a region, so that a failover only has to start them. Absent if
    * the engine never updates existing objects and therefore could not start them.
    * @throws KubeError, StoreError, PointDamagedError, InvalidTransformsError
    */
-  readonly keepStandby?: (
+  readonly reconcileStandby?: (
     request: StandbyRequest,
     target: Cluster,
     signal: AbortSignal,
   ) => Promise<StandbyReport>;
   /** Removes the standby objects, whichever engine created them. @throws KubeError */
-  endStandby(scenario: ScenarioIdentity, target: Cluster, signal: AbortSignal): Promise<Removal>;
+  removeStandby(scenario: ScenarioIdentity, target: Cluster, signal: AbortSignal): Promise<Removal>;
   /** Drops the in-memory state for a scenario that will not be captured again. Its points are kept. */
   forget(scenario: ScenarioName): void;
 }

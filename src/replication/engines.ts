@@ -3,7 +3,7 @@ import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Clusters } from '../kube/cluster.ts';
 import type { Log } from '../kube/log.ts';
-import { placeKey, type Stores } from '../store/stores.ts';
+import { type Stores, storeSpecKey } from '../store/stores.ts';
 import type { Engine } from './engine.ts';
 import { nativeEngine } from './native.ts';
 import type { ClusterLimits } from './restore/cluster-limits.ts';
@@ -45,7 +45,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     const place = stores.place(spec);
     const store = stores.at(place);
     const mover = { ...deps.moverServices, store, bucket: place.s3, clock, log };
-    const native = cached(placeKey(place), () => ({
+    const native = cached(storeSpecKey(place), () => ({
       ...nativeEngine({ store, clock, log, limits, mirrors, objective, mover }),
       // Any store can contain Velero backups, whichever engine creates the points.
       importBackup: (...args) => importVeleroBackup({ store, clock }, ...args),
@@ -53,7 +53,7 @@ export function createEngines(deps: EnginesDeps): Engines {
     // Velero cannot read a directory store, so points in a former directory store use the native engine.
     const settings = spec.replication.engine === 'velero' ? settingsOf(spec) : undefined;
     if (settings === undefined) return native;
-    const key = `${placeKey(place)} ${JSON.stringify(settings)}`;
+    const key = `${storeSpecKey(place)} ${JSON.stringify(settings)}`;
     return cached(key, () => veleroEngine({ ...deps, native, store }, settings));
   };
   return {

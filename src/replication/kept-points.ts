@@ -51,7 +51,7 @@ export interface PruneRequest {
   /** The names of the points that passed verification. */
   readonly verified: ReadonlySet<string>;
   /** The point that was just created or found current, and verified. It is never removed. */
-  readonly proven?: string | undefined;
+  readonly justVerified?: string | undefined;
   /** Called before each removal. It must not answer from a cache. @throws KubeError */
   use(signal: AbortSignal): Promise<PointUse>;
 }
@@ -64,7 +64,7 @@ export interface Pruned {
   /** One sentence for each failed removal. A later prune retries them. */
   readonly problems?: readonly string[];
   /** Undefined if every listed point is in the store. */
-  readonly missing?: Missing | undefined;
+  readonly missing?: MissingPoints | undefined;
 }
 
 export interface KeptPoint extends PointSummary {
@@ -73,7 +73,7 @@ export interface KeptPoint extends PointSummary {
 }
 
 /** Listed points that were deleted from the store by something else, or lost. */
-export interface Missing {
+export interface MissingPoints {
   /** The names of the points. Their remains must not be removed. */
   readonly points: readonly string[];
   /** A user-facing message that includes the remedy. */

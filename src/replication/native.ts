@@ -10,20 +10,20 @@ import { createRateLimiter, parseBandwidth, type RateLimiter } from '../store/ra
 import { rateLimited, type Store } from '../store/store.ts';
 import { capture } from './capture/capture.ts';
 import { type CaptureCache, scenarioKey } from './capture/capture-cache.ts';
-import { survey } from './capture/survey.ts';
+import { survey } from './capture/preview.ts';
 import { verify } from './capture/verify.ts';
 import type { Engine } from './engine.ts';
-import { mayRemove } from './points/claims.ts';
 import { holdPoint, surveyWithHolds } from './points/holds.ts';
+import { createManifestCache } from './points/list.ts';
 import { missingPoints } from './points/missing.ts';
+import { mayRemove } from './points/ownership-marker.ts';
 import { collectHalfWritten, openPoint, publishedPoint } from './points/points.ts';
-import { marked, pruneSurveyed } from './points/prune.ts';
+import { flagForeignPoints, pruneSurveyed } from './points/prune.ts';
 import { erasePoint } from './points/publish.ts';
-import { nothingKnown } from './points/survey.ts';
 import { openTimed } from './points/timed-read.ts';
 import { wantedPoint } from './points/wanted-point.ts';
 import { type ClusterLimits, clusterLimits } from './restore/cluster-limits.ts';
-import { rehearse } from './restore/dry-run/rehearse.ts';
+import { dryRunPoint } from './restore/dry-run/dry-run.ts';
 import { handOver } from './restore/hand-over.ts';
 import { preflight } from './restore/preflight.ts';
 import { restoreObjects } from './restore/restore.ts';
@@ -32,12 +32,12 @@ import { endStandby } from './restore/standby/remove.ts';
 import { keepStandby } from './restore/standby/standby.ts';
 import type { ScenarioIdentity } from './scenario.ts';
 import type { Mirrors } from './source/mirrors.ts';
-import { pointsInUse, removeSnapshotsOfNone } from './volumes/clean/clean.ts';
+import { pointsInUse, removeOrphanedSnapshots } from './volumes/clean/clean.ts';
 import { maintainVolumes } from './volumes/maintain.ts';
 import type { Mover } from './volumes/mover/access.ts';
-import { placedClaims } from './volumes/place/placed-claims.ts';
-import { createTrials } from './volumes/snapshot/trials.ts';
-import { proveClaims } from './volumes/verify/prove.ts';
+import { createPvcPreparer } from './volumes/place/prepare-pvcs.ts';
+import { createDriverKnowledge } from './volumes/snapshot/driver-knowledge.ts';
+import { verifyRestoredPvcs } from './volumes/verify/restored-pvcs.ts';
 
 export interface NativeEngineDeps {
   readonly store: Store;
@@ -77,8 +77,8 @@ export function nativeEngine({
   });
   const cache: CaptureCache = new Map();
   const restoreSessions = sessions(clock);
-  const manifests = nothingKnown();
-  const trials = createTrials(clock);
+  const manifests = createManifestCache();
+  const trials = createDriverKnowledge(clock);
   const { samples } = trials;
   const deps = { store, clock, log, busy, mirrors, cache, manifests, objective, trials, samples, mover };
   return {
@@ -90,11 +90,11 @@ export function nativeEngine({
         regions,
         signal,
       ),
-    survey: (scenario, spec, regions, signal) => survey(deps, scenario, spec, regions, signal),
+    preview: (scenario, spec, regions, signal) => survey(deps, scenario, spec, regions, signal),
     verify: (point, spec, regions, signal) => verify(deps, point, spec, regions, signal),
     points: async (scenario, signal) => {
       const { points } = await surveyWithHolds(store, scenario, manifests, log, signal);
-      return marked(points, { ...scenario, objective });
+      return flagForeignPoints(points, { ...scenario, objective });
     },
     prune: async (scenario, request, signal) => {
       const owner = { ...scenario, objective };
@@ -115,7 +115,7 @@ export function nativeEngine({
     },
     collectGarbage: (scenario, region, listed, signal) => {
       const maker = makerFor(scenario);
-      return removeSnapshotsOfNone({ maker, store, busy, listed, removed, log, trials }, region, signal);
+      return removeOrphanedSnapshots({ maker, store, busy, listed, removed, log, trials }, region, signal);
     },
     maintainVolumes: async ({ scenario, point, listed, ...request }, region, signal) => {
       const published = await publishedPoint(store, point, signal);
@@ -144,32 +144,32 @@ export function nativeEngine({
     open: (name, signal) => openTimed(store, name, clock, signal),
     preflight: (point, scenario, target, signal) =>
       preflight(point, scenario, restoreSessions.of(point, limits.limited(target)).target, signal),
-    rehearse: (point, scenario, target, before, budget, signal) =>
-      rehearse(point, scenario, limits.limited(target), before, budget, signal),
+    dryRun: (point, scenario, target, before, budget, signal) =>
+      dryRunPoint(point, scenario, limits.limited(target), before, budget, signal),
     restore: (point, keys, scenario, target, options, signal) => {
       const session = restoreSessions.of(point, limits.limited(target));
       const maker = makerFor(scenario);
       const data = session.claims(maker);
       const placing = { point, scenario, target: session.target.cluster, lists: session.lists, data };
-      const volumes = placedClaims({ ...placing, maker, mover, request: options.volumes });
+      const volumes = createPvcPreparer({ ...placing, maker, mover, request: options.volumes });
       return restoreObjects({ ...session, point, scenario, options, log, volumes }, keys, signal);
     },
     handOver: (point, target, signal) =>
       handOver(point, restoreSessions.of(point, limits.limited(target)).target, signal),
-    keepStandby: async ({ spec, point: name, ...kept }, target, signal) => {
+    reconcileStandby: async ({ spec, point: name, ...kept }, target, signal) => {
       const opened = await openPoint(store, name, signal);
       const point = wantedPoint(opened, spec.resources, spec.replication.transforms);
       return keepStandby({ ...kept, point, target: limits.limited(target), log }, signal);
     },
-    endStandby: (scenario, target, signal) => endStandby(limits.limited(target), scenario, signal),
+    removeStandby: (scenario, target, signal) => endStandby(limits.limited(target), scenario, signal),
     forget: (scenario) => {
       cache.delete(scenarioKey(scenario));
       samples.forget(scenarioKey(scenario));
     },
-    prove: (point, keys, cluster, signal) => {
+    verifyVolumes: (point, keys, cluster, signal) => {
       const target = limits.limited(cluster);
       const { lists } = restoreSessions.of(point, target);
-      return proveClaims(point.manifest, keys, { target, lists }, signal);
+      return verifyRestoredPvcs(point.manifest, keys, { target, lists }, signal);
     },
   };
 }

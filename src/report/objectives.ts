@@ -1,7 +1,7 @@
 /** Compares an execution's results with the scenario's RPO and RTO. Pure. */
 import type { DRExecutionStatus } from '../api/v1alpha1/dr-execution.ts';
 import { counted } from '../domain/counted.ts';
-import { isPutBack } from '../domain/execution/plan-kind.ts';
+import { isInPlaceRestore } from '../domain/execution/plan-kind.ts';
 import { emptyVolumeCount, isLossGrowing } from '../domain/stored-text.ts';
 import { parseDuration } from '../domain/time.ts';
 import type { ExecutionRecord, ReportObjective } from './report.ts';
@@ -16,7 +16,8 @@ export function objectivesOf({
   steps = [],
 }: DRExecutionStatus): ExecutionRecord['objectives'] {
   const objectives = plan?.objectives;
-  if (plan === undefined || objectives === undefined || report === undefined || isPutBack(plan)) return {};
+  if (plan === undefined || objectives === undefined || report === undefined || isInPlaceRestore(plan))
+    return {};
   // A test in which a check failed still shows how long a failover would have taken.
   const isRestored =
     plan.drill !== undefined && steps.every((step) => step.kind !== 'Restore' || step.phase === 'Succeeded');

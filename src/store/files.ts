@@ -17,7 +17,7 @@ import {
   unlink,
 } from 'node:fs/promises';
 import { type Millis, minutes, seconds } from '../domain/time.ts';
-import type { TurnOptions, Turns } from './file-turns.ts';
+import type { DirectorySlots, SlotOptions } from './file-slots.ts';
 
 /** The timeout for operations whose duration does not depend on the file size. */
 const METADATA_TIMEOUT: Millis = minutes(1);
@@ -57,8 +57,8 @@ export interface OpenFile {
   close(): Promise<void>;
 }
 
-export function filesOf(slots: Turns, signal: AbortSignal, timeout = METADATA_TIMEOUT): Files {
-  const run = <T>(work: () => Promise<T>, more: Partial<TurnOptions<T>> = {}): Promise<T> =>
+export function filesOf(slots: DirectorySlots, signal: AbortSignal, timeout = METADATA_TIMEOUT): Files {
+  const run = <T>(work: () => Promise<T>, more: Partial<SlotOptions<T>> = {}): Promise<T> =>
     slots.run(work, { signal, timeout, ...more });
   return {
     signal,
@@ -80,7 +80,7 @@ export function filesOf(slots: Turns, signal: AbortSignal, timeout = METADATA_TI
   };
 }
 
-function openFile(handle: FileHandle, slots: Turns, signal: AbortSignal): OpenFile {
+function openFile(handle: FileHandle, slots: DirectorySlots, signal: AbortSignal): OpenFile {
   let isAbandoned = false;
   const use = <T>(work: () => Promise<T>): Promise<T> => {
     const close = (): Promise<void> => handle.close();
@@ -102,7 +102,7 @@ function openFile(handle: FileHandle, slots: Turns, signal: AbortSignal): OpenFi
 }
 
 /** @throws like an operation of {@link Files}; the file is then closed once the directory responds again */
-async function closeOnce(handle: FileHandle, slots: Turns): Promise<void> {
+async function closeOnce(handle: FileHandle, slots: DirectorySlots): Promise<void> {
   let hasStarted = false;
   const close = (): Promise<void> => {
     hasStarted = true;

@@ -47,7 +47,7 @@ const EXPLANATIONS: readonly Explanation[] = [
 ];
 
 /** Converts a system error in the directory `root` to a StoreError. Aborts and store errors pass unchanged. */
-export function explain(error: unknown, root: string): unknown {
+export function explainFilesystemError(error: unknown, root: string): unknown {
   if (!(error instanceof Error) || !('syscall' in error)) return error;
   const found = EXPLANATIONS.find(({ codes }) => hasCode(error, ...codes));
   const { code, what, remedy } = found ?? {

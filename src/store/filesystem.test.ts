@@ -9,10 +9,10 @@ import { afterEach, beforeEach, expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { directoryStore } from '../../test/support/store/directory-store.ts';
 import { minutes, seconds } from '../domain/time.ts';
-import { createFileTurns, DEFAULT_THREADS } from './file-turns.ts';
+import { createFileSlots, DEFAULT_THREADS } from './file-slots.ts';
 import { filesystemStore } from './filesystem.ts';
-import { explain } from './filesystem-errors.ts';
-import { createRateLimiter, LARGEST_CHUNK } from './rate-limit.ts';
+import { explainFilesystemError } from './filesystem-errors.ts';
+import { createRateLimiter, MAX_CHUNK_BYTES } from './rate-limit.ts';
 import { InvalidKeyError, type Store, StoreError } from './store.ts';
 
 const signal = new AbortController().signal;
@@ -132,9 +132,9 @@ test('concurrent writes and deletions in one folder do not interfere', async () 
 
 test('a write whose staged file was deleted fails, and never gives its key the bytes of the next write', async () => {
   const slow = manualClock();
-  const [first, second] = [Buffer.alloc(2 * LARGEST_CHUNK, 'A'), Buffer.alloc(2 * LARGEST_CHUNK, 'B')];
+  const [first, second] = [Buffer.alloc(2 * MAX_CHUNK_BYTES, 'A'), Buffer.alloc(2 * MAX_CHUNK_BYTES, 'B')];
   const writing = (key: string, body: Uint8Array) =>
-    store.put(key, body, signal, createRateLimiter(LARGEST_CHUNK, slow)).then(
+    store.put(key, body, signal, createRateLimiter(MAX_CHUNK_BYTES, slow)).then(
       () => 'written',
       (error: unknown) => error,
     );
@@ -189,8 +189,8 @@ test('copying a missing key changes nothing', async () => {
 
 test('a write at a limited rate is the same write, only slower', async () => {
   const slow = manualClock();
-  const body = Buffer.alloc(3 * LARGEST_CHUNK, 'x');
-  const written = store.put('slow', body, signal, createRateLimiter(LARGEST_CHUNK, slow));
+  const body = Buffer.alloc(3 * MAX_CHUNK_BYTES, 'x');
+  const written = store.put('slow', body, signal, createRateLimiter(MAX_CHUNK_BYTES, slow));
   await expect.poll(() => slow.sleeping()).toBe(1);
   expect(await store.get('slow', signal)).toBeUndefined();
   await slow.advance(seconds(1));
@@ -203,7 +203,12 @@ test('a write at a limited rate is the same write, only slower', async () => {
 test('an aborted rate-limited write leaves nothing', async () => {
   const stop = new AbortController();
   const slow = manualClock();
-  const written = store.put('slow', Buffer.alloc(3 * LARGEST_CHUNK), stop.signal, createRateLimiter(1, slow));
+  const written = store.put(
+    'slow',
+    Buffer.alloc(3 * MAX_CHUNK_BYTES),
+    stop.signal,
+    createRateLimiter(1, slow),
+  );
   await expect.poll(() => slow.sleeping()).toBe(1);
   stop.abort(new Error('stopped'));
   await expect(written).rejects.toThrow('stopped');
@@ -244,12 +249,12 @@ test.each([
   ['EIO', 'StoreUnavailable'],
 ])('%s is explained as %s', (code, expected) => {
   const problem = Object.assign(new Error(`${code}: some text`), { code, syscall: 'write' });
-  expect(explain(problem, '/points')).toMatchObject({ code: expected });
+  expect(explainFilesystemError(problem, '/points')).toMatchObject({ code: expected });
 });
 
 test('an error that is not from the file system passes unchanged', () => {
   const error = new Error('stopped');
-  expect(explain(error, '/points')).toBe(error);
+  expect(explainFilesystemError(error, '/points')).toBe(error);
 });
 
 /** Creates keys that are FIFOs without a writer. Opening one hangs, like any operation on a dead mount. */
@@ -279,7 +284,7 @@ test('an aborted caller does not wait for an unresponsive directory', async () =
 test('an unresponsive directory leaves threads for DNS lookups and for other directories', async () => {
   const { keys, answer } = await hangingKeys(10);
   const stop = new AbortController();
-  const turns = createFileTurns(DEFAULT_THREADS, manualClock());
+  const turns = createFileSlots(DEFAULT_THREADS, manualClock());
   const dead = filesystemStore(join(root, 'points'), Math.random, turns);
   const alive = filesystemStore(join(root, 'elsewhere'), Math.random, turns);
   const reads = keys.map((key) => dead.get(key, stop.signal).catch(() => undefined));
@@ -294,7 +299,7 @@ test('an unresponsive directory leaves threads for DNS lookups and for other dir
 test('an unresponsive directory is a store error until it responds again', async () => {
   const { keys, answer } = await hangingKeys(2);
   const clock = manualClock();
-  const hung = filesystemStore(join(root, 'points'), Math.random, createFileTurns(DEFAULT_THREADS, clock));
+  const hung = filesystemStore(join(root, 'points'), Math.random, createFileSlots(DEFAULT_THREADS, clock));
   const reads = keys.map((key) => hung.get(key, signal).catch((error: unknown) => error));
   await clock.advance(minutes(1));
   for (const read of reads)

@@ -7,9 +7,9 @@ import type { Stats } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { type Millis, minutes } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
-import type { FileTurns } from './file-turns.ts';
+import type { FileSlots } from './file-slots.ts';
 import { type Files, filesOf, type OpenFile } from './files.ts';
-import { explain, hasCode } from './filesystem-errors.ts';
+import { explainFilesystemError, hasCode } from './filesystem-errors.ts';
 import { limitedChunks, type RateLimiter } from './rate-limit.ts';
 import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
 
@@ -29,14 +29,14 @@ const DIRECTORY_ATTEMPTS = 50;
  *   the earlier file is gone.
  * @param slots shared by all stores of a process
  */
-export function filesystemStore(path: string, random: Random, slots: FileTurns): Store {
+export function filesystemStore(path: string, random: Random, slots: FileSlots): Store {
   const root = resolve(path);
   const directory = slots.of(root);
   const guarded = async <T>(signal: AbortSignal, work: (files: Files) => Promise<T>): Promise<T> => {
     try {
       return await work(filesOf(directory, signal));
     } catch (error) {
-      throw explain(error, root);
+      throw explainFilesystemError(error, root);
     }
   };
   return {

@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { millis, type Tick, tick } from '../domain/time.ts';
-import { createRateLimiter, LARGEST_CHUNK, limitedChunks, parseBandwidth, schedule } from './rate-limit.ts';
+import { createRateLimiter, limitedChunks, MAX_CHUNK_BYTES, parseBandwidth, schedule } from './rate-limit.ts';
 
 test('no time span carries more than its share of the rate plus one write', () => {
   const writes = fc.array(fc.record({ after: fc.nat(5000), bytes: fc.integer({ min: 1, max: 100_000 }) }));
@@ -39,11 +39,11 @@ test('idle time earns no credit', () => {
 
 test('chunks follow one another at the rate, and are the body when joined', async () => {
   const clock = manualClock();
-  const body = Buffer.alloc(3 * LARGEST_CHUNK + 7, 'x');
+  const body = Buffer.alloc(3 * MAX_CHUNK_BYTES + 7, 'x');
   const signal = new AbortController().signal;
   const seen: { at: number; chunk: Uint8Array }[] = [];
   const done = (async () => {
-    for await (const chunk of limitedChunks(body, createRateLimiter(LARGEST_CHUNK, clock), signal))
+    for await (const chunk of limitedChunks(body, createRateLimiter(MAX_CHUNK_BYTES, clock), signal))
       seen.push({ at: clock.tick(), chunk });
   })();
   await clock.advance(millis(2500));

@@ -1,9 +1,9 @@
 /** Limits the rate at which bytes are written to a store. */
-import { parseQuantity } from '../domain/feasibility/capacity-quantity.ts';
+import { parseQuantity } from '../domain/quantity.ts';
 import { type Clock, type Millis, millis, seconds, type Tick, tick } from '../domain/time.ts';
 
 /** The largest burst. The rate is enforced across chunks. */
-export const LARGEST_CHUNK = 64 * 1024;
+export const MAX_CHUNK_BYTES = 64 * 1024;
 /** The longest pause between two chunks. Either end may close a connection that is idle for too long. */
 const MAX_IDLE_GAP = seconds(1);
 
@@ -35,7 +35,7 @@ export function schedule(
 export function createRateLimiter(rate: number, clock: Clock): RateLimiter {
   let free: Tick | undefined;
   return {
-    chunk: Math.max(1, Math.min(LARGEST_CHUNK, Math.floor((rate * MAX_IDLE_GAP) / 1000))),
+    chunk: Math.max(1, Math.min(MAX_CHUNK_BYTES, Math.floor((rate * MAX_IDLE_GAP) / 1000))),
     take: async (bytes, signal) => {
       const next = schedule(free, clock.tick(), bytes, rate);
       free = next.free;

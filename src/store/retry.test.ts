@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { seconds } from '../domain/time.ts';
-import { ATTEMPTS, retrying } from './retry.ts';
+import { MAX_STORE_ATTEMPTS, retrying } from './retry.ts';
 
 const random = (): number => 0.5;
 const always = (): boolean => true;
@@ -37,8 +37,8 @@ test('gives up with the last error', async () => {
   const result = retrying(work, always, { clock, random }, new AbortController().signal);
   const outcome = result.catch(String);
   await clock.advance(seconds(60));
-  expect(await outcome).toBe(`Error: failure ${ATTEMPTS}`);
-  expect(attempts()).toBe(ATTEMPTS);
+  expect(await outcome).toBe(`Error: failure ${MAX_STORE_ATTEMPTS}`);
+  expect(attempts()).toBe(MAX_STORE_ATTEMPTS);
 });
 
 test('does not retry a permanent error', async () => {

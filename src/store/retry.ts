@@ -4,7 +4,7 @@ import { millis, seconds } from '../domain/time.ts';
 import { backoffDelay, type Random } from '../kube/backoff.ts';
 
 /** The total number of attempts, which take about three seconds together. */
-export const ATTEMPTS = 4;
+export const MAX_STORE_ATTEMPTS = 4;
 const DELAYS = { base: millis(400), max: seconds(5) };
 
 export interface RetryDeps {
@@ -28,7 +28,7 @@ export async function retrying<T>(
       return await work();
     } catch (error) {
       signal.throwIfAborted();
-      if (failures + 1 === ATTEMPTS || !isTransient(error)) throw error;
+      if (failures + 1 === MAX_STORE_ATTEMPTS || !isTransient(error)) throw error;
     }
     await clock.sleep(backoffDelay(DELAYS, failures, random), signal);
   }

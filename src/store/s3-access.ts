@@ -19,16 +19,16 @@ export type SecretReader = (name: string, signal: AbortSignal) => Promise<Fields
 type Library = typeof S3Library;
 
 /** The SDK and client for making requests. A new object is created whenever a Secret changes. */
-export interface Connected {
+export interface S3Connection {
   readonly library: Library;
   readonly client: S3Client;
 }
 
 export interface S3Access {
   /** @throws StoreError when a Secret is missing or incomplete */
-  connected(signal: AbortSignal): Promise<Connected>;
+  connected(signal: AbortSignal): Promise<S3Connection>;
   /** Reads the Secrets again first. Returns the same object as before if they have not changed. */
-  renewed(signal: AbortSignal): Promise<Connected>;
+  renewed(signal: AbortSignal): Promise<S3Connection>;
 }
 
 /** A rotated Secret is picked up after this long, or as soon as the old credentials are rejected. */
@@ -47,8 +47,8 @@ interface Settings {
 }
 
 export function s3Access(spec: S3StoreSpec, secrets: SecretReader, clock: Pick<Clock, 'tick'>): S3Access {
-  let cached: { readonly text: string; readonly connected: Connected; at: Tick } | undefined;
-  const connect = async (signal: AbortSignal): Promise<Connected> => {
+  let cached: { readonly text: string; readonly connected: S3Connection; at: Tick } | undefined;
+  const connect = async (signal: AbortSignal): Promise<S3Connection> => {
     const settings = await readSettings(spec, secrets, signal).catch((error: unknown) => {
       signal.throwIfAborted();
       // Keep the cached credentials, so that access to the bucket does not depend on the API server being up.

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
-import { concernsCredentials, explainS3, isNamed, mayPass, statusOf } from './s3-errors.ts';
+import { concernsCredentials, explainS3, isNamed, isTransientS3Error, statusOf } from './s3-errors.ts';
 import { StoreError } from './store.ts';
 
 const spec: S3StoreSpec = {
@@ -65,7 +65,7 @@ test('a failure of several addresses is explained by the first', () => {
   const all = new AggregateError([networkError('ECONNREFUSED'), networkError('ENETUNREACH')], '');
   expect(explainS3(all, spec)).toMatchObject({ code: 'StoreUnavailable' });
   expect(String(explainS3(all, spec))).toContain('cannot be reached');
-  expect(mayPass(all)).toBe(true);
+  expect(isTransientS3Error(all)).toBe(true);
 });
 
 test('a store error passes unchanged, as does a value that is not an error', () => {
@@ -88,7 +88,7 @@ test.each([
   [networkError('ENOTFOUND'), false],
   [networkError('CERT_HAS_EXPIRED'), false],
 ])('%s is transient: %s', (error, expected) => {
-  expect(mayPass(error)).toBe(expected);
+  expect(isTransientS3Error(error)).toBe(expected);
 });
 
 test('other credentials may help where access is refused, and nowhere else', () => {

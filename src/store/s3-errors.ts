@@ -209,7 +209,7 @@ export function isNamed(error: unknown, ...names: readonly string[]): boolean {
   return namesOf(error).some((name) => names.includes(name));
 }
 
-export function mayPass(error: unknown): boolean {
+export function isTransientS3Error(error: unknown): boolean {
   const status = statusOf(error) ?? 0;
   return (
     status === 429 ||
@@ -238,7 +238,7 @@ export function concernsCredentials(error: unknown): boolean {
 }
 
 /** Returns the original SDK error behind a StoreError. */
-export const answerOf = (error: unknown): unknown => (error instanceof StoreError ? error.cause : error);
+export const sdkErrorOf = (error: unknown): unknown => (error instanceof StoreError ? error.cause : error);
 
 /** Converts an SDK or network error to a StoreError. Store errors pass unchanged. */
 export function explainS3(error: unknown, { bucket, endpoint }: S3StoreSpec): unknown {

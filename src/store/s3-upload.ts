@@ -8,8 +8,8 @@ import { withDeadline } from '../kube/deadline.ts';
 import { contentMd5 } from './content-md5.ts';
 import type { RateLimiter } from './rate-limit.ts';
 import { RateLimitedBody } from './rate-limited-body.ts';
-import type { Connected } from './s3-access.ts';
-import { answerOf, isNamed } from './s3-errors.ts';
+import type { S3Connection } from './s3-access.ts';
+import { isNamed, sdkErrorOf } from './s3-errors.ts';
 
 /** S3 takes at most 10,000 parts, each but the last of 5 MiB or more. */
 const MAX_PARTS = 10_000;
@@ -22,10 +22,10 @@ export type Target = Pick<
 >;
 
 /** Runs one request, with retries. */
-export type Request = <T>(work: (connected: Connected) => Promise<T>) => Promise<T>;
+export type Request = <T>(work: (connected: S3Connection) => Promise<T>) => Promise<T>;
 
 /** What an upload needs to reach the server. */
-export interface Sending {
+export interface UploadDeps {
   /** Returns a request runner that is cancelled by `signal`. */
   readonly requestWith: (signal: AbortSignal) => Request;
   readonly clock: Clock;
@@ -50,7 +50,7 @@ function bodyOf(body: Uint8Array, limiter: RateLimiter | undefined, signal: Abor
 /** @throws what the requests throw; the key is then unchanged */
 export async function upload(
   { target, body, limiter }: Upload,
-  deps: Sending,
+  deps: UploadDeps,
   signal: AbortSignal,
 ): Promise<void> {
   if (body.byteLength > PART_SIZE) return uploadParts({ target, body, limiter }, deps, signal);
@@ -62,7 +62,7 @@ export async function upload(
   );
 }
 
-async function uploadParts(whole: Upload, deps: Sending, signal: AbortSignal): Promise<void> {
+async function uploadParts(whole: Upload, deps: UploadDeps, signal: AbortSignal): Promise<void> {
   const request = deps.requestWith(signal);
   const { Bucket, Key, IfNoneMatch, ...encryption } = whole.target;
   const started = await request(({ library, client }) =>
@@ -84,7 +84,7 @@ async function uploadParts(whole: Upload, deps: Sending, signal: AbortSignal): P
     );
   } catch (error) {
     // If the response to a successful first attempt was lost, the retry finds no upload.
-    if (isNamed(answerOf(error), 'NoSuchUpload') && (await isStored(whole, request, signal))) return;
+    if (isNamed(sdkErrorOf(error), 'NoSuchUpload') && (await isStored(whole, request, signal))) return;
     // Report the original error. Leftover parts are invisible, and a lifecycle rule of the bucket can delete them.
     await abortUpload(uploadRef, deps).catch(() => undefined);
     throw error;
@@ -106,7 +106,7 @@ async function isStored(
 }
 
 /** Aborts the multipart upload with its own signal. A cancelled upload would otherwise leave billable parts. */
-function abortUpload(uploadRef: UploadRef, { requestWith, clock }: Sending): Promise<unknown> {
+function abortUpload(uploadRef: UploadRef, { requestWith, clock }: UploadDeps): Promise<unknown> {
   return withDeadline(clock, ABORT_TIMEOUT, new AbortController().signal, (abortSignal) =>
     requestWith(abortSignal)(({ library, client }) =>
       client.send(new library.AbortMultipartUploadCommand(uploadRef), { abortSignal }),

@@ -7,9 +7,16 @@ import type { S3StoreSpec } from '../api/v1alpha1/dr-scenario-store.ts';
 import type { Clock } from '../domain/time.ts';
 import type { Random } from '../kube/backoff.ts';
 import { retrying } from './retry.ts';
-import { type Connected, type S3Access, s3Access } from './s3-access.ts';
-import { answerOf, concernsCredentials, explainS3, isNamed, mayPass, statusOf } from './s3-errors.ts';
-import { type Request, type Sending, type Target, upload } from './s3-upload.ts';
+import { type S3Access, type S3Connection, s3Access } from './s3-access.ts';
+import {
+  concernsCredentials,
+  explainS3,
+  isNamed,
+  isTransientS3Error,
+  sdkErrorOf,
+  statusOf,
+} from './s3-errors.ts';
+import { type Request, type Target, type UploadDeps, upload } from './s3-upload.ts';
 import { checkKey, checkPrefix, isSegment, type Store, StoreError } from './store.ts';
 
 export interface S3Deps {
@@ -90,7 +97,12 @@ function encryptionOf({ encryption }: S3StoreSpec): Pick<Target, 'ServerSideEncr
 function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: AbortSignal) => Request {
   return (signal) => async (work) => {
     try {
-      return await retrying(() => withFreshCredentials(access, work, signal), mayPass, deps, signal);
+      return await retrying(
+        () => withFreshCredentials(access, work, signal),
+        isTransientS3Error,
+        deps,
+        signal,
+      );
     } catch (error) {
       signal.throwIfAborted();
       throw explainS3(error, spec);
@@ -101,7 +113,7 @@ function requester(spec: S3StoreSpec, access: S3Access, deps: S3Deps): (signal: 
 /** Detects a Secret that has just been rotated from the rejection of the old credentials. */
 async function withFreshCredentials<T>(
   access: S3Access,
-  work: (connected: Connected) => Promise<T>,
+  work: (connected: S3Connection) => Promise<T>,
   signal: AbortSignal,
 ): Promise<T> {
   const connected = await access.connected(signal);
@@ -119,7 +131,7 @@ async function unlessMissing<T>(work: () => Promise<T>, missing: T): Promise<T> 
   try {
     return await work();
   } catch (error) {
-    if (isNamed(answerOf(error), 'NoSuchKey')) return missing;
+    if (isNamed(sdkErrorOf(error), 'NoSuchKey')) return missing;
     throw error;
   }
 }
@@ -130,15 +142,15 @@ const UNSUPPORTED_CONDITION_STATUSES: ReadonlySet<number> = new Set([400, 405, 5
 async function createNew(
   target: Target,
   body: Uint8Array,
-  uploadDeps: Sending,
+  uploadDeps: UploadDeps,
   signal: AbortSignal,
 ): Promise<boolean> {
   try {
     await upload({ target: { ...target, IfNoneMatch: '*' }, body }, uploadDeps, signal);
     return true;
   } catch (error) {
-    if (statusOf(answerOf(error)) === 412) return false;
-    if (!UNSUPPORTED_CONDITION_STATUSES.has(statusOf(answerOf(error)) ?? 0)) throw error;
+    if (statusOf(sdkErrorOf(error)) === 412) return false;
+    if (!UNSUPPORTED_CONDITION_STATUSES.has(statusOf(sdkErrorOf(error)) ?? 0)) throw error;
   }
   // The server may not support conditional writes, so the best option is to check for the key first.
   // If the error had another cause, the unconditional upload reports it again.

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { manualClock } from '../../test/support/manual-clock.ts';
 import { drScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
-import { createStores, placeKey } from './stores.ts';
+import { createStores, storeSpecKey } from './stores.ts';
 
 const stores = createStores('/var/lib/antipode', {
   clock: manualClock(),
@@ -53,6 +53,6 @@ test('whatever changes how a bucket is used makes another place', () => {
     { s3: { ...place, credentialsSecret: 'bucket' } },
     { s3: { ...place, encryption: { algorithm: 'aws:kms' as const } } },
     { s3: { ...place, encryption: { algorithm: 'aws:kms' as const, kmsKeyId: 'a' } } },
-  ].map(placeKey);
+  ].map(storeSpecKey);
   expect(new Set(keys).size).toBe(keys.length);
 });

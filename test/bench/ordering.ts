@@ -7,8 +7,8 @@
 import { getHeapStatistics } from 'node:v8';
 import { type KubeObject, objectKey, refKey } from '../../src/api/object.ts';
 import { buildGraph } from '../../src/domain/graph/order.ts';
-import { servingOf } from '../../src/domain/graph/serving.ts';
-import { nextReferences } from '../../src/domain/graph/support.ts';
+import { findServingObjects } from '../../src/domain/graph/serving.ts';
+import { nextReferences } from '../../src/domain/graph/supporting-objects.ts';
 import { anObject } from '../support/objects.ts';
 import type { Figure } from './figures.ts';
 
@@ -86,7 +86,7 @@ function measureClosure(objects: readonly KubeObject[], look: () => void) {
     const present = [...known.values()];
     const wanted = nextReferences(present, asked, options).map(({ to }) => refKey(to));
     look();
-    const served = servingOf(present, objects, options.excluded, options.lookup);
+    const served = findServingObjects(present, objects, options.excluded, options.lookup);
     const serving = served.map(({ object }) => objectKey(object));
     look();
     if (wanted.length + serving.length === 0) {

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../src/api/object.ts';
 import { systemClock } from '../../src/clock.ts';
 import { millis } from '../../src/domain/time.ts';
 import type { Cluster } from '../../src/kube/cluster.ts';
-import { createUnlessThere } from '../../src/kube/create-unless-there.ts';
+import { createIfAbsent } from '../../src/kube/create-if-absent.ts';
 import type { World } from './replication-world.ts';
 
 const signal = new AbortController().signal;
@@ -40,7 +40,7 @@ export async function backUp(
   const wanted = { apiVersion: VELERO_API, kind: 'Backup', metadata, spec };
   const [backup, seconds] = await timed(() => completed(source, wanted));
   const { labels = {}, annotations = {} } = backup.metadata;
-  await createUnlessThere({ ...backup, metadata: { ...metadata, labels, annotations } }, recovery, signal);
+  await createIfAbsent({ ...backup, metadata: { ...metadata, labels, annotations } }, recovery, signal);
   return seconds;
 }
 

@@ -18,7 +18,7 @@ import { drExecutionReconciler } from '../../src/controllers/dr-execution/contro
 import type { ExecutionDeps } from '../../src/controllers/dr-execution/deps.ts';
 import { publishStatus, resourceOf } from '../../src/controllers/resources.ts';
 import { authority } from '../../src/dns/authoritative.ts';
-import { externalDnsAnnouncer } from '../../src/dns/external-dns.ts';
+import { externalDnsPublisher } from '../../src/dns/external-dns.ts';
 import { hostResolver } from '../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../src/domain/access.ts';
 import { probeName } from '../../src/domain/dr-test/probe.ts';
@@ -160,7 +160,7 @@ function depsOf(objective: Cluster, recovery: Cluster, engine: Engine, point: Op
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
     engine: () => withPoint,
     storePlace: () => ({ filesystem: { path: '/nowhere' } }),
-    announcer: externalDnsAnnouncer(objective),
+    announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: { stateOf: unexpected, forget: ignore },

@@ -1,6 +1,6 @@
 /** Tests planned moves in the console, and the page of a scenario that has moved. */
 import { afterEach, beforeEach, expect, it } from 'vitest';
-import { aCondition, closable, fenced, givenUp, turnedRound } from '../support/moves.ts';
+import { abortedMoveStatus, aCondition, closable, fenced, reversedStatus } from '../support/moves.ts';
 import { openPage, problemsOnAllScreens, SIZES } from './browser.ts';
 import { bundled } from './bundled.ts';
 import { HOSTILE_TEXT, object } from './sample-object.ts';
@@ -9,7 +9,7 @@ import { type ServedCluster, serveCluster } from './server.ts';
 
 const shown = bundled();
 let cluster: ServedCluster;
-const turned = turnedRound();
+const turned = reversedStatus();
 const status = { ...turned, divergence: { ...turned.divergence, changes: [HOSTILE_TEXT] } };
 
 beforeEach(async () => {
@@ -57,7 +57,7 @@ it('explains why a switchover is not possible', async () => {
 it('shows a move that was rolled back, with its steps', async () => {
   cluster.put(
     'drexecutions',
-    object('DRExecution', 'storm', { scenario: 'shop', kind: 'Switchover' }, givenUp()),
+    object('DRExecution', 'storm', { scenario: 'shop', kind: 'Switchover' }, abortedMoveStatus()),
   );
   const page = await open('#/execution/dr/storm');
   await page.getByText('Switchover rolled back').waitFor();

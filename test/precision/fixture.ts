@@ -8,7 +8,7 @@ import { arrayAt, textAt } from '../../src/api/fields.ts';
 import { type KubeObject, objectKey } from '../../src/api/object.ts';
 
 /** An expected edge: `from` needs `to`. Both are keys in `refKey` format. */
-export interface ReviewedEdge {
+export interface ExpectedEdge {
   readonly from: string;
   readonly to: string;
   /** The field or the fact it was read from. */
@@ -19,13 +19,13 @@ export interface Fixture {
   readonly name: string;
   readonly objects: readonly KubeObject[];
   /** Edges that must be found as certain. */
-  readonly certain: readonly ReviewedEdge[];
+  readonly certain: readonly ExpectedEdge[];
   /** Edges that should be found, such as Service names in settings and objects that a webhook reviews. */
-  readonly likely: readonly ReviewedEdge[];
+  readonly likely: readonly ExpectedEdge[];
   /** Edges that are correct but not required. Finding or missing them does not affect the score. */
-  readonly accepted: readonly ReviewedEdge[];
+  readonly accepted: readonly ExpectedEdge[];
   /** Traps: edges that must not be found, not even as references to missing objects. */
-  readonly forbidden: readonly ReviewedEdge[];
+  readonly forbidden: readonly ExpectedEdge[];
 }
 
 const CHARTS = new URL('../fixtures/charts/', import.meta.url);
@@ -60,7 +60,7 @@ function loadFixture(name: string): Fixture {
   return fixture;
 }
 
-function edgesAt(expected: unknown, list: string): readonly ReviewedEdge[] {
+function edgesAt(expected: unknown, list: string): readonly ExpectedEdge[] {
   return arrayAt(expected, list).map((edge) => {
     const [from, to, why] = [textAt(edge, 'from'), textAt(edge, 'to'), textAt(edge, 'why')];
     if (from === undefined || to === undefined || why === undefined) {

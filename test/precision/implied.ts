@@ -26,7 +26,7 @@ export function namespaceEdges({ objects }: Fixture): ReadonlySet<string> {
 }
 
 /** For every expected edge to a Service, the edges to the workloads whose pods it selects. */
-export function answeringEdges({ objects, certain, likely, accepted }: Fixture): ReadonlySet<string> {
+export function backendEdges({ objects, certain, likely, accepted }: Fixture): ReadonlySet<string> {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
   return new Set(
     [...certain, ...likely, ...accepted].flatMap(({ from, to }) => {

@@ -2,8 +2,8 @@
 import { refKey } from '../../src/api/object.ts';
 import { references } from '../../src/domain/graph/references.ts';
 import type { ObjectEdge } from '../../src/domain/graph/types.ts';
-import type { Fixture, ReviewedEdge } from './fixture.ts';
-import { answeringEdges, edgeKey, namespaceEdges } from './implied.ts';
+import type { ExpectedEdge, Fixture } from './fixture.ts';
+import { backendEdges, edgeKey, namespaceEdges } from './implied.ts';
 
 /** The number of correct edges out of a total. */
 export interface Share {
@@ -76,7 +76,7 @@ interface Expectations {
 /** A rule may be less certain than the expectation, but never more certain. */
 function expectations(fixture: Fixture): Expectations {
   const forbidden = new Set(fixture.forbidden.map(edgeKey));
-  const implied = [...answeringEdges(fixture)].filter((edge) => !forbidden.has(edge));
+  const implied = [...backendEdges(fixture)].filter((edge) => !forbidden.has(edge));
   const mayBeCertain = new Set([...[...fixture.certain, ...fixture.accepted].map(edgeKey), ...implied]);
   const mayBeLikely = new Set([...mayBeCertain, ...fixture.likely.map(edgeKey)]);
   return { namespaces: namespaceEdges(fixture), mayBeCertain, mayBeLikely };
@@ -102,7 +102,7 @@ const share = (all: readonly unknown[], wrong: readonly unknown[]): Share => ({
 
 const reviewed =
   (what: string, fatal: boolean) =>
-  (edge: ReviewedEdge): Finding => ({ what, edge: edgeKey(edge), why: edge.why, fatal });
+  (edge: ExpectedEdge): Finding => ({ what, edge: edgeKey(edge), why: edge.why, fatal });
 
 const unexpected =
   (what: string) =>

@@ -5,11 +5,11 @@ import { textAt } from '../../src/api/fields.ts';
 import { patternProblem } from '../../src/api/regular-expression.ts';
 import { decodeText } from '../../src/api/text-file.ts';
 import { parseTarget } from '../../src/domain/dns/address.ts';
-import { parseClaim } from '../../src/domain/dns/owner.ts';
-import { parseQuantity } from '../../src/domain/feasibility/capacity-quantity.ts';
+import { parseTxtOwnership } from '../../src/domain/dns/owner.ts';
 import { parseExpression } from '../../src/domain/graph/user-rules/cel.ts';
+import { parseQuantity } from '../../src/domain/quantity.ts';
 import { fromRfc3339, instant, parseDuration } from '../../src/domain/time.ts';
-import { ExecReader, KEPT_OUTPUT } from '../../src/kube/exec-protocol.ts';
+import { ExecReader, MAX_OUTPUT_BYTES } from '../../src/kube/exec-protocol.ts';
 import { parseKubeconfig } from '../../src/kube/kubeconfig.ts';
 import { errorFromResponse } from '../../src/kube/status-error.ts';
 import { PointDamagedError } from '../../src/replication/engine.ts';
@@ -67,7 +67,7 @@ const PARSERS: readonly Parser[] = [
   {
     name: 'a record of external-dns',
     sample: '"heritage=external-dns,external-dns/owner=dr,external-dns/resource=service/dr/shop"',
-    parse: (text) => isEnding(parseClaim('a-shop.test', text)),
+    parse: (text) => isEnding(parseTxtOwnership('a-shop.test', text)),
   },
   {
     name: 'a regular expression',
@@ -151,7 +151,7 @@ test('arbitrary exec messages never throw, and the kept output is bounded', () =
     fc.property(fc.array(message, { maxLength: 20 }), (messages) => {
       const reader = new ExecReader();
       for (const one of messages) reader.push(one);
-      expect(reader.output.length).toBeLessThanOrEqual(KEPT_OUTPUT);
+      expect(reader.output.length).toBeLessThanOrEqual(MAX_OUTPUT_BYTES);
     }),
     { seed: SEED, numRuns: 200 },
   );

@@ -16,8 +16,8 @@ export interface MemoryCluster {
   /** Creates or replaces objects, as a user or a controller would. */
   put(...objects: readonly KubeObject[]): void;
   /** Replaces the status of an existing object. */
-  say(key: string, status: object): void;
-  take(key: string): void;
+  setStatus(key: string, status: object): void;
+  remove(key: string): void;
   /** Verb and kind of every call but dry runs, e.g. `list VolumeSnapshot`. */
   readonly calls: string[];
 }
@@ -44,8 +44,8 @@ export function memoryCluster(
     objects,
     all: (kind) => [...objects.values()].filter((object) => isOf(object, kind)),
     put: (...given) => void given.map(written),
-    say: (key, status) => void written({ ...mustGet(objects, key, name), status }),
-    take: (key) => void objects.delete(key),
+    setStatus: (key, status) => void written({ ...mustGet(objects, key, name), status }),
+    remove: (key) => void objects.delete(key),
     calls: [],
   };
   const types = Object.entries(kinds).flatMap(([group, served]) => served.map((kind) => typeOf(group, kind)));
@@ -61,7 +61,7 @@ type ObjectStore = Omit<MemoryCluster, 'cluster'>;
 function serving(
   name: string,
   types: readonly ResourceType[],
-  { objects, all, put, take, calls }: ObjectStore,
+  { objects, all, put, remove, calls }: ObjectStore,
   onWrite: (key: string) => void,
 ): Cluster {
   const recordCall = (verb: string, { kind }: { readonly kind: string }): void =>
@@ -99,7 +99,7 @@ function serving(
     remove: async (type, key) => {
       recordCall('remove', type);
       const existed = objects.has(keyOf(type, key));
-      take(keyOf(type, key));
+      remove(keyOf(type, key));
       onWrite(keyOf(type, key));
       return existed;
     },

@@ -21,7 +21,7 @@ export const fenced = aCondition('Fenced', 'True', 'OtherRegionClosed');
 export const plannedMove: MovePlan = { epoch: 6, from: side('eu-west'), to: side('eu-north'), planned: true };
 
 /** The status of a scenario that has failed over, with its primary region fenced and replication reversed. */
-export const turnedRound = (primary = 'eu-west', recovery = 'eu-north') =>
+export const reversedStatus = (primary = 'eu-west', recovery = 'eu-north') =>
   ({
     activeRegion: recovery,
     placement: {
@@ -49,7 +49,7 @@ export const turnedRound = (primary = 'eu-west', recovery = 'eu-north') =>
   }) satisfies DRScenarioStatus;
 
 /** The status of an aborted planned move. @param reopen the result of its rollback */
-export const givenUp = (reopen: 'Succeeded' | 'Failed' = 'Succeeded'): DRExecutionStatus => ({
+export const abortedMoveStatus = (reopen: 'Succeeded' | 'Failed' = 'Succeeded'): DRExecutionStatus => ({
   phase: 'Failed',
   message: 'the last copy failed',
   startedAt: AT,

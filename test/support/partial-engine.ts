@@ -8,7 +8,7 @@ export function partialEngine(calls: Partial<Engine>): Engine {
   };
   return {
     capture: unexpected,
-    survey: unexpected,
+    preview: unexpected,
     verify: unexpected,
     points: unexpected,
     prune: unexpected,
@@ -18,11 +18,11 @@ export function partialEngine(calls: Partial<Engine>): Engine {
     manifest: unexpected,
     open: unexpected,
     preflight: unexpected,
-    rehearse: unexpected,
+    dryRun: unexpected,
     restore: unexpected,
-    prove: unexpected,
+    verifyVolumes: unexpected,
     maintainVolumes: unexpected,
-    endStandby: unexpected,
+    removeStandby: unexpected,
     forget: unexpected,
     ...calls,
   };

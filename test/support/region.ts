@@ -28,9 +28,9 @@ export function partialCluster(name: string, calls: Partial<Cluster>): Cluster {
     replace: unexpected,
     mergePatch: unexpected,
     remove: unexpected,
-    refusals: () => 0,
+    throttledResponses: () => 0,
     exec: unexpected,
-    askService: unexpected,
+    proxyToService: unexpected,
     time: unexpected,
     raw: unexpected,
     informer: unexpected,
@@ -73,7 +73,7 @@ export function testRegion(name: string, region: string, zones: readonly string[
     synced: async () => undefined,
     staleness: () => millis(0),
     position: () => '1',
-    refusal: () => undefined,
+    lastError: () => undefined,
   };
   const state: TestRegion = {
     controlPlane: 'up',
@@ -128,7 +128,7 @@ export interface TestObjective {
   remove(name: string): void;
   status(name: string): RegionHealthStatus;
   /** Replaces the status, for example with one written by another version. */
-  tell(name: string, status: object): void;
+  setStatus(name: string, status: object): void;
   /** Number of times a status was written. */
   writes: number;
   /** While set, status cannot be written. */
@@ -147,7 +147,7 @@ export function testObjective(): TestObjective {
       objects.set(name, { apiVersion: API_VERSION, kind: 'RegionHealth', metadata, spec, status });
     },
     remove: (name) => void objects.delete(name),
-    tell: (name, status) => {
+    setStatus: (name, status) => {
       const object = objects.get(name);
       if (object !== undefined) objects.set(name, { ...object, status });
     },

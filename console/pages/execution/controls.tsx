@@ -2,7 +2,7 @@
 import { useState } from 'preact/hooks';
 import type { Control } from '../../../src/api/v1alpha1/dr-execution-control.ts';
 import { isWaived, maySkip } from '../../../src/domain/execution/control.ts';
-import { tooLateToCancel, whenCancelled } from '../../../src/domain/execution/went-back.ts';
+import { describeCancellation, tooLateToCancel } from '../../../src/domain/execution/rollback-status.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { messageOf } from '../../live/requests.ts';
 import { useLive } from '../../live/use-live.ts';
@@ -27,7 +27,7 @@ export function Controls({ execution }: { execution: ConsoleExecution }) {
   const late = tooLateToCancel(status);
   // A planned move that continues despite the cancellation may still need a step skipped.
   if (control.cancelled === true && late === undefined)
-    return <p class="quiet">The execution was cancelled and {whenCancelled(status)}.</p>;
+    return <p class="quiet">The execution was cancelled and {describeCancellation(status)}.</p>;
   return (
     <section class="steering" aria-label="Execution controls">
       <div class="buttons">

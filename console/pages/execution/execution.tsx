@@ -2,7 +2,7 @@
 
 import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import { moves } from '../../../src/domain/execution/move-kinds.ts';
-import { isGoingBack } from '../../../src/domain/execution/went-back.ts';
+import { isRollingBack } from '../../../src/domain/execution/rollback-status.ts';
 import { fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { useWorld } from '../../live/use-live.ts';
@@ -35,7 +35,7 @@ export function Execution({ namespace, name }: { namespace: string; name: string
           </p>
         </Notice>
       )}
-      {phase === 'Running' && isGoingBack(status) && (
+      {phase === 'Running' && isRollingBack(status) && (
         <Notice mark="warn">
           <p>The move was aborted. The application is rolling back to {status.plan?.sourceRegion}.</p>
         </Notice>

@@ -1,6 +1,6 @@
 /** The outcome of an execution, and its measured results against the objectives recorded in its plan. */
 
-import { wentBack } from '../../../src/domain/execution/went-back.ts';
+import { wasRolledBack } from '../../../src/domain/execution/rollback-status.ts';
 import { millis, parseDuration } from '../../../src/domain/time.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { DurationVsTarget } from '../../parts/figures.tsx';
@@ -18,7 +18,7 @@ const MARKS: Readonly<Record<Phase, Mark>> = {
 
 export const Outcome = ({ execution: { spec, status } }: { execution: ConsoleExecution }) => {
   const { phase = 'Pending' } = status;
-  if (wentBack(status)) return <State mark="warn">{spec.kind} rolled back</State>;
+  if (wasRolledBack(status)) return <State mark="warn">{spec.kind} rolled back</State>;
   return (
     <State mark={MARKS[phase]}>
       {spec.kind} {phase.toLowerCase()}

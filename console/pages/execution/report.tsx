@@ -1,6 +1,6 @@
 /** The report of a finished execution: results against the objectives, warnings and the state of each PVC. */
 
-import type { ClaimState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
+import type { PvcState } from '../../../src/api/v1alpha1/dr-scenario-volumes.ts';
 import type { ConsoleExecution } from '../../live/executions.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
 import { formatMessage, partsOf } from '../../parts/names.ts';
@@ -65,14 +65,14 @@ const Warnings = ({ warnings }: { warnings: readonly string[] }) =>
     </div>
   );
 
-const PVC_STATES: Readonly<Record<ClaimState['state'], readonly [Mark, string]>> = {
+const PVC_STATES: Readonly<Record<PvcState['state'], readonly [Mark, string]>> = {
   HasData: ['ok', 'Restored with data'],
   Empty: ['warn', 'Restored empty'],
   Waiting: ['wait', 'Waiting'],
   Wrong: ['fail', 'Has the wrong data'],
 };
 
-const RestoredPvcs = ({ claims }: { claims: readonly ClaimState[] }) =>
+const RestoredPvcs = ({ claims }: { claims: readonly PvcState[] }) =>
   claims.length === 0 ? null : (
     <Table label="Restored PVCs" class="compact" head={['PVC', 'Data', 'Data loss', 'Details']}>
       <Body>

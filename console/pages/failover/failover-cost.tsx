@@ -1,7 +1,7 @@
 /** The consequences of a failover: data loss, PVCs restored empty, and the risk that the source keeps serving. */
 import type { PointStatus } from '../../../src/api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
-import type { ScenarioObject, Surveyed } from '../../../src/domain/overview/facts.ts';
+import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { type FailoverPreview, previewFailover } from '../../../src/domain/overview/failover-preview.ts';
 import { lossEnds, lossWith } from '../../../src/domain/overview/figures.ts';
 import { unverifiedData } from '../../../src/domain/overview/volume-lines.ts';
@@ -13,7 +13,7 @@ import { Notice } from '../../parts/notice.tsx';
 import { exact } from '../../parts/timestamp.ts';
 
 interface Props {
-  readonly facts: Surveyed;
+  readonly facts: ScenarioFacts;
   /** The name of a recovery point, or `latest`. */
   readonly point: string;
   readonly onPoint: (name: string) => void;
@@ -52,7 +52,7 @@ export function FailoverCost({ facts, point, onPoint }: Props) {
   );
 }
 
-function describePoint(point: PointStatus, facts: Surveyed): string {
+function describePoint(point: PointStatus, facts: ScenarioFacts): string {
   const loss = lossWith(point, facts);
   const at = exact(fromRfc3339(point.capturedAt) ?? facts.now, facts.now);
   const verification = point.provenAt ? ', tested' : point.verifiedAt ? '' : ', not verified';
@@ -61,7 +61,7 @@ function describePoint(point: PointStatus, facts: Surveyed): string {
 
 interface PartProps {
   readonly preview: FailoverPreview;
-  readonly facts: Surveyed;
+  readonly facts: ScenarioFacts;
 }
 
 function Loss({ preview: { noPoint, lossMillis }, facts }: PartProps) {

@@ -4,11 +4,11 @@ import { hasEnded } from '../../../src/domain/execution/ended.ts';
 import {
   activeRegionOf,
   directionOf,
+  gatherScenarioFacts,
   isLost,
   isMoved,
+  type ScenarioFacts,
   type ScenarioObject,
-  type Surveyed,
-  survey,
 } from '../../../src/domain/overview/facts.ts';
 import { lossEnds } from '../../../src/domain/overview/figures.ts';
 import { executionsOf } from '../../live/executions.ts';
@@ -38,7 +38,7 @@ export function Failover({ scenario, world }: Props) {
   const { start, isStarting, refusal } = useStart(namespace);
   const [point, setPoint] = useState(LATEST);
   const [typed, setTyped] = useState('');
-  const facts = survey(scenario, world);
+  const facts = gatherScenarioFacts(scenario, world);
   const [reason, setReason] = useState(() => defaultReason(facts));
   const disabledReason =
     useFailoverBlocker(scenario, world) ?? (isStarting ? 'Starting…' : missing(name, typed, reason));
@@ -83,5 +83,5 @@ function useFailoverBlocker(scenario: ScenarioObject, { executions }: World): st
   return whyDisabled(namespace);
 }
 
-const defaultReason = (facts: Surveyed): string =>
+const defaultReason = (facts: ScenarioFacts): string =>
   isLost(facts.active) ? `${facts.active?.name} has been down since ${clock(lossEnds(facts))} UTC` : '';

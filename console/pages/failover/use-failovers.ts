@@ -37,7 +37,7 @@ export function useFailovers(due: readonly FailoverDue[], world: World): Failove
   const known = new Map([...requested, ...due.map((one) => [keyOf(one), one] as const)]);
   const lines = [...known].map(([key, one]): FailoverLine => {
     const against =
-      one.against ?? (world.connectionError === undefined ? whyDisabled(one.line.namespace) : undefined);
+      one.concern ?? (world.connectionError === undefined ? whyDisabled(one.line.namespace) : undefined);
     const isSelected = selection.get(key) ?? against === undefined;
     return {
       key,

@@ -1,10 +1,10 @@
 /** Computes the transitive reduction of a graph, so that the diagram omits implied edges. Pure. */
-import { components, type Needs } from '../../../src/domain/graph/topology.ts';
+import { type Needs, stronglyConnectedComponents } from '../../../src/domain/graph/topology.ts';
 
 /** Removes the dependencies that are reachable through another one. Reachability does not change. */
 export function withoutImplied(nodes: readonly string[], needs: Needs): Needs {
   // Collapsed namespaces may depend on each other, so order the strongly connected components.
-  const order = components(nodes, needs);
+  const order = stronglyConnectedComponents(nodes, needs);
   const at = new Map(order.flatMap((members, i) => members.map((node) => [node, i] as const)));
   const placeOf = (node: string): number => at.get(node) ?? 0;
   const bits = order.map((_, i) => 1n << BigInt(i));

@@ -2,7 +2,7 @@
 import type { ComponentChildren } from 'preact';
 import { useMemo, useState } from 'preact/hooks';
 import { NAMESPACE_RULE } from '../../../src/domain/graph/infer/namespace-rule.ts';
-import { shortener } from '../../../src/domain/graph/render/names.ts';
+import { keyShortener } from '../../../src/domain/graph/render/names.ts';
 import type { Evidence, GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import { keysOf, ruleText } from '../../../src/domain/graph/render/tree.ts';
 import { Button } from '../../parts/button.tsx';
@@ -15,7 +15,7 @@ interface Props {
 }
 
 export function Reasons({ record, unit, onChoose }: Props) {
-  const short = useMemo(() => shortener(keysOf(record)), [record]);
+  const short = useMemo(() => keyShortener(keysOf(record)), [record]);
   const { needs, neededBy, objects, lacks, waves } = useMemo(() => aboutUnit(record, unit), [record, unit]);
   const link = (id: string) => (
     <>

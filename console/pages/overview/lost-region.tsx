@@ -1,7 +1,7 @@
 /** The outage banner: the failed region, and how many scenarios need action, are recovering or have recovered. */
 import type { Urgency } from '../../../src/domain/overview/assessment.ts';
 import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
-import type { Judged } from '../../../src/domain/overview/overview.ts';
+import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
 import { elapsed, fromRfc3339, type Instant } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { formatMessage } from '../../parts/names.ts';
@@ -11,7 +11,7 @@ import { FAILOVERS } from '../../route.ts';
 
 interface Props {
   readonly region: RegionObject;
-  readonly lines: readonly Judged[];
+  readonly lines: readonly AssessedScenario[];
   readonly now: Instant;
   /** If several regions are down, only the first banner has the page title and the action button. */
   readonly isFirst: boolean;
@@ -47,7 +47,7 @@ export function LostRegion({ region: { name, status }, lines, now, isFirst, due 
   );
 }
 
-function Tally({ region, lines }: { region: string; lines: readonly Judged[] }) {
+function Tally({ region, lines }: { region: string; lines: readonly AssessedScenario[] }) {
   const affected = lines.filter(
     ({ scenario, line }) => directionOf(scenario).from === region || line.region === region,
   );

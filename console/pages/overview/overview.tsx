@@ -1,8 +1,8 @@
 /** The overview page: the protection status of all scenarios and, during an outage, its impact and next actions. */
 import { isLost } from '../../../src/domain/overview/facts.ts';
 import { failoversDue } from '../../../src/domain/overview/failovers-due.ts';
-import { isRecoverable } from '../../../src/domain/overview/if-lost.ts';
-import { type Judged, judgeAll } from '../../../src/domain/overview/overview.ts';
+import { type AssessedScenario, assessAll } from '../../../src/domain/overview/overview.ts';
+import { isRecoverable } from '../../../src/domain/overview/region-failure-impact.ts';
 import { useWorld } from '../../live/use-live.ts';
 import { count } from '../../parts/names.ts';
 import { Title } from '../../parts/section.tsx';
@@ -14,7 +14,7 @@ import { Scenarios } from './scenarios.tsx';
 /** @param isDialogOpen whether the bulk failover dialog is open */
 export function Overview({ isDialogOpen }: { isDialogOpen: boolean }) {
   const world = useWorld();
-  const lines = judgeAll(world);
+  const lines = assessAll(world);
   const lost = world.regions.filter(isLost);
   const due = failoversDue(lines, world);
   // During an outage, the scenarios come before the regions.
@@ -40,7 +40,7 @@ export function Overview({ isDialogOpen }: { isDialogOpen: boolean }) {
   );
 }
 
-function Summary({ lines }: { lines: readonly Judged[] }) {
+function Summary({ lines }: { lines: readonly AssessedScenario[] }) {
   const recoverable = lines.filter(({ scenario }) => isRecoverable(scenario)).length;
   const [act, broken, moved] = (['Act', 'Broken', 'Moved'] as const).map(
     (urgency) => lines.filter(({ line }) => line.urgency === urgency).length,

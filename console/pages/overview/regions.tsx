@@ -2,9 +2,12 @@
 import { useMemo } from 'preact/hooks';
 import type { RegionHealthStatus } from '../../../src/api/v1alpha1/region-health.ts';
 import type { QuorumStatus } from '../../../src/api/v1alpha1/region-health-quorum.ts';
-import { STANDING_WORDS } from '../../../src/domain/health/explain-quorum.ts';
+import { VOTER_STATE_PHRASES } from '../../../src/domain/health/explain-quorum.ts';
 import { directionOf, type RegionObject } from '../../../src/domain/overview/facts.ts';
-import { type IfLost, ifLost } from '../../../src/domain/overview/if-lost.ts';
+import {
+  type RegionFailureImpact,
+  regionFailureImpact,
+} from '../../../src/domain/overview/region-failure-impact.ts';
 import type { World } from '../../live/world.ts';
 import { span } from '../../parts/duration.ts';
 import { count, formatMessage } from '../../parts/names.ts';
@@ -36,7 +39,7 @@ export const Regions = ({ world }: { world: World }) => (
 function Region({ region: { name, status }, world }: { region: RegionObject; world: World }) {
   const { verdict = 'Unknown', zones = [], zonesHealthy, message } = status;
   // This assesses every scenario, so it is recomputed only once a second.
-  const loss = useMemo(() => describeImpact(ifLost(name, world)), [name, world.now]);
+  const loss = useMemo(() => describeImpact(regionFailureImpact(name, world)), [name, world.now]);
   const recoveredHere = world.scenarios.filter((scenario) => directionOf(scenario).to === name).length;
   return (
     <article class={`place is-${verdict.toLowerCase()}`} aria-label={`Region ${name}`}>
@@ -97,7 +100,7 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
         {views.map(({ name, standing, verdict = 'Unknown', message }) => (
           <li key={name}>
             <State mark={standing === 'Counts' ? MARKS[verdict] : 'none'}>{name}</State>
-            <span>{standing === 'Counts' ? `reports ${verdict}` : STANDING_WORDS[standing]}</span>
+            <span>{standing === 'Counts' ? `reports ${verdict}` : VOTER_STATE_PHRASES[standing]}</span>
             {(standing !== 'Counts' || verdict === 'Degraded') && (
               <span class="zone-why">
                 <bdi>{formatMessage(message)}</bdi>
@@ -110,12 +113,12 @@ function Observers({ region, quorum }: { region: string; quorum: QuorumStatus })
   );
 }
 
-function describeImpact({ scenarios, waiting, forGood, worst }: IfLost): string {
+function describeImpact({ scenarios, needingAction, unrecoverable, worst }: RegionFailureImpact): string {
   if (scenarios === 0) return 'No protected application runs here.';
   const parts = [
     `${count(scenarios, 'scenario')} down`,
-    waiting > 0 && `${waiting} ${waiting === 1 ? 'needs' : 'need'} manual action`,
-    forGood > 0 && `${forGood} not recoverable`,
+    needingAction > 0 && `${needingAction} ${needingAction === 1 ? 'needs' : 'need'} manual action`,
+    unrecoverable > 0 && `${unrecoverable} not recoverable`,
     worst && `up to ${span(worst.lossMillis)} of data lost (${worst.name})`,
   ];
   return `If this region failed now: ${parts.filter(Boolean).join(', ')}.`;

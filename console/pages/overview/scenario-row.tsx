@@ -2,7 +2,7 @@
 
 import { useMemo } from 'preact/hooks';
 import { directionOf } from '../../../src/domain/overview/facts.ts';
-import type { Judged, ScenarioLine } from '../../../src/domain/overview/overview.ts';
+import type { AssessedScenario, ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
 import { State } from '../../parts/state.tsx';
@@ -12,7 +12,7 @@ import { URGENCY_MARKS } from '../../parts/urgency.ts';
 import { executionHref, failoverHref, scenarioHref } from '../../route.ts';
 
 interface Props {
-  readonly one: Judged;
+  readonly one: AssessedScenario;
   readonly now: Instant;
 }
 

@@ -1,7 +1,7 @@
 /** The scenario list, grouped by urgency. The less urgent groups are shortened. */
 import { useState } from 'preact/hooks';
 import { URGENCIES, type Urgency } from '../../../src/domain/overview/assessment.ts';
-import type { Judged } from '../../../src/domain/overview/overview.ts';
+import type { AssessedScenario } from '../../../src/domain/overview/overview.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Button } from '../../parts/button.tsx';
 import { Search } from '../../parts/search.tsx';
@@ -22,7 +22,7 @@ const TITLES: Readonly<Record<Urgency, { readonly quiet: string; readonly lost?:
 const HEAD = ['Scenario', 'State', 'Data at risk (RPO)', 'Recovery time (RTO)', 'Last DR test', 'Next'];
 
 interface Props {
-  readonly lines: readonly Judged[];
+  readonly lines: readonly AssessedScenario[];
   readonly now: Instant;
   readonly isLost: boolean;
 }
@@ -58,7 +58,7 @@ export function Scenarios({ lines, now, isLost }: Props) {
   );
 }
 
-const matchesQuery = ({ scenario: { namespace, name, spec } }: Judged, query: string): boolean =>
+const matchesQuery = ({ scenario: { namespace, name, spec } }: AssessedScenario, query: string): boolean =>
   [name, namespace, spec.source.region, spec.recovery.region, ...spec.resources.namespaces].some((text) =>
     text.toLowerCase().includes(query),
   );

@@ -1,6 +1,6 @@
 /** The conditions of a scenario. Those that need attention are shown, and the healthy ones are collapsed. */
 import type { Condition } from '../../../src/api/v1alpha1/common.ts';
-import { isWell } from '../../../src/domain/overview/well.ts';
+import { isHealthyCondition } from '../../../src/domain/overview/healthy-condition.ts';
 import type { Instant } from '../../../src/domain/time.ts';
 import { Ago } from '../../parts/figures.tsx';
 import { count, formatMessage } from '../../parts/names.ts';
@@ -11,7 +11,11 @@ import { Body, Cell, Row, RowName, Table } from '../../parts/table.tsx';
 const ORDER: readonly Mark[] = ['warn', 'none', 'ok'];
 
 const markOf = (condition: Condition): Mark =>
-  condition.status === 'True' ? 'ok' : condition.status === 'Unknown' || isWell(condition) ? 'none' : 'warn';
+  condition.status === 'True'
+    ? 'ok'
+    : condition.status === 'Unknown' || isHealthyCondition(condition)
+      ? 'none'
+      : 'warn';
 
 interface Props {
   readonly conditions: readonly Condition[];
@@ -20,8 +24,8 @@ interface Props {
 
 export function Conditions({ conditions, now }: Props) {
   const sorted = conditions.toSorted((a, b) => ORDER.indexOf(markOf(a)) - ORDER.indexOf(markOf(b)));
-  const healthy = sorted.filter(isWell);
-  const unhealthy = sorted.filter((condition) => !isWell(condition));
+  const healthy = sorted.filter(isHealthyCondition);
+  const unhealthy = sorted.filter((condition) => !isHealthyCondition(condition));
   return (
     <Section id="conditions" title="Conditions">
       {sorted.length === 0 && <p class="empty">The operator has not reconciled this scenario yet.</p>}

@@ -3,7 +3,7 @@
 import type { DivergenceStatus } from '../../../src/api/v1alpha1/dr-scenario-fencing.ts';
 import { findCondition } from '../../../src/domain/conditions.ts';
 import type { ScenarioObject } from '../../../src/domain/overview/facts.ts';
-import { isWell } from '../../../src/domain/overview/well.ts';
+import { isHealthyCondition } from '../../../src/domain/overview/healthy-condition.ts';
 import { fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
 import { span } from '../../parts/duration.ts';
 import { Fact, Facts } from '../../parts/facts.tsx';
@@ -23,7 +23,7 @@ export function Fencing({ scenario: { spec, status }, now }: { scenario: Scenari
       summary={
         fenced.status === 'True' ? 'the inactive region is fenced' : 'the inactive region is not fenced'
       }
-      needsAttention={!isWell(fenced) || divergence !== undefined}
+      needsAttention={!isHealthyCondition(fenced) || divergence !== undefined}
       id="gates"
       title="Fencing"
     >

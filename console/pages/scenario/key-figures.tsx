@@ -1,5 +1,5 @@
 /** The key figures of a scenario: the data loss and recovery time if its region failed now, against the objectives. */
-import { isLost, type ScenarioObject, type Surveyed } from '../../../src/domain/overview/facts.ts';
+import { isLost, type ScenarioFacts, type ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import type { ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { currentAsOf } from '../../../src/domain/protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, millis } from '../../../src/domain/time.ts';
@@ -9,7 +9,7 @@ import { Ago, DataAtRisk, ExpectedRecoveryTime } from '../../parts/figures.tsx';
 import { exact, formatTimestamps } from '../../parts/timestamp.ts';
 import { executionHref } from '../../route.ts';
 
-export function KeyFigures({ facts, line }: { facts: Surveyed; line: ScenarioLine }) {
+export function KeyFigures({ facts, line }: { facts: ScenarioFacts; line: ScenarioLine }) {
   const { now, scenario } = facts;
   const { namespace, status } = scenario;
   const { recoveryPoint, proven, data } = status;

@@ -1,6 +1,6 @@
 /** The Switchover or Failback button, and its dialog, which lists the consequences before the confirmation. */
 import { useState } from 'preact/hooks';
-import type { ScenarioObject, Surveyed } from '../../../src/domain/overview/facts.ts';
+import type { ScenarioFacts, ScenarioObject } from '../../../src/domain/overview/facts.ts';
 import { type MovePreview, previewMove } from '../../../src/domain/overview/move-preview.ts';
 import { useLive } from '../../live/use-live.ts';
 import { useStart } from '../../live/use-start.ts';
@@ -11,15 +11,15 @@ import { formatMessage } from '../../parts/names.ts';
 
 const VERBS = { Switchover: 'Switch over', Failback: 'Fail back' } as const;
 
-export function MoveButton({ facts }: { facts: Surveyed }) {
+export function MoveButton({ facts }: { facts: ScenarioFacts }) {
   const { whyDisabled } = useLive();
   // Fixed when the dialog opens: a confirmation for one direction must not apply to the other.
   const [openPreview, setOpenPreview] = useState<MovePreview>();
   const preview = previewMove(facts);
   const disabledReason =
-    preview.against === undefined
+    preview.blocker === undefined
       ? whyDisabled(facts.scenario.namespace)
-      : formatMessage(`${preview.kind} is not possible: ${preview.against}`);
+      : formatMessage(`${preview.kind} is not possible: ${preview.blocker}`);
   return (
     <>
       <Button
@@ -46,7 +46,7 @@ interface Props {
 }
 
 function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }: Props) {
-  const { kind, from, to, course } = preview;
+  const { kind, from, to, consequences } = preview;
   const { start, isStarting, refusal } = useStart(namespace);
   const [typed, setTyped] = useState('');
   const [reason, setReason] = useState('');
@@ -60,7 +60,7 @@ function MoveDialog({ scenario: { namespace, name }, preview, notNow, onLeave }:
         The application is <b>down</b> during the move.
       </p>
       <ul>
-        {course.map((text) => (
+        {consequences.map((text) => (
           <li key={text}>{formatMessage(text)}</li>
         ))}
       </ul>

@@ -1,6 +1,11 @@
 /** The scenario page. State, next action and key figures come first; the details follow in collapsed sections. */
 import { oriented } from '../../../src/domain/fencing/reverse.ts';
-import { isMoved, type ScenarioObject, type Surveyed, survey } from '../../../src/domain/overview/facts.ts';
+import {
+  gatherScenarioFacts,
+  isMoved,
+  type ScenarioFacts,
+  type ScenarioObject,
+} from '../../../src/domain/overview/facts.ts';
 import { lineOf, type ScenarioLine } from '../../../src/domain/overview/overview.ts';
 import { volumeLines } from '../../../src/domain/overview/volume-lines.ts';
 import { type ConsoleExecution, executionsOf } from '../../live/executions.ts';
@@ -39,7 +44,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
   const { now } = world;
   const scenario = world.scenarios.find((other) => other.namespace === namespace && other.name === name);
   if (scenario === undefined) return <Missing what="DRScenario" namespace={namespace} name={name} />;
-  const facts = survey(scenario, world);
+  const facts = gatherScenarioFacts(scenario, world);
   const line = lineOf(facts);
   const executions = executionsOf(scenario, world.executions);
   return (
@@ -73,7 +78,7 @@ export function Scenario({ namespace, name, isDialogOpen }: Props) {
 
 interface ActionsProps {
   readonly world: World;
-  readonly facts: Surveyed;
+  readonly facts: ScenarioFacts;
   readonly line: ScenarioLine;
   readonly executions: readonly ConsoleExecution[];
 }

@@ -2,7 +2,7 @@
 import type { DRScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { measuredDurations } from '../../../src/domain/feasibility/durations.ts';
 import { forecast } from '../../../src/domain/feasibility/forecast.ts';
-import { nothing, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
+import { EMPTY_GRAPH, type PlanDiff, planDiff } from '../../../src/domain/graph/diff/plan-diff.ts';
 import type { GraphRecord } from '../../../src/domain/graph/render/record.ts';
 import type { ExecutionObject } from '../../../src/domain/overview/facts.ts';
 
@@ -26,7 +26,7 @@ export function effectOf({ record, recovery, executions, spec, before }: Facts):
       return { p50: p50.total, p95: p95.total, basis };
     };
   };
-  return planDiff(before ?? nothing, record, {
+  return planDiff(before ?? EMPTY_GRAPH, record, {
     before: forecastIn(spec?.recovery.region ?? recovery),
     after: forecastIn(recovery),
   });

@@ -1,10 +1,10 @@
 /** Reads and edits the `resources.exclude` list of a scenario. Pure. */
 import { parseRefKey } from '../../../src/api/object.ts';
-import { exclusion } from '../../../src/domain/graph/exclusion.ts';
+import { exclusionMatcher } from '../../../src/domain/graph/exclusion.ts';
 
 /** @param exclude entries such as `Secret/shop/old` or `secrets/shop/old` */
 export function leftOut(exclude: readonly string[]): (key: string) => boolean {
-  const isExcluded = exclusion({ exclude: [...exclude] });
+  const isExcluded = exclusionMatcher({ exclude: [...exclude] });
   return (key) => {
     const ref = parseRefKey(key);
     return ref !== undefined && isExcluded(ref);

@@ -1,11 +1,11 @@
 /** The dependencies and the handler type shared by all parts of the driver. */
 import type { Faults } from './faults.ts';
+import type { KeyedMutex } from './keyed-mutex.ts';
 import type { Backend } from './state.ts';
-import type { InTurn } from './turns.ts';
 
 export interface Deps {
   readonly backend: Backend;
-  readonly inTurn: InTurn;
+  readonly withLock: KeyedMutex;
   /** Returns the currently injected faults. */
   readonly faults: () => Faults;
   /** Milliseconds since 1970. */

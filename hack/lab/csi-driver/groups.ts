@@ -1,9 +1,9 @@
 /** The CSI handlers for volume group snapshots. */
 import { z } from 'zod';
-import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
 import { isReady } from './faults.ts';
+import { pointInTimeCopy } from './point-in-time-copy.ts';
 import { snapshotMessage, timestamp } from './snapshots.ts';
 import { type Group, idOf } from './state.ts';
 import { volumeOf } from './volumes.ts';
@@ -20,7 +20,7 @@ export function groupHandlers(deps: Deps): Handlers {
     CreateVolumeGroupSnapshot: async (request) => {
       const { name, source_volume_ids: volumeIds } = createSchema.parse(request);
       const id = idOf('group', name);
-      return deps.inTurn(id, async () =>
+      return deps.withLock(id, async () =>
         groupResponse(deps, groups.get(id) ?? (await takeGroupSnapshot(deps, id, volumeIds))),
       );
     },
@@ -32,7 +32,7 @@ export function groupHandlers(deps: Deps): Handlers {
     },
     DeleteVolumeGroupSnapshot: async (request) => {
       const { group_snapshot_id: id } = groupIdSchema.parse(request);
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         for (const snapshotId of groups.get(id)?.snapshotIds ?? []) snapshots.remove(snapshotId);
         groups.remove(id);
         return {};
@@ -45,7 +45,7 @@ export function groupHandlers(deps: Deps): Handlers {
 async function takeGroupSnapshot(deps: Deps, id: string, volumeIds: readonly string[]): Promise<Group> {
   const { groups, snapshots, volumes } = deps.backend;
   const sourceVolumes = volumeIds.map((volumeId) => volumeOf(deps, volumeId));
-  const taken = cut(
+  const taken = pointInTimeCopy(
     sourceVolumes.map((volume) => volumes.data(volume.id)),
     deps.now,
   );

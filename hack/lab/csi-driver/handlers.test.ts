@@ -7,9 +7,9 @@ import { z } from 'zod';
 import type { Deps, Handlers } from './deps.ts';
 import type { Faults } from './faults.ts';
 import { groupHandlers } from './groups.ts';
+import { createKeyedMutex } from './keyed-mutex.ts';
 import { snapshotHandlers } from './snapshots.ts';
 import { openBackend } from './state.ts';
-import { createTurns } from './turns.ts';
 import { volumeHandlers } from './volumes.ts';
 
 let directory: string;
@@ -23,7 +23,7 @@ beforeEach(() => {
   time = 1_700_000_000_123;
   deps = {
     backend: openBackend(directory),
-    inTurn: createTurns(),
+    withLock: createKeyedMutex(),
     faults: () => faults,
     now: () => time,
     topology: undefined,

@@ -1,9 +1,9 @@
 /** The driver's entry point. Parses the arguments and serves until SIGTERM or SIGINT. */
 import { parseArgs } from 'node:util';
 import { readFaults } from './faults.ts';
+import { createKeyedMutex } from './keyed-mutex.ts';
 import { serve } from './server.ts';
 import { openBackend } from './state.ts';
-import { createTurns } from './turns.ts';
 
 const { values } = parseArgs({
   options: {
@@ -35,7 +35,7 @@ const server = await serve({
   log,
   deps: {
     backend: openBackend(required('backend')),
-    inTurn: createTurns(),
+    withLock: createKeyedMutex(),
     faults: () => readFaults(faultsFile),
     now: () => Date.now(),
     topology: label === undefined || value === undefined ? undefined : { [label]: value },

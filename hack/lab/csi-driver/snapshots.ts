@@ -1,9 +1,9 @@
 /** The CSI handlers for single-volume snapshots, and the snapshot message that group snapshots also use. */
 import { z } from 'zod';
-import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
 import { isReady } from './faults.ts';
+import { pointInTimeCopy } from './point-in-time-copy.ts';
 import { idOf, type Snapshot } from './state.ts';
 import { volumeOf } from './volumes.ts';
 
@@ -17,7 +17,7 @@ export function snapshotHandlers(deps: Deps): Handlers {
     CreateSnapshot: async (request) => {
       const { name, source_volume_id: volumeId } = createSchema.parse(request);
       const id = idOf('snap', name);
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         const snapshot = snapshots.get(id) ?? (await takeSnapshot(deps, id, volumeId));
         if (snapshot.volumeId !== volumeId) {
           throw new CsiError(
@@ -30,7 +30,7 @@ export function snapshotHandlers(deps: Deps): Handlers {
     },
     DeleteSnapshot: async (request) => {
       const { snapshot_id: id } = snapshotIdSchema.parse(request);
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         snapshots.remove(id);
         return {};
       });
@@ -65,7 +65,7 @@ export function timestamp(milliseconds: number): { readonly seconds: number; rea
 
 async function takeSnapshot(deps: Deps, id: string, volumeId: string): Promise<Snapshot> {
   const { sizeBytes } = volumeOf(deps, volumeId);
-  const taken = cut([deps.backend.volumes.data(volumeId)], deps.now);
+  const taken = pointInTimeCopy([deps.backend.volumes.data(volumeId)], deps.now);
   try {
     const snapshot = { id, volumeId, sizeBytes, cutAt: taken.at };
     await deps.backend.snapshots.publish(snapshot, (data) => taken.copy(0, data));

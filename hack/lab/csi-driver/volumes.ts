@@ -1,8 +1,8 @@
 /** The CSI handlers that create (empty, from a snapshot or as a clone), expand and delete volumes. */
 import { z } from 'zod';
-import { cut } from './cut.ts';
 import type { Deps, Handlers } from './deps.ts';
 import { CsiError } from './errors.ts';
+import { pointInTimeCopy } from './point-in-time-copy.ts';
 import { idOf, type Volume, volumeSchema } from './state.ts';
 
 const DEFAULT_SIZE_BYTES = 2 ** 30;
@@ -24,7 +24,7 @@ export function volumeHandlers(deps: Deps): Handlers {
       const { name, capacity_range: range, volume_content_source: source } = createSchema.parse(request);
       const id = idOf('vol', name);
       const sizeBytes = range?.required_bytes || DEFAULT_SIZE_BYTES;
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         const existing = volumes.get(id);
         if (existing !== undefined && existing.sizeBytes < sizeBytes) {
           throw new CsiError('ALREADY_EXISTS', `volume ${name} exists with ${existing.sizeBytes} bytes`);
@@ -36,7 +36,7 @@ export function volumeHandlers(deps: Deps): Handlers {
     },
     DeleteVolume: async (request) => {
       const { volume_id: id } = volumeIdSchema.parse(request);
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         volumes.remove(id);
         return {};
       });
@@ -51,7 +51,7 @@ export function volumeHandlers(deps: Deps): Handlers {
     }),
     ControllerExpandVolume: async (request) => {
       const { volume_id: id, capacity_range: range } = expandSchema.parse(request);
-      return deps.inTurn(id, async () => {
+      return deps.withLock(id, async () => {
         const volume = volumeOf(deps, id);
         const sizeBytes = Math.max(volume.sizeBytes, range?.required_bytes ?? 0);
         volumes.update({ ...volume, sizeBytes });
@@ -92,7 +92,7 @@ async function copyInto(
   to: string,
   onStarted: () => void = () => {},
 ): Promise<void> {
-  const taken = cut([from], deps.now);
+  const taken = pointInTimeCopy([from], deps.now);
   try {
     onStarted();
     await taken.copy(0, to);

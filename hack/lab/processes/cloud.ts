@@ -51,13 +51,13 @@ async function runLoop(
       await sleep(SETTLE_MS, stopSignal);
     } catch (error) {
       if (stopSignal.aborted) return;
-      noteTrouble(logPath, loop.path, error);
+      logFailure(logPath, loop.path, error);
       await sleep(RETRY_MS, stopSignal);
     }
   }
 }
 
-export function noteTrouble(logPath: string, what: string, error: unknown): void {
+export function logFailure(logPath: string, what: string, error: unknown): void {
   const reason = error instanceof Error ? error.message : String(error);
   appendFileSync(logPath, `${new Date().toISOString()} ${what}: ${reason}\n`);
 }

@@ -29,7 +29,7 @@ export const duration = durationText();
 /** RFC 3339, written by Antipode. */
 export const timestamp = z.string().max(40).meta({ format: 'date-time' });
 /** A human-readable message. */
-export const sentence = z.string().max(4096);
+export const messageText = z.string().max(4096);
 
 /** A status condition (KEP-1623). `reason` comes from the catalogue of the kind, in reasons/. */
 const condition = z.object({
@@ -41,7 +41,7 @@ const condition = z.object({
     .describe('The spec generation that the condition was evaluated for.'),
   lastTransitionTime: timestamp.describe('When `status` last changed.'),
   reason: z.string().min(1).max(128).describe('Machine-readable reason. See the reasons reference.'),
-  message: sentence.describe('Human-readable explanation.'),
+  message: messageText.describe('Human-readable explanation.'),
 });
 export type Condition = z.infer<typeof condition>;
 

@@ -1,6 +1,6 @@
 /** The schema of a DRExecution's `status.evidence`, which records where its signed report is. */
 import { z } from 'zod';
-import { objectName, sentence, timestamp } from './common.ts';
+import { messageText, objectName, timestamp } from './common.ts';
 
 export const evidence = z.object({
   state: z
@@ -21,7 +21,7 @@ export const evidence = z.object({
     .optional()
     .describe('Fingerprint of the public key that verifies the signature.'),
   writtenAt: timestamp.optional().describe('When both files were written.'),
-  message: sentence
+  message: messageText
     .optional()
     .describe('Why the report is delayed, missing, or not published in a ConfigMap.'),
 });

@@ -1,6 +1,6 @@
 /** `status.plan` of a DRExecution: the inputs that are frozen when it starts. */
 import { z } from 'zod';
-import { dnsLabel, objectName, sentence, timestamp } from './common.ts';
+import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
 import { readinessRule, resources } from './dr-scenario-selection.ts';
 import { store } from './dr-scenario-store.ts';
 import { frozenTransforms } from './dr-scenario-transforms.ts';
@@ -22,7 +22,7 @@ export const plan = z.object({
   pointConfirmedAt: timestamp
     .optional()
     .describe('The last time the source was confirmed to match the recovery point, as of planning.'),
-  pointUnproven: sentence
+  pointUnproven: messageText
     .optional()
     .describe('Warning for a recovery point that this scenario has not verified against the source.'),
   store: store

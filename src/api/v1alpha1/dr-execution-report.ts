@@ -1,7 +1,7 @@
 /** `status.report` of a DRExecution: the result. */
 import { z } from 'zod';
-import { sentence, timestamp } from './common.ts';
-import { claimStatesStatus } from './dr-scenario-volumes.ts';
+import { messageText, timestamp } from './common.ts';
+import { pvcStatesStatus } from './dr-scenario-volumes.ts';
 
 const criticalStep = z.object({
   id: z.string().max(600).describe('Step ID.'),
@@ -26,7 +26,7 @@ const networkFigure = z.object({
 export type NetworkFigure = z.infer<typeof networkFigure>;
 
 export const report = z.object({
-  serving: sentence
+  serving: messageText
     .optional()
     .describe(
       'Whether the application serves users, since when and under which hostnames. Absent when unknown.',
@@ -59,13 +59,11 @@ export const report = z.object({
   took: z.string().max(32).describe('Achieved RTO as text, e.g. `12s`.'),
   objectsRestored: z.int().describe('Objects applied in the recovery region.'),
   warnings: z
-    .array(sentence)
+    .array(messageText)
     .max(64)
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Findings that need attention.'),
-  claims: claimStatesStatus
-    .optional()
-    .describe('Data state of each PVC. PVCs that need attention come first.'),
+  claims: pvcStatesStatus.optional().describe('Data state of each PVC. PVCs that need attention come first.'),
   criticalPath: z
     .array(criticalStep)
     .max(64)

@@ -1,6 +1,6 @@
 /** DRExecution: one operation on a scenario, with its plan, journal and report. Only `spec.control` is mutable. */
 import { z } from 'zod';
-import { conditions, objectName, sentence, timestamp } from './common.ts';
+import { conditions, messageText, objectName, timestamp } from './common.ts';
 import { control } from './dr-execution-control.ts';
 import { evidence } from './dr-execution-evidence.ts';
 import { plan } from './dr-execution-plan.ts';
@@ -141,16 +141,16 @@ const step = z.object({
     .optional()
     .describe('For Restore steps: when the last object was applied and the wait for readiness began.'),
   finishedAt: timestamp.optional().describe('When the step finished.'),
-  message: sentence.optional().describe('What the step is waiting for, or its result.'),
+  message: messageText.optional().describe('What the step is waiting for, or its result.'),
   reason: z
     .enum(['TimedOut', 'DependencyNotMet', 'Cancelled'])
     .optional()
     .describe('Why the operator ended or skipped the step. Absent when the step ended with its own result.'),
-  waived: sentence
+  waived: messageText
     .optional()
     .describe("The user's reason for skipping the step. Its dependents continue without it."),
   notes: z
-    .array(sentence)
+    .array(messageText)
     .max(8)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })
@@ -161,7 +161,7 @@ export type StepStatus = z.infer<typeof step>;
 export const drExecutionStatus = z.object({
   observedGeneration: z.int().optional().describe('The spec generation that this status describes.'),
   phase: executionPhase.optional().describe('Execution phase.'),
-  message: sentence.optional().describe('Current activity, or the result.'),
+  message: messageText.optional().describe('Current activity, or the result.'),
   startedAt: timestamp.optional().describe('When the execution was admitted.'),
   finishedAt: timestamp.optional().describe('When the execution finished.'),
   plan: plan

@@ -1,6 +1,6 @@
 /** `status.feasibility` of a DRScenario: the results of the preflight checks. */
 import { z } from 'zod';
-import { sentence } from './common.ts';
+import { messageText } from './common.ts';
 
 /** Ordered by severity: recovery would fail, would miss the RTO, would miss the RPO. */
 export const findingReason = z.enum([
@@ -17,14 +17,14 @@ export type FindingReason = z.infer<typeof findingReason>;
 const finding = z.object({
   object: z.string().max(600).describe('The affected object or spec field.'),
   reason: findingReason.describe('Machine-readable reason. See the reasons reference.'),
-  message: sentence.describe('Human-readable explanation.'),
-  remedy: sentence.describe('How to fix it.'),
+  message: messageText.describe('Human-readable explanation.'),
+  remedy: messageText.describe('How to fix it.'),
 });
 
 const note = z.object({
   object: z.string().max(600).describe('The missing dependency: an object, hostname or IP address.'),
-  message: sentence.describe('What uses it, and why it is not replicated.'),
-  remedy: sentence.describe('How to fix it.'),
+  message: messageText.describe('What uses it, and why it is not replicated.'),
+  remedy: messageText.describe('How to fix it.'),
 });
 
 export const feasibilityStatus = z.object({

@@ -1,6 +1,6 @@
 /** Fencing status of a DRScenario: the fences, and the previous region's unreplicated changes. */
 import { z } from 'zod';
-import { objectName, sentence, timestamp } from './common.ts';
+import { messageText, objectName, timestamp } from './common.ts';
 
 const fence = z.object({
   region: objectName.describe('Name of a RegionHealth.'),
@@ -16,14 +16,14 @@ const fence = z.object({
     .optional()
     .describe('Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'),
 });
-export type GateStatus = z.infer<typeof fence>;
-export const gatesStatus = z
+export type FenceStatus = z.infer<typeof fence>;
+export const fencesStatus = z
   .array(fence)
   .max(4)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['region'] });
 
-export const LISTED_CHANGES = 32;
-const listed = z.array(sentence).max(LISTED_CHANGES).meta({ 'x-kubernetes-list-type': 'atomic' });
+export const MAX_LISTED_CHANGES = 32;
+const listed = z.array(messageText).max(MAX_LISTED_CHANGES).meta({ 'x-kubernetes-list-type': 'atomic' });
 
 export const divergenceStatus = z.object({
   region: objectName.describe('The previously active region.'),
@@ -41,10 +41,10 @@ export const divergenceStatus = z.object({
 });
 export type DivergenceStatus = z.infer<typeof divergenceStatus>;
 
-export const REMEMBERED_MOVES = 32;
+export const MAX_REMEMBERED_MOVES = 32;
 export const movedBy = z
   .array(objectName)
-  .max(REMEMBERED_MOVES)
+  .max(MAX_REMEMBERED_MOVES)
   .meta({ 'x-kubernetes-list-type': 'atomic' })
   .describe(
     'Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.',

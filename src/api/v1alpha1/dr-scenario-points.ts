@@ -60,7 +60,7 @@ export const missingStatus = z
   .max(MAX_MISSING_POINTS)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['name'] });
 
-export const vanishedStatus = z.object({
+export const massDeletionStatus = z.object({
   point: objectName
     .optional()
     .describe(

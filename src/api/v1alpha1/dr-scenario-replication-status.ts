@@ -1,6 +1,6 @@
 /** `status.replication` and `status.graph` of a DRScenario. */
 import { z } from 'zod';
-import { sentence, timestamp } from './common.ts';
+import { messageText, timestamp } from './common.ts';
 
 export const replicationStatus = z.object({
   lastStartedAt: timestamp.optional().describe('When the last capture started.'),
@@ -11,13 +11,13 @@ export const replicationStatus = z.object({
     .optional()
     .describe('Duration of the last capture that created a recovery point, in milliseconds.'),
   lastResult: z.enum(['Succeeded', 'Failed']).optional().describe('Result of the last capture.'),
-  lastMessage: sentence.optional().describe('Details of the last result.'),
+  lastMessage: messageText.optional().describe('Details of the last result.'),
   consecutiveFailures: z
     .int()
     .optional()
     .describe('Number of failed captures since the last successful one.'),
   nextAt: timestamp.optional().describe('Planned start of the next capture.'),
-  nextReason: sentence.optional().describe('Why the next capture is planned for that time.'),
+  nextReason: messageText.optional().describe('Why the next capture is planned for that time.'),
 });
 
 export const graphStatus = z.object({
@@ -38,7 +38,7 @@ export const graphStatus = z.object({
     .meta({ 'x-kubernetes-list-type': 'atomic' })
     .describe('Units along the longest path.'),
   warnings: z
-    .array(sentence)
+    .array(messageText)
     .max(16)
     .optional()
     .meta({ 'x-kubernetes-list-type': 'atomic' })

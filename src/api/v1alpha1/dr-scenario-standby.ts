@@ -1,14 +1,14 @@
 /** `status.standby` of a DRScenario: the state of the warm standby. */
 import { z } from 'zod';
-import { objectName, sentence, timestamp } from './common.ts';
+import { messageText, objectName, timestamp } from './common.ts';
 
 const difference = z.object({
   object: z.string().max(600).describe('`Kind/namespace/name`.'),
-  message: sentence.describe('How the object differs from the desired state, and why.'),
+  message: messageText.describe('How the object differs from the desired state, and why.'),
 });
 
 const heldBack = z.object({
-  reason: sentence.describe('Why the objects are deferred until a failover.'),
+  reason: messageText.describe('Why the objects are deferred until a failover.'),
   objects: z.int().describe('Number of objects.'),
 });
 

@@ -1,6 +1,6 @@
 /** Volume replication and hooks in the spec and status of a DRScenario. */
 import { z } from 'zod';
-import { dnsLabel, objectName, sentence, timestamp } from './common.ts';
+import { dnsLabel, messageText, objectName, timestamp } from './common.ts';
 import { durationText, textMatching } from './text.ts';
 
 /** The methods that copy volume data into a recovery point. */
@@ -124,7 +124,7 @@ export type Consistency = z.infer<typeof consistency>;
 const prefill = z.object({
   state: z.enum(['Ready', 'Failed']).describe('Result of the last refresh.'),
   asOf: timestamp.optional().describe('For Ready: the instant of the data in the volume.'),
-  message: sentence.optional().describe('For Failed: the cause and the fix.'),
+  message: messageText.optional().describe('For Failed: the cause and the fix.'),
 });
 export type PrefillStatus = z.infer<typeof prefill>;
 
@@ -135,7 +135,7 @@ const volumeStatus = z.object({
     .describe(
       'The replication method in the newest verified point. Shared: both regions reach the same storage. Exclude: the data is not replicated.',
     ),
-  reason: sentence.describe('Why this strategy was chosen.'),
+  reason: messageText.describe('Why this strategy was chosen.'),
   hasData: z
     .boolean()
     .optional()
@@ -205,15 +205,17 @@ const pvcState = z.object({
     .describe(
       'HasData: restored with its data. Empty: bound to a new, empty volume. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.',
     ),
-  message: sentence.describe('The age of the data, why the PVC is empty, or which volume it is waiting for.'),
+  message: messageText.describe(
+    'The age of the data, why the PVC is empty, or which volume it is waiting for.',
+  ),
   lost: z
     .string()
     .max(64)
     .optional()
     .describe('Achieved RPO of this PVC, e.g. `41s`. Absent when it has no data from the recovery point.'),
 });
-export type ClaimState = z.infer<typeof pvcState>;
-export const claimStatesStatus = z
+export type PvcState = z.infer<typeof pvcState>;
+export const pvcStatesStatus = z
   .array(pvcState)
   .max(MAX_VOLUME_STATUSES)
   .meta({ 'x-kubernetes-list-type': 'map', 'x-kubernetes-list-map-keys': ['claim'] });

@@ -4,9 +4,9 @@ import { conditions, objectName, timestamp } from './common.ts';
 import { dns } from './dr-scenario-dns.ts';
 import { failover, priority } from './dr-scenario-failover.ts';
 import { feasibilityStatus } from './dr-scenario-feasibility.ts';
-import { divergenceStatus, gatesStatus, movedBy } from './dr-scenario-fencing.ts';
+import { divergenceStatus, fencesStatus, movedBy } from './dr-scenario-fencing.ts';
 import { notify } from './dr-scenario-notify.ts';
-import { missingStatus, pointStatus, pointsStatus, vanishedStatus } from './dr-scenario-points.ts';
+import { massDeletionStatus, missingStatus, pointStatus, pointsStatus } from './dr-scenario-points.ts';
 import { replication } from './dr-scenario-replication.ts';
 import { graphStatus, replicationStatus } from './dr-scenario-replication-status.ts';
 import { dependencies, resources } from './dr-scenario-selection.ts';
@@ -70,7 +70,7 @@ export const drScenarioStatus = z.object({
   placement: placement
     .optional()
     .describe('Where the last failover, switchover or failback placed the application.'),
-  gates: gatesStatus.optional().describe('State of the fence in each region.'),
+  gates: fencesStatus.optional().describe('State of the fence in each region.'),
   divergence: divergenceStatus
     .optional()
     .describe('Unreplicated changes in the region that the last failover left.'),
@@ -91,7 +91,7 @@ export const drScenarioStatus = z.object({
     .describe(
       'Previously listed points that are incomplete or missing in the store although Antipode did not delete them. Their remaining data is kept.',
     ),
-  vanished: vanishedStatus
+  vanished: massDeletionStatus
     .optional()
     .describe(
       'A mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.',

@@ -7,7 +7,7 @@ import { frozenTransforms } from './dr-scenario-transforms.ts';
 /** Set on a DRScenario by `kubectl dr open`, as `<region>@<epoch>`. It takes effect once, if the epoch is the highest so far. */
 export const RUNS_IN_ANNOTATION = 'antipode.dev/runs-in';
 /** Blocks deletion of a DRScenario with fences, or of a planned move, while both regions may be fenced. */
-export const GATES_FINALIZER = 'antipode.dev/gates';
+export const FENCING_FINALIZER = 'antipode.dev/gates';
 /** A fence lists its members in one CEL expression, which is limited to 100,000 characters. */
 export const MAX_MEMBERS = 1000;
 

@@ -4,7 +4,7 @@
  * recreated if it is lost.
  */
 import { z } from 'zod';
-import { objectName, sentence } from './common.ts';
+import { messageText, objectName } from './common.ts';
 import { pointStatus } from './dr-scenario-points.ts';
 import { store } from './dr-scenario-store.ts';
 import type { KindDefinition } from './kind-definition.ts';
@@ -53,7 +53,7 @@ export const recoveryPointStatus = z.object({
     .max(1024)
     .optional()
     .describe('The value of spec.keep that was last recorded in the store.'),
-  message: sentence.optional().describe('Why the deletion is pending.'),
+  message: messageText.optional().describe('Why the deletion is pending.'),
 });
 export type RecoveryPointStatus = z.infer<typeof recoveryPointStatus>;
 

@@ -1,6 +1,6 @@
 /** Quorum fields of a RegionHealth: the observers, their votes and the tally. */
 import { z } from 'zod';
-import { dnsLabel, objectName, sentence } from './common.ts';
+import { dnsLabel, messageText, objectName } from './common.ts';
 
 export const verdict = z.enum(['Healthy', 'Degraded', 'Failed', 'Unreachable', 'Unknown']);
 
@@ -75,15 +75,15 @@ export const sharedView = z.object({
   cutOff: z
     .boolean()
     .describe('True if this cluster can reach no region at all, in which case it cannot vote.'),
-  withheld: sentence
+  withheld: messageText
     .optional()
     .describe('Why this cluster could not vote Failed even if the whole region failed.'),
-  message: sentence.describe('Explanation of the verdict.'),
+  message: messageText.describe('Explanation of the verdict.'),
 });
 export type SharedView = z.infer<typeof sharedView>;
 
 const voterState = z.enum(['Counts', 'Blind', 'Waiting', 'Stale', 'Unreadable', 'CutOff', 'Duplicate']);
-export type ViewStanding = z.infer<typeof voterState>;
+export type VoterState = z.infer<typeof voterState>;
 
 export const quorumStatus = z.object({
   required: z.int().describe('Number of votes required for a Failed verdict.'),
@@ -98,7 +98,7 @@ export const quorumStatus = z.object({
         verdict: verdict
           .optional()
           .describe("The observer's verdict. Absent if its view is stale or a duplicate."),
-        message: sentence.describe(
+        message: messageText.describe(
           'Explanation of the verdict, or the problem with the observer and its fix.',
         ),
       }),

@@ -1,10 +1,10 @@
 /** RegionHealth: how to reach a region's cluster, its health checks, and its current health. */
 import { z } from 'zod';
 import { access } from './access.ts';
-import { conditions, dnsLabel, duration, labelValue, objectName, sentence, timestamp } from './common.ts';
+import { conditions, dnsLabel, duration, labelValue, messageText, objectName, timestamp } from './common.ts';
 import type { KindDefinition } from './kind-definition.ts';
+import { observation, zoneStatus } from './region-health-observations.ts';
 import { quorumSpec, quorumStatus, sharedView, verdict } from './region-health-quorum.ts';
-import { observation, zoneStatus } from './region-health-seen.ts';
 import { durationText, textMatching } from './text.ts';
 
 const httpProbe = z.object({
@@ -127,12 +127,12 @@ export const regionHealthStatus = z.object({
   lastServedAt: timestamp
     .optional()
     .describe("When a probe last passed, by the observer's clock. Users were served until then."),
-  withheld: sentence
+  withheld: messageText
     .optional()
     .describe(
       'Why a failure of this region could not trigger an automatic failover with the current spec. Absent if it could.',
     ),
-  message: sentence.optional().describe('Explanation of the verdict.'),
+  message: messageText.optional().describe('Explanation of the verdict.'),
   zonesFailed: z.int().optional().describe('Number of Failed zones.'),
   zonesTotal: z.int().optional().describe('Number of known zones.'),
   zonesHealthy: z.string().max(16).optional().describe('Healthy zones out of all zones, e.g. `2/3`.'),

@@ -2,9 +2,9 @@
 import { counted } from '../../domain/counted.ts';
 import type { Style } from '../../domain/graph/render/style.ts';
 import type { Cluster } from '../../kube/cluster.ts';
+import { type CliContext, styleOf } from '../context.ts';
 import { type Outcome, problem } from '../outcome.ts';
 import { readFacts } from '../read-overview.ts';
-import { type Surroundings, styleOf } from '../surroundings.ts';
 import { json, line } from '../terminal-escape.ts';
 import {
   type AddCommand,
@@ -14,8 +14,8 @@ import {
   withClusterOptions,
   withObjective,
 } from '../with-objective.ts';
-import { checkDefinitions } from './definitions.ts';
-import { type Finding, unlessRefused, withoutCredentials } from './finding.ts';
+import { checkCrds } from './crds.ts';
+import { type Finding, runCheck, withoutCredentials } from './finding.ts';
 import { checkClock, checkLeader, checkVersion } from './operator.ts';
 import { checkRegions } from './regions.ts';
 import { checkScenarios } from './scenarios.ts';
@@ -47,16 +47,16 @@ export const addDoctorCommand: AddCommand = (program, cli, ended) => {
 async function examineAll(
   objective: Cluster,
   namespace: string,
-  { clock, signal }: Surroundings,
+  { clock, signal }: CliContext,
 ): Promise<readonly Finding[]> {
   // Report an unreachable cluster once instead of once per check.
   await objective.raw('/version', signal);
   const findings = await Promise.all([
-    unlessRefused('versions', () => checkVersion(objective, namespace, signal)),
-    unlessRefused('definitions', () => checkDefinitions(objective, signal)),
-    unlessRefused('operator', () => checkLeader(objective, namespace, clock, signal)),
-    unlessRefused('clocks', () => checkClock(objective, clock, signal)),
-    unlessRefused('regions and scenarios', async () => {
+    runCheck('versions', () => checkVersion(objective, namespace, signal)),
+    runCheck('definitions', () => checkCrds(objective, signal)),
+    runCheck('operator', () => checkLeader(objective, namespace, clock, signal)),
+    runCheck('clocks', () => checkClock(objective, clock, signal)),
+    runCheck('regions and scenarios', async () => {
       const { value, notes } = await readFacts(objective, { namespace: undefined }, signal);
       return [
         ...notes.map((message): Finding => ({ state: 'Unknown', about: 'reading', message })),

@@ -13,7 +13,7 @@ export interface Finding {
 export const good = (about: string, message: string): Finding => ({ state: 'Good', about, message });
 
 /** Turns a KubeError into an `Unknown` finding. Other errors are rethrown. */
-export async function unlessRefused(
+export async function runCheck(
   about: string,
   check: () => Promise<readonly Finding[]>,
 ): Promise<readonly Finding[]> {

@@ -7,7 +7,7 @@ import type { ObservedLease } from '../../kube/lease.ts';
 import { LEASE_NAME, leaseLock } from '../../kube/lease-lock.ts';
 import { DEPLOYMENTS } from '../../kube/resource-types.ts';
 import { ANTIPODE_VERSION } from '../../version.ts';
-import { span } from '../span.ts';
+import { span } from '../durations.ts';
 import { type Finding, good } from './finding.ts';
 
 /** Longer than a leader takes to renew its lease. */

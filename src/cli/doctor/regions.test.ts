@@ -1,8 +1,8 @@
 import { expect, it } from 'vitest';
-import type { ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
+import type { VoterState } from '../../api/v1alpha1/region-health-quorum.ts';
 import { checkRegions } from './regions.ts';
 
-function findingsWith(...standings: readonly ViewStanding[]) {
+function findingsWith(...standings: readonly VoterState[]) {
   const views = standings.map((standing, index) => ({ name: `o${index}`, standing, message: 'start it' }));
   const available = standings.filter((standing) => standing === 'Counts').length;
   const [status, reason] =

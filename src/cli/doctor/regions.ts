@@ -2,7 +2,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { QuorumStatus } from '../../api/v1alpha1/region-health-quorum.ts';
-import { STANDING_WORDS } from '../../domain/health/explain-quorum.ts';
+import { VOTER_STATE_PHRASES } from '../../domain/health/explain-quorum.ts';
 import type { RegionObject } from '../../domain/overview/facts.ts';
 import { type Finding, good } from './finding.ts';
 
@@ -68,7 +68,7 @@ function checkQuorum(region: string, quorum: QuorumStatus | undefined): readonly
   return missing.map(({ name, standing, message }) => ({
     state: 'Look',
     about,
-    message: `${name} ${STANDING_WORDS[standing]}; ${count}`,
+    message: `${name} ${VOTER_STATE_PHRASES[standing]}; ${count}`,
     remedy: message,
   }));
 }

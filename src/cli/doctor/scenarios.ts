@@ -3,17 +3,17 @@ import type { Condition } from '../../api/v1alpha1/common.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import type { ScenarioObject } from '../../domain/overview/facts.ts';
-import { towardsFence, towardsProtection } from '../../domain/overview/moves.ts';
-import { isWell } from '../../domain/overview/well.ts';
+import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
+import { fencingAdvice, reprotectionAdvice } from '../../domain/overview/moves.ts';
 import { type Finding, good } from './finding.ts';
 
 const REMEDIES: Readonly<Record<string, (scenario: ScenarioObject) => string>> = {
   Accepted: () => 'correct the field named in the message; the last accepted spec stays in effect',
-  Fenced: towardsFence,
+  Fenced: fencingAdvice,
   Protected: (scenario) => {
     const { status } = scenario;
     if (findCondition(status.conditions ?? [], 'Protected')?.reason === 'FailedOver')
-      return towardsProtection(scenario);
+      return reprotectionAdvice(scenario);
     const replicated = findCondition(status.conditions ?? [], 'Replicated');
     return replicated === undefined || replicated.status === 'True'
       ? 'check the Feasible condition: captures may be too slow for the RPO'
@@ -27,7 +27,7 @@ export function checkScenarios(scenarios: readonly ScenarioObject[]): readonly F
   const findings = scenarios.flatMap((scenario) =>
     Object.entries(REMEDIES).flatMap(([type, remedy]) => {
       const condition = findCondition(scenario.status.conditions ?? [], type);
-      return condition === undefined || isWell(condition)
+      return condition === undefined || isHealthyCondition(condition)
         ? []
         : [findingOf(scenario, condition, remedy(scenario))];
     }),

@@ -4,14 +4,14 @@
  */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../../kube/transport.ts';
-import { sendJson } from '../answers.ts';
-import { answeredBy, createHandler, type Handler, type SessionFacts } from '../handler.ts';
+import { createHandler, type Handler, type SessionFacts, withErrorResponse } from '../handler.ts';
 import type { ReadPage } from '../pages.ts';
-import { isForPrograms } from '../routes.ts';
-import { type Gate, gateOf, LOG_IN } from './gate.ts';
+import { sendJson } from '../responses.ts';
+import { isApiRequest } from '../routes.ts';
+import { type AccessDecision, decideAccess, LOG_IN } from './access.ts';
+import { identifyToken, namespaceOfAccount, withToken } from './identity.ts';
 import { logIn, sendLogIn, showLogIn } from './log-in.ts';
 import { type Caller, callerOf, cookieFor, namespaceOf } from './token.ts';
-import { namespaceOfAccount, whoIs, withToken } from './who.ts';
 
 /** Each browser opens four. */
 const MAX_WATCHES = 1000;
@@ -35,17 +35,17 @@ export function createClusterHandler(parts: ClusterConsoleParts): Handler {
     },
     sessionOf: (request) => sessionOf(request, parts),
     readPage,
-    mostWatches: MAX_WATCHES,
+    maxWatches: MAX_WATCHES,
   });
   return (request, response) => {
-    const decision = gateOf(request);
+    const decision = decideAccess(request);
     if (decision.kind === 'open') return open(request, response);
-    answeredBy(() => respondTo(decision, request, response, transport))(request, response);
+    withErrorResponse(() => respondTo(decision, request, response, transport))(request, response);
   };
 }
 
 async function respondTo(
-  decision: Exclude<Gate, { kind: 'open' }>,
+  decision: Exclude<AccessDecision, { kind: 'open' }>,
   request: IncomingMessage,
   response: ServerResponse,
   transport: Pick<Transport, 'pass'>,
@@ -66,7 +66,7 @@ async function respondTo(
     }
     case 'refused': {
       const { status, message } = decision;
-      return isForPrograms(request.url ?? '')
+      return isApiRequest(request.url ?? '')
         ? sendJson(response, status, { message })
         : sendLogIn(response, status, { problem: message });
     }
@@ -78,7 +78,7 @@ async function sessionOf(
   { transport, version }: ClusterConsoleParts,
 ): Promise<SessionFacts | undefined> {
   const { token, by } = knownCaller(request);
-  const who = await whoIs(token, transport);
+  const who = await identifyToken(token, transport);
   if (who.kind === 'refused') return undefined;
   const chosen = namespaceOf(request.headers);
   if (who.kind === 'unanswered') return { namespace: chosen ?? 'default', version };

@@ -7,12 +7,17 @@ export interface LogInPage {
   /** The name of a user who is authenticated by a proxy, and therefore only chooses a namespace. */
   readonly name?: string | undefined;
   /** Hides the form, because no input could fix the problem. */
-  readonly isHelpless?: boolean;
+  readonly isFormHidden?: boolean;
   /** The namespace as the user typed it. */
   readonly namespace?: string | undefined;
 }
 
-export function logInPage({ problem, name, isHelpless = false, namespace = '' }: LogInPage): string {
+export function logInPage({
+  problem,
+  name,
+  isFormHidden: isFormHidden = false,
+  namespace = '',
+}: LogInPage): string {
   const page = html`<!doctype html>
 <html lang="en">
   <head>
@@ -28,7 +33,7 @@ export function logInPage({ problem, name, isHelpless = false, namespace = '' }:
     <main class="log-in">
       <h1>${name === undefined ? 'Log in' : 'Choose a namespace'}</h1>
       ${problem === undefined ? undefined : html`<p class="problem bad" role="alert">${problem}</p>`}
-      ${isHelpless ? undefined : form(name, namespace)}
+      ${isFormHidden ? undefined : form(name, namespace)}
     </main>
   </body>
 </html>

@@ -1,11 +1,11 @@
 /** Handles the login: validates a token against the API server and stores it in a cookie. */
 import type { IncomingMessage, ServerResponse } from 'node:http';
 import type { Transport } from '../../kube/transport.ts';
-import { allowForms } from '../answers.ts';
 import { readBody } from '../read-body.ts';
+import { allowForms } from '../responses.ts';
+import { identifyToken, type TokenIdentity } from './identity.ts';
 import { type LogInPage, logInPage } from './log-in-page.ts';
-import { callerOf, cookieFor, enteredNamespace, enteredToken, isLocal, namespaceOf } from './token.ts';
-import { type Who, whoIs } from './who.ts';
+import { callerOf, cookieFor, isLocal, namespaceOf, parseNamespaceInput, parseTokenInput } from './token.ts';
 
 type AuthTransport = Pick<Transport, 'pass'>;
 
@@ -21,7 +21,7 @@ export async function showLogIn(
   const caller = callerOf(headers);
   const namespace = namespaceOf(headers) ?? '';
   if (caller === undefined) return sendLogIn(response, 200, { namespace });
-  const identity = await whoIs(caller.token, transport);
+  const identity = await identifyToken(caller.token, transport);
   const isProxied = caller.by === 'header';
   if (identity.kind !== 'known') return refuse(response, identity, { namespace, isProxied });
   if (isProxied) return sendLogIn(response, 200, { name: identity.name, namespace });
@@ -45,11 +45,11 @@ export async function logIn(
   const isProxied = caller?.by === 'header';
   const token = isProxied
     ? ({ kind: 'entered', value: caller.token } as const)
-    : enteredToken(form.get('token') ?? '');
+    : parseTokenInput(form.get('token') ?? '');
   if (token.kind === 'wrong') return wrong(token.message);
-  const identity = await whoIs(token.value, transport);
+  const identity = await identifyToken(token.value, transport);
   if (identity.kind !== 'known') return refuse(response, identity, { namespace: typed, isProxied });
-  const namespace = enteredNamespace(typed);
+  const namespace = parseNamespaceInput(typed);
   if (namespace.kind === 'wrong') return wrong(namespace.message, isProxied ? identity.name : undefined);
   const cookies = [
     cookieFor('namespace', namespace.value, host),
@@ -60,7 +60,7 @@ export async function logIn(
 
 function refuse(
   response: ServerResponse,
-  identity: Exclude<Who, { kind: 'known' }>,
+  identity: Exclude<TokenIdentity, { kind: 'known' }>,
   { namespace, isProxied }: { readonly namespace: string; readonly isProxied: boolean },
 ): void {
   if (identity.kind === 'unanswered') {
@@ -69,7 +69,7 @@ function refuse(
   }
   const whose = isProxied ? 'The token from the authenticating proxy' : 'Your token';
   const problem = `${whose} is not accepted: it has expired, or belongs to another cluster.`;
-  sendLogIn(response, 401, { problem, namespace, isHelpless: isProxied });
+  sendLogIn(response, 401, { problem, namespace, isFormHidden: isProxied });
 }
 
 export function sendLogIn(response: ServerResponse, status: number, page: LogInPage): void {

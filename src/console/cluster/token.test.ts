@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { callerOf, cookieFor, enteredNamespace, enteredToken, namespaceOf } from './token.ts';
+import { callerOf, cookieFor, namespaceOf, parseNamespaceInput, parseTokenInput } from './token.ts';
 
 const HOST = 'console.example';
 const FORWARDED = 'localhost:8080';
@@ -74,7 +74,7 @@ describe('login input', () => {
     ['abc.def', 'abc.def'],
     ['  Bearer abc\n  def==\n', 'abcdef=='],
   ])('accepts a pasted token: %j', (text, value) => {
-    expect(enteredToken(text)).toEqual({ kind: 'entered', value });
+    expect(parseTokenInput(text)).toEqual({ kind: 'entered', value });
   });
 
   it.each([
@@ -83,11 +83,11 @@ describe('login input', () => {
     ['<b>', /not a valid token/],
     ['x'.repeat(4000), /4000 characters/],
   ])('refuses an invalid token with a message: %.20s', (text, message) => {
-    expect(enteredToken(text)).toEqual({ kind: 'wrong', message: expect.stringMatching(message) });
+    expect(parseTokenInput(text)).toEqual({ kind: 'wrong', message: expect.stringMatching(message) });
   });
 
   it('accepts an empty namespace, but not an invalid one', () => {
-    expect([' ', 'team-a ', 'Team', 'a/b', '-a'].map((text) => enteredNamespace(text).kind)).toEqual([
+    expect([' ', 'team-a ', 'Team', 'a/b', '-a'].map((text) => parseNamespaceInput(text).kind)).toEqual([
       'entered',
       'entered',
       'wrong',

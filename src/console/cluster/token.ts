@@ -51,14 +51,14 @@ export function cookieFor(kind: CookieKind, value: string, host: string): string
   return `${cookieName(kind, host)}=${value}; HttpOnly; SameSite=Strict; Path=/${secure}${end}`;
 }
 
-export type Entered =
+export type LoginInput =
   | { readonly kind: 'entered'; readonly value: string }
   | { readonly kind: 'wrong'; readonly message: string };
 
-const wrong = (message: string): Entered => ({ kind: 'wrong', message });
+const wrong = (message: string): LoginInput => ({ kind: 'wrong', message });
 
 /** Validates a pasted token. Whitespace is removed, because terminals wrap long lines. */
-export function enteredToken(text: string): Entered {
+export function parseTokenInput(text: string): LoginInput {
   const value = text
     .trim()
     .replace(/^Bearer\s+/i, '')
@@ -73,7 +73,7 @@ export function enteredToken(text: string): Entered {
 }
 
 /** Validates the optional namespace. An empty value is allowed. */
-export function enteredNamespace(text: string): Entered {
+export function parseNamespaceInput(text: string): LoginInput {
   const value = text.trim();
   return value === '' || NAMESPACE.test(value)
     ? { kind: 'entered', value }

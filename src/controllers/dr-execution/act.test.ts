@@ -84,7 +84,7 @@ describe('preparing', () => {
 
   test('waits while the owner of an existing workload is unknown', async () => {
     const [key = ''] = taken;
-    const unseen: ApplyOutcome = { kind: 'blocked', key, message: 'no answer', isUnseen: true };
+    const unseen: ApplyOutcome = { kind: 'blocked', key, message: 'no answer', isUnreadable: true };
     expect(await observed(prepare, engineOf({ point: conflicting, preflight: [unseen] }))).toMatchObject({
       kind: 'blocked',
     });

@@ -4,8 +4,8 @@
  * pass has used its time budget. The remaining steps run first in the next pass.
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { UNITS_AT_ONCE } from '../../domain/execution/concurrency.ts';
-import { type Observation, pauseBefore } from '../../domain/execution/reducer.ts';
+import { MAX_CONCURRENT_UNITS } from '../../domain/execution/concurrency.ts';
+import { backoffBefore, type Observation } from '../../domain/execution/reducer.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { between, formatDuration, seconds, type Tick } from '../../domain/time.ts';
@@ -17,9 +17,9 @@ import { PointDamagedError } from '../../replication/engine.ts';
 import { InvalidTransformsError } from '../../replication/points/transformed-point.ts';
 import { StoreError } from '../../store/store.ts';
 import { ReadTimeoutError } from '../background-read.ts';
-import { ageOf, type Cache, type ExecutionDeps, noteTried } from './deps.ts';
+import { ageOf, type Cache, type ExecutionDeps, recordAttempt } from './deps.ts';
 import type { ActWorld } from './gather.ts';
-import { type Look, lookAt } from './look.ts';
+import { createPassReader, type PassReader } from './pass-reader.ts';
 import type { StepContext } from './steps/step.ts';
 import { STEPS } from './steps/steps.ts';
 
@@ -35,7 +35,7 @@ const EFFECT_DEADLINE = seconds(75);
 export function dueSteps(steps: readonly StepStatus[], cache: Cache, tick: Tick): readonly StepStatus[] {
   const triedAt = ({ id }: StepStatus): number => cache.lastTried.get(id) ?? Number.NEGATIVE_INFINITY;
   return steps
-    .filter((step) => tick - triedAt(step) >= pauseBefore(step))
+    .filter((step) => tick - triedAt(step) >= backoffBefore(step))
     .toSorted((a, b) => (triedAt(a) === triedAt(b) ? 0 : triedAt(a) - triedAt(b)));
 }
 
@@ -50,9 +50,9 @@ export async function act(
   const observations = new Map<string, Observation>();
   const startedAt = deps.clock.tick();
   const queue = [...steps];
-  const readers = new Map<Cluster, Look>();
-  const look = (target: Cluster): Look => {
-    const reader = readers.get(target) ?? lookAt(target, pendingObjectKeys(steps, cache));
+  const readers = new Map<Cluster, PassReader>();
+  const readerFor = (target: Cluster): PassReader => {
+    const reader = readers.get(target) ?? createPassReader(target, pendingObjectKeys(steps, cache));
     readers.set(target, reader);
     return reader;
   };
@@ -61,16 +61,16 @@ export async function act(
       if (between(startedAt, deps.clock.tick()) > PASS_BUDGET) return;
       signal.throwIfAborted();
       deps.assertLeading();
-      noteTried(cache, step.id, deps.clock.tick());
+      recordAttempt(cache, step.id, deps.clock.tick());
       const age = ageOf(cache, step.id, deps.clock.tick());
-      const observation = await observe({ step, world, look, cache, deps, age }, signal);
+      const observation = await observe({ step, world, readerFor, cache, deps, age }, signal);
       cache.lastTried.set(step.id, deps.clock.tick());
       if (extendsTimeout(step, observation)) cache.triedSince.set(step.id, deps.clock.tick());
       observations.set(step.id, observation);
     }
   };
   // Wait for every worker even if one throws, so that no step outlives the pass that started it.
-  const ended = await Promise.allSettled(Array.from({ length: UNITS_AT_ONCE }, work));
+  const ended = await Promise.allSettled(Array.from({ length: MAX_CONCURRENT_UNITS }, work));
   for (const end of ended) if (end.status === 'rejected') throw end.reason;
   return observations;
 }

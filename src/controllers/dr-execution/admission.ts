@@ -5,7 +5,12 @@
  */
 
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { type AdmissionFacts, mayFind, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import {
+  type AdmissionFacts,
+  type Refusal,
+  refuse,
+  shouldSearchStore,
+} from '../../domain/execution/admit.ts';
 import { admitMove } from '../../domain/execution/admit-move.ts';
 import { admitRestore } from '../../domain/execution/admit-restore.ts';
 import { admitTest } from '../../domain/execution/admit-test.ts';
@@ -15,8 +20,8 @@ import { describeStore } from '../../domain/protection/point-store.ts';
 import type { Imported, PublishedPoint } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { isSegment } from '../../store/store.ts';
-import { placeKey } from '../../store/stores.ts';
-import { readBeside } from '../background-read.ts';
+import { storeSpecKey } from '../../store/stores.ts';
+import { readInBackground } from '../background-read.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import type { Execution } from './gather.ts';
@@ -33,7 +38,7 @@ const ADMIT: Readonly<Record<Execution['spec']['kind'], typeof admitMove>> = {
 };
 
 /** @throws StoreError, ReadTimeoutError, InvalidRulesError */
-export async function admission(
+export async function decideAdmission(
   { facts, scenarioUid }: AdmissionWorld,
   execution: Execution,
   cache: Cache,
@@ -42,7 +47,7 @@ export async function admission(
 ): Promise<Admitted | Waiting | Refusal> {
   const decide = ADMIT[execution.spec.kind];
   const decided = decide(facts);
-  if (decided.kind === 'admitted' || !mayFind(facts, decided)) return decided;
+  if (decided.kind === 'admitted' || !shouldSearchStore(facts, decided)) return decided;
   const found = await pointsInStore(facts, scenarioUid, execution, cache, deps, signal);
   if (found.kind !== 'found') return found;
   const { scenario } = facts;
@@ -66,11 +71,11 @@ async function pointsInStore(
   const place = deps.storePlace(spec);
   const where = `the recovery points of ${executionSpec.scenario} in ${describeStore(place)}`;
   const request = {
-    id: JSON.stringify([placeKey(place), identity]),
+    id: JSON.stringify([storeSpecKey(place), identity]),
     what: where,
     read: (readSignal: AbortSignal) => deps.engine(spec).points(identity, readSignal),
   };
-  const reading = await readBeside(cache.found, request, deps, signal);
+  const reading = await readInBackground(cache.storedPoints, request, deps, signal);
   if (reading.kind === 'reading') return waitingFor(reading.problem, `listing ${where}`);
   const points = reading.value;
   const { recoveryPoint } = executionSpec;
@@ -100,7 +105,7 @@ async function importNamedBackup(
     read: async (readSignal: AbortSignal) =>
       (await deps.engine(spec).importBackup?.(name, identity, spec, readSignal)) ?? NO_BACKUP,
   };
-  const reading = await readBeside(cache.backup, request, deps, signal);
+  const reading = await readInBackground(cache.backup, request, deps, signal);
   if (reading.kind === 'reading') return waitingToRead(reading.problem, name);
   const imported = reading.value;
   switch (imported.kind) {

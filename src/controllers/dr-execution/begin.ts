@@ -6,23 +6,23 @@
  * Reads that outlast a pass continue in the background. Until they finish, the execution stays Pending and every
  * pass starts over. An automatic execution also stays Pending while it is blocked by a transient condition.
  */
-import { mayPass, type Refusal, refuse } from '../../domain/execution/admit.ts';
+import { isTransientRefusal, type Refusal, refuse } from '../../domain/execution/admit.ts';
 import type { ExecutionPlan } from '../../domain/execution/plan-kind.ts';
 import { reduce } from '../../domain/execution/reducer.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, type Next } from '../../kube/reconciler.ts';
 import { hasFinalizer } from '../fencing-finalizer.ts';
-import { admission } from './admission.ts';
+import { decideAdmission } from './admission.ts';
 import { limitsOf, refusedStatus, startedStatus, type Waiting, waitingStatus } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
 import { type Execution, gather } from './gather.ts';
 import { type AdmissionWorld, gatherAdmission } from './gather-admission.ts';
-import { hold } from './move/finalizers.ts';
+import { addMoveFinalizers } from './move/finalizers.ts';
 import { readPoint, reasonOf, waitingToRead } from './open-point.ts';
 import { type Planned, planExecution } from './plan-execution.ts';
+import { requestOf } from './running-status.ts';
 import { publish } from './status.ts';
-import { requestOf } from './unfinished.ts';
 
 const REQUEUE_NOW = after(millis(0));
 const RETRY_INTERVAL = seconds(5);
@@ -31,7 +31,12 @@ const DAMAGED_RETRY_INTERVAL = seconds(30);
 
 type Decision = Planned | Waiting | Refusal;
 
-export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal: AbortSignal): Promise<Next> {
+export async function beginExecution(
+  key: Key,
+  cache: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
   const found = await gather(key, deps.objective, signal);
   if (found.kind !== 'new') return REQUEUE_NOW;
   const { execution } = found;
@@ -43,10 +48,10 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
   const now = deps.clock.now();
   switch (decision.kind) {
     case 'refused':
-      return end(execution, decision, deps, signal);
+      return refuseExecution(execution, decision, deps, signal);
     case 'waiting':
       await publish(execution, waitingStatus(execution, decision, now), deps, signal);
-      return after(decision.again);
+      return after(decision.retryAfter);
     case 'planned':
       break;
   }
@@ -57,14 +62,14 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
     await publish(execution, waitingStatus(execution, waitForApproval(execution, plan), now), deps, signal);
     return after(RETRY_INTERVAL);
   }
-  const queued = deps.turns?.toBegin(key, world.facts);
+  const queued = deps.turns?.requestStart(key, world.facts);
   if (queued !== undefined) {
     await publish(execution, waitingStatus(execution, queued, now), deps, signal);
-    return after(queued.again);
+    return after(queued.retryAfter);
   }
   deps.assertLeading();
   if (plan.move?.planned === true && !hasFinalizer(execution.object)) {
-    await hold(execution, deps.objective, signal);
+    await addMoveFinalizers(execution, deps.objective, signal);
     return REQUEUE_NOW;
   }
   // Publish the plan and mark the first step Running in a single write.
@@ -81,7 +86,7 @@ export async function begin(key: Key, cache: Cache, deps: ExecutionDeps, signal:
 }
 
 /** Ends the execution as Refused. It has changed nothing. */
-export async function end(
+export async function refuseExecution(
   execution: Execution,
   refusal: Refusal,
   deps: ExecutionDeps,
@@ -101,9 +106,9 @@ async function admitAndPlan(
 ): Promise<Decision> {
   if (execution.spec.control?.cancelled === true)
     return refuse('Cancelled', 'the execution was cancelled before it started; nothing was changed');
-  const admitted = await admission(world, execution, cache, deps, signal);
+  const admitted = await decideAdmission(world, execution, cache, deps, signal);
   if (admitted.kind !== 'admitted') return admitted;
-  const queued = deps.turns?.toPrepare(execution, world.facts);
+  const queued = deps.turns?.requestPreparation(execution, world.facts);
   if (queued !== undefined) return queued;
   const { spec, point } = admitted;
   const store = deps.storePlace(inStoreOf(spec, point.store));
@@ -121,7 +126,7 @@ const waitForApproval = (
   kind: 'waiting',
   reason: 'WaitsForApproval',
   message: `waiting for approval to ${move?.planned ? 'move to' : `restore ${recoveryPoint} in`} ${recoveryRegion}: kubectl dr approve ${name} -n ${namespace}`,
-  again: RETRY_INTERVAL,
+  retryAfter: RETRY_INTERVAL,
 });
 
 /** Converts a store or recovery point error into a wait or a refusal. @throws any other error */
@@ -130,14 +135,14 @@ function classifyError(error: unknown): Waiting | Refusal {
   if (!(error instanceof Error) || reason === undefined) throw error;
   const { message } = error;
   return reason === 'StoreUnavailable'
-    ? { kind: 'waiting', reason, message, again: RETRY_INTERVAL }
+    ? { kind: 'waiting', reason, message, retryAfter: RETRY_INTERVAL }
     : refuse(reason, message);
 }
 
 /** An automatic execution waits for a transient condition to clear instead of being refused. */
 function waitIfTransient({ facts }: AdmissionWorld, decision: Decision): Decision {
-  if (decision.kind !== 'refused' || !mayPass(facts, decision)) return decision;
+  if (decision.kind !== 'refused' || !isTransientRefusal(facts, decision)) return decision;
   const { rule: reason, message } = decision;
-  const again = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
-  return { kind: 'waiting', reason, message, again };
+  const retryAfter = reason === 'RecoveryPointDamaged' ? DAMAGED_RETRY_INTERVAL : RETRY_INTERVAL;
+  return { kind: 'waiting', reason, message, retryAfter };
 }

@@ -7,7 +7,7 @@ import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { announcement } from '../../dns/external-dns.ts';
+import { buildRecordService } from '../../dns/external-dns.ts';
 import { type Clock, type Millis, minutes, seconds } from '../../domain/time.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { type Engine, PointDamagedError } from '../../replication/engine.ts';
@@ -414,7 +414,7 @@ describe('a published DNS record that cannot be switched', () => {
     ttl: 30,
     targets: [{ type: 'CNAME' as const, value: 'shop-1.elb.example.com' }],
   };
-  const service = announcement({ namespace: 'dr', name: 'shop' }, desired, 'eu-west');
+  const service = buildRecordService({ namespace: 'dr', name: 'shop' }, desired, 'eu-west');
   const failingOver = (services: readonly KubeObject[]) =>
     driven({
       services,

@@ -16,20 +16,20 @@ import { reduce, runningSteps } from '../../domain/execution/reducer.ts';
 import { STEP_KINDS } from '../../domain/execution/step-kinds.ts';
 import { millis, seconds } from '../../domain/time.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import { breakOff } from '../background-read.ts';
+import { cancelRead } from '../background-read.ts';
 import { act, dueSteps } from './act.ts';
-import { begin, end } from './begin.ts';
+import { beginExecution, refuseExecution } from './begin.ts';
 import { abandonedStatus, isOver, limitsOf, nextStatus, waitingStatus } from './decide.ts';
-import { ageOf, type Cache, type ExecutionDeps, emptyCache, forgetTries } from './deps.ts';
+import { ageOf, type Cache, type ExecutionDeps, emptyCache, resetAttempts } from './deps.ts';
+import { createDrTestSlots } from './dr-test-slots.ts';
+import { drTestWarnings } from './dr-test-warnings.ts';
 import { exclusively } from './exclusively.ts';
+import { handOverFields } from './field-ownership.ts';
 import { type Execution, gather, type RunningWorld, regionFacts, type World } from './gather.ts';
-import { handOver } from './hand-over.ts';
-import { release } from './move/finalizers.ts';
+import { removeMoveFinalizer } from './move/finalizers.ts';
+import { isPaused, requestOf } from './running-status.ts';
 import { readOnChange } from './scenario-of.ts';
 import { publish } from './status.ts';
-import { testNotes } from './test-end.ts';
-import { testTurns } from './test-turns.ts';
-import { isHeld, requestOf } from './unfinished.ts';
 
 const REQUEUE_NOW = after(millis(0));
 const REQUEUE_SOON = after(millis(500));
@@ -45,14 +45,14 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
   const forget = (key: Key): void => {
     const cache = caches.get(keyText(key));
     if (cache !== undefined)
-      for (const read of [cache.read, cache.found, cache.backup, cache.lastCopy, cache.departure])
-        breakOff(read);
+      for (const read of [cache.read, cache.storedPoints, cache.backup, cache.finalCapture, cache.departure])
+        cancelRead(read);
     caches.delete(keyText(key));
     deps.hooks.forget(key);
     testSlots.end(keyText(key));
   };
   const withAdmissionLock = exclusively();
-  const testSlots = testTurns();
+  const testSlots = createDrTestSlots();
   return async (key, signal) => {
     const readScenario = readOnChange(cacheOf(key), deps.watched?.scenarios() ?? []);
     const world = await gather(key, deps.objective, signal, readScenario);
@@ -63,7 +63,7 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
       case 'ended':
         forget(key);
         if (world.owesEvidence) deps.evidence.add(keyText(key));
-        return world.held === undefined || (await release(world.held, deps.objective, signal))
+        return world.held === undefined || (await removeMoveFinalizer(world.held, deps.objective, signal))
           ? done
           : REQUEUE_SOON;
       case 'invalid':
@@ -78,11 +78,11 @@ export function drExecutionReconciler(deps: ExecutionDeps): Reconcile {
             deps,
             signal,
           );
-          return after(waiting.again);
+          return after(waiting.retryAfter);
         }
         // Serialise admission per scenario, or two new executions would each see that no other is running.
         return withAdmissionLock(`${namespace}/${spec.scenario}`, () =>
-          begin(key, cacheOf(key), deps, signal),
+          beginExecution(key, cacheOf(key), deps, signal),
         );
       }
       case 'running':
@@ -103,7 +103,7 @@ function refuseInvalid(
   const status = drExecutionStatus.parse({});
   const spec = { scenario: name, kind: 'Failover' as const, recoveryPoint: 'latest', reason: '' };
   const execution: Execution = { object, namespace, name, generation, spec, status };
-  return end(execution, refuse('InvalidExecution', message), deps, signal);
+  return refuseExecution(execution, refuse('InvalidExecution', message), deps, signal);
 }
 
 /** Runs one pass over a running execution. */
@@ -144,14 +144,14 @@ async function advance(
     request,
     now,
   });
-  if (isRetry) for (const step of steps) if (step.phase === 'Pending') forgetTries(cache, step);
-  const isAtEnd = isOver(steps) && !isHeld(control);
+  if (isRetry) for (const step of steps) if (step.phase === 'Pending') resetAttempts(cache, step);
+  const isAtEnd = isOver(steps) && !isPaused(control);
   // Read the verdict again: a source that failed just before the execution started has been marked Failed by now.
   const source = isAtEnd ? await regionFacts(plan.sourceRegion, deps.objective, signal) : undefined;
   deps.assertLeading();
   const isHandedOver = isAtEnd && plan.drill === undefined;
-  const ownershipWarnings = isHandedOver ? await handOver(acting, cache, deps, signal) : [];
-  const findings = isAtEnd ? await testNotes(acting, steps, cache, deps, signal) : [];
+  const ownershipWarnings = isHandedOver ? await handOverFields(acting, cache, deps, signal) : [];
+  const findings = isAtEnd ? await drTestWarnings(acting, steps, cache, deps, signal) : [];
   const { claims, network } = cache;
   const observed = {
     dataNotes: [...cache.dataNotes, ...findings, ...ownershipWarnings],

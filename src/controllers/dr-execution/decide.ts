@@ -2,14 +2,14 @@
  * Computes the status of an execution when it is refused, waits, starts or completes a pass. All decisions are made
  * here or in the reducer. Pure.
  */
-import { cut } from '../../api/fitted.ts';
+import { truncate } from '../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { checkTimeout } from '../../domain/dr-test/check-timeout.ts';
 import type { Refusal } from '../../domain/execution/admit.ts';
-import { type ExecutionPlan, isMove, isPutBack } from '../../domain/execution/plan-kind.ts';
+import { type ExecutionPlan, isInPlaceRestore, isMove } from '../../domain/execution/plan-kind.ts';
 import { type Limits, type Outcome, outcomeOf } from '../../domain/execution/reducer.ts';
 import { type ExecutionReport, type ReportFacts, reportOf } from '../../domain/execution/report.ts';
 import { describeRollback, isCommitted } from '../../domain/execution/rollback.ts';
@@ -26,7 +26,7 @@ import {
   toRfc3339,
 } from '../../domain/time.ts';
 import type { Abandoned, Execution, RunningWorld } from './gather.ts';
-import { condition, isHeld, LONGEST_MESSAGE, unfinishedStatus } from './unfinished.ts';
+import { condition, isPaused, MAX_STATUS_MESSAGE, unfinishedStatus } from './running-status.ts';
 
 export function refusedStatus(
   { generation, status }: Execution,
@@ -49,7 +49,7 @@ export interface Waiting {
   readonly reason: DRExecutionReason;
   readonly message: string;
   /** The delay before the next check. */
-  readonly again: Millis;
+  readonly retryAfter: Millis;
 }
 
 /** The status while the recovery point is being read, or a transient condition blocks admission. */
@@ -76,7 +76,7 @@ export function startedStatus(
   dnsProblems: readonly string[] = [],
 ): DRExecutionStatus {
   const unverifiedNote = plan.pointUnproven === undefined ? '' : ' (not verified against the source)';
-  const verb = isPutBack(plan)
+  const verb = isInPlaceRestore(plan)
     ? 'restoring objects from'
     : plan.drill === undefined
       ? 'restoring'
@@ -127,14 +127,14 @@ export function nextStatus(
   };
   const running = { ...status, steps: [...steps], progress: progressOf(steps) };
   const { control } = execution.spec;
-  if (outcome.kind === 'unfinished' || isHeld(control))
+  if (outcome.kind === 'unfinished' || isPaused(control))
     return unfinishedStatus(running, steps, control, generation, now);
   const ended = { ...running, finishedAt: toRfc3339(now) };
   const conditions = (update: ConditionUpdate) =>
     withConditions(status.conditions ?? [], [update], generation, now);
   if (plan.move?.planned === true && !isCommitted(steps)) {
     const why = outcome.kind === 'failed' ? outcome.message : 'The execution was cancelled';
-    const message = cut(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, LONGEST_MESSAGE);
+    const message = truncate(`${describeRollback(steps, plan.sourceRegion)}. ${why}`, MAX_STATUS_MESSAGE);
     return {
       ...ended,
       phase: 'Failed',
@@ -152,7 +152,7 @@ export function nextStatus(
   }
   if (outcome.kind === 'failed') {
     const served = serving?.status === 'True' ? `${serving.message}, but the recovery is incomplete: ` : '';
-    const message = cut(`${served}${outcome.message}. ${adviceAfter(plan)}`, LONGEST_MESSAGE);
+    const message = truncate(`${served}${outcome.message}. ${adviceAfter(plan)}`, MAX_STATUS_MESSAGE);
     const update = condition('Complete', 'False', 'StepsFailed', message);
     return { ...ended, phase: 'Failed', message, report, conditions: conditions(update) };
   }

@@ -4,14 +4,14 @@ import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import type { Authority } from '../../dns/authoritative.ts';
-import type { Announcer } from '../../dns/external-dns.ts';
+import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { HostResolver } from '../../dns/resolve-host.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
 import { subjectOf } from '../../domain/execution/step-kinds.ts';
 import type { CompiledReadiness } from '../../domain/graph/user-rules/compile.ts';
 import { type PointManifest } from '../../domain/protection/point.ts';
 import { between, type Clock, type Millis, millis, type Tick } from '../../domain/time.ts';
-import type { Evidence } from '../../domain/volumes/evidence.ts';
+import type { PvcDataState } from '../../domain/volumes/pvc-data-state.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import type { EventRecorder } from '../../kube/events.ts';
 import type { Log } from '../../kube/log.ts';
@@ -19,8 +19,8 @@ import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { Engine, Imported, OpenPoint } from '../../replication/engine.ts';
 import type { KeptPoint } from '../../replication/kept-points.ts';
 import type { TransformedPoint } from '../../replication/points/transformed-point.ts';
-import { type LongRead, unread } from '../background-read.ts';
-import type { FailoverTurns } from '../failover-queue/turns.ts';
+import { type BackgroundRead, createBackgroundRead } from '../background-read.ts';
+import type { FailoverQueue } from '../failover-queue/queue.ts';
 import { type Watched } from '../notifications/audience.ts';
 import type { HookRuns } from './hook-runs.ts';
 import { type FoundScenario } from './scenario-of.ts';
@@ -43,12 +43,12 @@ export interface ExecutionDeps {
   readonly engine: (spec: DRScenarioSpec) => Engine;
   /** Resolves the scenario's store with all defaults applied. The result is recorded in the plan. */
   readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
-  readonly announcer: Announcer;
+  readonly announcer: DnsPublisher;
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly hooks: Pick<HookRuns, 'stateOf' | 'forget'>;
   /** Limits concurrent automatic failovers. Default: no limit. */
-  readonly turns?: Omit<FailoverTurns, 'reconcile'>;
+  readonly turns?: Omit<FailoverQueue, 'reconcile'>;
   /** Default: the scenario is read in every pass. */
   readonly watched?: Pick<Watched, 'scenarios'>;
   /** The UID of the objective cluster, or undefined if it could not be read. */
@@ -77,19 +77,19 @@ export interface Cache {
   /** For a Restore: the keys of the objects that were requested by name. See RestoreOptions. */
   overwrites: ReadonlySet<string> | undefined;
   /** The read of the recovery point. All steps share it because the point is large. */
-  readonly read: LongRead<OpenPoint>;
+  readonly read: BackgroundRead<OpenPoint>;
   /** The listing of the scenario's points in the store. */
-  readonly found: LongRead<readonly KeptPoint[]>;
+  readonly storedPoints: BackgroundRead<readonly KeptPoint[]>;
   /** The import of the Velero backup named in `spec.recoveryPoint`. */
-  readonly backup: LongRead<Imported>;
+  readonly backup: BackgroundRead<Imported>;
   /** The final capture of a planned move. */
-  readonly lastCopy: LongRead<LastCopy>;
+  readonly finalCapture: BackgroundRead<FinalCapture>;
   /** The read of the departure point: the point with which the application left the region that it now returns to. */
-  readonly departure: LongRead<OpenPoint | undefined>;
+  readonly departure: BackgroundRead<OpenPoint | undefined>;
   /** The departure point's manifest and the conflicts from merging with it. Set together with `point`. */
   returning: { readonly departed: PointManifest; readonly conflicts: readonly string[] } | undefined;
   /** The latest data verification result of each PVC, by refKey. */
-  readonly claims: Map<string, Evidence>;
+  readonly claims: Map<string, PvcDataState>;
   /** Additional warnings about the restored objects, for the report. */
   dataNotes: readonly string[];
   /** The network measurements of a DR test. */
@@ -105,7 +105,7 @@ export interface Cache {
   readonly unready: Map<string, readonly string[]>;
 }
 
-export type LastCopy =
+export type FinalCapture =
   | { readonly kind: 'copied'; readonly point: OpenPoint }
   | { readonly kind: 'failed'; readonly message: string };
 
@@ -113,11 +113,11 @@ export const emptyCache = (): Cache => ({
   scenario: undefined,
   point: undefined,
   overwrites: undefined,
-  read: unread(),
-  found: unread(),
-  backup: unread(),
-  lastCopy: unread(),
-  departure: unread(),
+  read: createBackgroundRead(),
+  storedPoints: createBackgroundRead(),
+  backup: createBackgroundRead(),
+  finalCapture: createBackgroundRead(),
+  departure: createBackgroundRead(),
   returning: undefined,
   claims: new Map(),
   dataNotes: [],
@@ -129,12 +129,12 @@ export const emptyCache = (): Cache => ({
   unready: new Map(),
 });
 
-export function noteTried({ triedSince }: Cache, stepId: string, tick: Tick): void {
+export function recordAttempt({ triedSince }: Cache, stepId: string, tick: Tick): void {
   if (!triedSince.has(stepId)) triedSince.set(stepId, tick);
 }
 
 /** Resets a step so that its timeout restarts with the next attempt. */
-export function forgetTries(
+export function resetAttempts(
   { triedSince, lastTried, unready }: Cache,
   step: Pick<StepStatus, 'id' | 'kind'>,
 ): void {

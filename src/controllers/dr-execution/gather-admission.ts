@@ -1,24 +1,24 @@
 /** Reads the input of the safety rules for a new execution. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { announcedNames } from '../../dns/external-dns.ts';
+import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
-import type { Announced } from '../../domain/dns/desired.ts';
+import type { PublishedTargets } from '../../domain/dns/desired.ts';
 import { type AdmissionFacts, AUTOMATIC_LABEL } from '../../domain/execution/admit.ts';
-import { unfinishedOf } from '../../domain/execution/earlier.ts';
 import { lastMove } from '../../domain/execution/last-move.ts';
 import { MOVES } from '../../domain/execution/move-kinds.ts';
+import { unfinishedOf } from '../../domain/execution/resume.ts';
 import { lastEndedMove } from '../../domain/execution/wait-period.ts';
 import { oriented } from '../../domain/fencing/reverse.ts';
-import { claimsOf } from '../../domain/protection/data-at-risk.ts';
-import { openQuestion } from '../../domain/protection/vanished.ts';
+import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
+import { unconfirmedDeletion } from '../../domain/protection/mass-deletion.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ExecutionView } from '../executions.ts';
 import { knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
-import { type Execution, othersOf, regionFacts } from './gather.ts';
-import { type Whereabouts, whereaboutsOf } from './move/whereabouts.ts';
+import { type Execution, otherExecutionsOf, regionFacts } from './gather.ts';
+import { type MoveHistory, moveHistoryOf } from './move/move-history.ts';
 import { scenarioOf } from './scenario-of.ts';
 
 /**
@@ -38,7 +38,7 @@ export interface AdmissionWorld {
   readonly facts: AdmissionFacts;
   readonly executionUid: string;
   /** Default: the application was never moved. */
-  readonly whereabouts?: Whereabouts;
+  readonly whereabouts?: MoveHistory;
   /** The recovery point of the last successful DR test, if any. */
   readonly lastProven?: string | undefined;
   /** Empty when there is no scenario. */
@@ -47,7 +47,7 @@ export interface AdmissionWorld {
   readonly names: readonly PublishedRecord[];
 }
 
-type PublishedRecord = Announced & { readonly hostname: string };
+type PublishedRecord = PublishedTargets & { readonly hostname: string };
 
 export interface AdmissionDeps {
   readonly objective: Cluster;
@@ -67,7 +67,7 @@ export async function gatherAdmission(
   const [objects, found, others] = await Promise.all([
     readPointObjects(objective, scenarioKey, signal),
     scenarioOf(execution, objective, signal),
-    othersOf(execution, objective, signal),
+    otherExecutionsOf(execution, objective, signal),
   ]);
   const scenario = found?.isDeleted === true ? undefined : found;
   const written = withNewestExclusions(scenario?.status.acceptedSpec, scenario?.newest);
@@ -83,7 +83,7 @@ export async function gatherAdmission(
       ? []
       : readPublishedRecords(execution, objective, signal),
   ]);
-  const { rules, ...whereabouts } = whereaboutsOf(
+  const { rules, ...whereabouts } = moveHistoryOf(
     execution.name,
     scenario?.status ?? {},
     others,
@@ -111,9 +111,10 @@ export async function gatherAdmission(
               unfinished: unfinishedOf(others, scenario.uid, acceptedSpec?.recovery.region),
               moved: lastEndedMove(others, scenario.uid),
               lastCaptureMillis: scenario.status.replication?.lastCaptureMillis,
-              vanished: openQuestion(scenario.status),
+              vanished: unconfirmedDeletion(scenario.status),
               vanishedFrom: scenario.status.vanished?.point,
-              atRisk: acceptedSpec === undefined ? [] : claimsOf(scenario.status, acceptedSpec).atRisk,
+              atRisk:
+                acceptedSpec === undefined ? [] : summarizePvcData(scenario.status, acceptedSpec).atRisk,
               rights: { namespace: execution.namespace, policy: accessPolicy },
             },
       running: others.filter(blocks(execution)).map((other) => other.name),
@@ -148,7 +149,7 @@ async function readPublishedRecords(
   signal: AbortSignal,
 ): Promise<readonly PublishedRecord[]> {
   try {
-    const names = await announcedNames(objective, { namespace, name: spec.scenario }, signal);
+    const names = await listPublishedRecords(objective, { namespace, name: spec.scenario }, signal);
     return names.map(({ hostname, service, targets }) => ({
       hostname,
       service: `${namespace}/${service}`,

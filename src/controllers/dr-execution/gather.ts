@@ -156,12 +156,12 @@ async function concurrentMove(
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const since = execution.status.startedAt ?? '';
-  const others = await othersOf(execution, objective, signal);
+  const others = await otherExecutionsOf(execution, objective, signal);
   return others.find(({ spec, status }) => moves(spec.kind) && (status.startedAt ?? '') >= since)?.name;
 }
 
 /** Lists the other executions of the same scenario. @throws KubeError */
-export async function othersOf(
+export async function otherExecutionsOf(
   { namespace, name, spec }: Execution,
   objective: Cluster,
   signal: AbortSignal,

@@ -7,14 +7,14 @@ import { InvalidRulesError } from '../../domain/graph/user-rules/compiled.ts';
 import { inStoreOf } from '../../domain/protection/point-store.ts';
 import { millis } from '../../domain/time.ts';
 import { type Engine, type OpenPoint, PointDamagedError } from '../../replication/engine.ts';
-import { asItRan } from '../../replication/points/as-it-ran.ts';
 import { pointToRestore } from '../../replication/points/dr-test-point.ts';
-import { homePoint } from '../../replication/points/home-point.ts';
+import { failbackPoint } from '../../replication/points/failback-point.ts';
+import { withRunningTemplates } from '../../replication/points/running-templates.ts';
 import { InvalidTransformsError, type TransformedPoint } from '../../replication/points/transformed-point.ts';
 import { chosenPoint, keysNamed } from '../../replication/points/wanted-point.ts';
 import { StoreError } from '../../store/store.ts';
-import { placeKey } from '../../store/stores.ts';
-import { type Reading, ReadTimeoutError, readBeside } from '../background-read.ts';
+import { storeSpecKey } from '../../store/stores.ts';
+import { type ReadProgress, ReadTimeoutError, readInBackground } from '../background-read.ts';
 import { openDeparture } from '../departure.ts';
 import type { Waiting } from './decide.ts';
 import type { Cache, ExecutionDeps } from './deps.ts';
@@ -34,7 +34,7 @@ export const waitingToRead = (problem: Error | undefined, point: string): Waitin
 
 /** While a read is retried, the status keeps showing the previous error. */
 export function waitingFor(problem: Error | undefined, message: string): Waiting {
-  const base: Omit<Waiting, 'reason' | 'message'> = { kind: 'waiting', again: READ_POLL_INTERVAL };
+  const base: Omit<Waiting, 'reason' | 'message'> = { kind: 'waiting', retryAfter: READ_POLL_INTERVAL };
   return problem === undefined
     ? { ...base, reason: 'ReadingRecoveryPoint', message }
     : { ...base, reason: reasonOf(problem) ?? 'StoreUnavailable', message: problem.message };
@@ -59,7 +59,7 @@ export function readPoint(
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<Reading<OpenPoint>> {
+): Promise<ReadProgress<OpenPoint>> {
   const read = async (readSignal: AbortSignal): Promise<OpenPoint> => {
     const opened = await engine.open(name, readSignal);
     if (opened.digest === digest) return opened;
@@ -67,8 +67,8 @@ export function readPoint(
       `recovery point ${name} was changed after it was verified (digest ${opened.digest} instead of ${digest}); choose another recovery point`,
     );
   };
-  const id = `${placeKey(store)} ${name} ${digest}`;
-  return readBeside(cache.read, { id, what: `recovery point ${name}`, read }, deps, signal);
+  const id = `${storeSpecKey(store)} ${name} ${digest}`;
+  return readInBackground(cache.read, { id, what: `recovery point ${name}`, read }, deps, signal);
 }
 
 export type Opened =
@@ -105,11 +105,11 @@ export async function openPoint(
   const { exclude, excludeKinds, transforms = [] } = plan;
   const { leaveOut, objects } = execution.spec;
   const exclusions = { exclude, excludeKinds, leaveOut, objects };
-  const wanted = pointToRestore(asItRan(reading.value), exclusions, transforms, plan.drill);
+  const wanted = pointToRestore(withRunningTemplates(reading.value), exclusions, transforms, plan.drill);
   const there = plan.move?.reversed && plan.move.departure?.transforms;
   const { point, conflicts } =
     departed.value && there
-      ? homePoint(wanted, departed.value, { there, back: transforms })
+      ? failbackPoint(wanted, departed.value, { there, back: transforms })
       : { point: wanted, conflicts: [] };
   cache.returning = departed.value && { departed: departed.value.manifest, conflicts };
   cache.point = point;
@@ -130,12 +130,17 @@ async function readDeparture(
   cache: Cache,
   deps: ExecutionDeps,
   signal: AbortSignal,
-): Promise<Reading<OpenPoint | undefined>> {
+): Promise<ReadProgress<OpenPoint | undefined>> {
   const departure = plan.move?.departure;
   if (departure === undefined) return { kind: 'read', value: undefined };
   const read = async (readSignal: AbortSignal) => {
     const opened = await openDeparture(departure, acceptedSpec, deps.engine, readSignal);
-    return opened && chosenPoint(asItRan(opened), departure, departure.transforms ?? []);
+    return opened && chosenPoint(withRunningTemplates(opened), departure, departure.transforms ?? []);
   };
-  return readBeside(cache.departure, { id: departure.recoveryPoint, what: DEPARTURE, read }, deps, signal);
+  return readInBackground(
+    cache.departure,
+    { id: departure.recoveryPoint, what: DEPARTURE, read },
+    deps,
+    signal,
+  );
 }

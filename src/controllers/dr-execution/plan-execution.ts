@@ -5,18 +5,18 @@
 import { parseRefKey } from '../../api/object.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
-import { hostnamesOf, stuckNames } from '../../domain/dns/desired.ts';
-import { drillId } from '../../domain/dr-test/names.ts';
-import { type Drill } from '../../domain/dr-test/outside.ts';
+import { hostnamesOf, unswitchableRecords } from '../../domain/dns/desired.ts';
+import { drTestId } from '../../domain/dr-test/names.ts';
+import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
 import { type Admission, type Refusal, refuse } from '../../domain/execution/admit.ts';
-import { describeUnproven } from '../../domain/execution/choose-point.ts';
-import { ranBefore } from '../../domain/execution/earlier.ts';
-import { strangersIn } from '../../domain/execution/left-out.ts';
+import { describeUnverifiedPoint } from '../../domain/execution/choose-point.ts';
+import { dnsDependenciesOf } from '../../domain/execution/dns-dependencies.ts';
+import { unmatchedNames } from '../../domain/execution/exclusions.ts';
 import { isPlannedMove, moves } from '../../domain/execution/move-kinds.ts';
-import { nameNeeds } from '../../domain/execution/name-needs.ts';
 import { planSteps } from '../../domain/execution/plan.ts';
 import { type ExecutionPlan } from '../../domain/execution/plan-kind.ts';
-import { TOO_MANY } from '../../domain/fencing/keep.ts';
+import { ranBefore } from '../../domain/execution/resume.ts';
+import { TOO_MANY_MEMBERS } from '../../domain/fencing/decisions.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import { isDataElsewhere, pointData } from '../../domain/protection/point-data.ts';
 import { toRfc3339 } from '../../domain/time.ts';
@@ -53,7 +53,7 @@ export function planExecution(
   const drTest = kind === 'Test' ? planDrTest(world, admitted, opened) : undefined;
   const wanted = pointToRestore(opened, leavingOut, transforms, drTest);
   const { units, edges } = wanted.manifest;
-  const needs = nameNeeds(spec.dns.records, wanted, spec.dns.moment);
+  const needs = dnsDependenciesOf(spec.dns.records, wanted, spec.dns.moment);
   // A planned move cannot roll back once a DNS record is switched, so every record waits for all units.
   const names = isPlannedMove(kind) ? { ...needs, units: new Map() } : needs;
   const unfinished = kind === 'Failover' ? world.facts.scenario?.unfinished : undefined;
@@ -73,9 +73,9 @@ export function planExecution(
   if (planned.kind === 'unplannable') return refuse('Unplannable', planned.message);
   const moved = unfinished === undefined ? [] : movedNamespaces(opened.manifest, unfinished.plan, transforms);
   const { move, steps: fenceSteps = [] } = moves(kind) ? planMove(world, spec, wanted) : {};
-  const dnsProblems = stuckNames(spec.dns.records, world.names);
+  const dnsProblems = unswitchableRecords(spec.dns.records, world.names);
   if (move?.planned && dnsProblems.length > 0) return refuse('NamesStuck', dnsProblems.join('; '));
-  if (move?.planned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY);
+  if (move?.planned && (move.from.tooMany ?? move.to.tooMany)) return refuse('NotClosable', TOO_MANY_MEMBERS);
   const plan = {
     ...freezePlan(world, admitted, store),
     ...(moved.length === 0 ? {} : { moved }),
@@ -90,11 +90,11 @@ function planDrTest(
   { executionUid, lastProven }: AdmissionWorld,
   { spec: { verification } }: Admitted,
   { manifest }: OpenPoint,
-): Drill {
+): DrTest {
   const { checks, customResources, withoutIsolation } = verification;
   const namespaces = [...namespacesIn(manifest)];
   return {
-    id: drillId(executionUid),
+    id: drTestId(executionUid),
     namespaces,
     ...(lastProven === undefined ? {} : { lastProven }),
     checks,
@@ -118,12 +118,12 @@ function refusalOf(
     return refuse('NoVerifiedRecoveryPoint', message);
   }
   const renamed = renamedBy(spec.replication.transforms);
-  const [left] = strangersIn(leaveOut, opened, renamed);
+  const [left] = unmatchedNames(leaveOut, opened, renamed);
   if (left !== undefined) {
     const message = `spec.leaveOut lists ${left}, which is not in recovery point ${name}: use the form Kind/namespace/name, as in the step IDs, or remove the entry`;
     return refuse('LeftOutUnknown', message);
   }
-  const [unknown] = strangersIn(objects, opened, renamed);
+  const [unknown] = unmatchedNames(objects, opened, renamed);
   if (unknown === undefined) return undefined;
   const message = `spec.objects lists ${unknown}, which is not in recovery point ${name}: use the form Kind/namespace/name, or choose another point in spec.recoveryPoint`;
   return refuse('ObjectUnknown', message);
@@ -164,7 +164,9 @@ export function freezePlan(
     pointDigest: point.digest,
     pointCapturedAt: point.capturedAt,
     ...(point.confirmedAt === undefined ? {} : { pointConfirmedAt: point.confirmedAt }),
-    ...(point.unproven === undefined ? {} : { pointUnproven: describeUnproven(point.name, point.unproven) }),
+    ...(point.unproven === undefined
+      ? {}
+      : { pointUnproven: describeUnverifiedPoint(point.name, point.unproven) }),
     store,
     ...(hasFailed && since !== undefined ? { verdictAt: toRfc3339(since) } : {}),
     ...(hasFailed && failingSince !== undefined ? { lostAt: toRfc3339(failingSince) } : {}),

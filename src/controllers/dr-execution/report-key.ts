@@ -5,7 +5,7 @@
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { createUnlessThere } from '../../kube/create-unless-there.ts';
+import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { secretReader } from '../../kube/secrets.ts';
 import { type KeyTexts, readPrivateKey, type SigningKey } from '../../report/keys.ts';
@@ -37,7 +37,7 @@ export async function reportKey(
   const data = await read(REPORT_KEY_SECRET, signal);
   if (data !== undefined) return parseKey(data, namespace);
   try {
-    await createUnlessThere(secretOf(makeKeyPair(), namespace), objective, signal);
+    await createIfAbsent(secretOf(makeKeyPair(), namespace), objective, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
     throw new ReportKeyError(

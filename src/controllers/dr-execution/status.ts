@@ -4,9 +4,9 @@
  * noticing therefore cannot overwrite its successor's journal.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { fitted } from '../../api/fitted.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
+import { truncateToSchema } from '../../api/truncate.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import {
   type DRExecutionStatus,
@@ -48,7 +48,7 @@ export function publishEvidence(
 }
 
 const writable = (status: DRExecutionStatus): DRExecutionStatus =>
-  withinSize(fitted(drExecutionStatus, status));
+  withinSize(truncateToSchema(drExecutionStatus, status));
 
 /**
  * Marks the signed report as pending in the same write that ends the execution. After a restart, this tells a pending

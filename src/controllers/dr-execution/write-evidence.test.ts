@@ -214,7 +214,7 @@ test('never replaces a Secret that has other content', async () => {
 test('writes the report of a refused execution to the store of its scenario, if that exists', async () => {
   const [withScenario, without] = [aWorld(), aWorld()];
   for (const { objective } of [withScenario, without])
-    objective.say(EXECUTION, { ...WAITING, phase: 'Refused', message: 'refused (Busy): wait' });
+    objective.setStatus(EXECUTION, { ...WAITING, phase: 'Refused', message: 'refused (Busy): wait' });
   const scenario = { spec: scenarioSpec, status: { acceptedSpec: scenarioSpec } };
   withScenario.objective.put(anObject('DRScenario', 'dr/shop', scenario));
 

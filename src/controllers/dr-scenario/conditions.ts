@@ -5,14 +5,14 @@ import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts
 import { type ConditionUpdate, findCondition } from '../../domain/conditions.ts';
 import { counted } from '../../domain/counted.ts';
 import { firstFew } from '../../domain/first-few.ts';
-import type { ClaimsOfPoint } from '../../domain/protection/data-at-risk.ts';
+import type { PvcDataSummary } from '../../domain/protection/data-at-risk.ts';
 import { describeStore } from '../../domain/protection/point-store.ts';
 import { rpoState } from '../../domain/protection/schedule.ts';
 import { formatDuration, type Millis, millis, parseDuration } from '../../domain/time.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
-import { type Decision, refusalIn } from './decide.ts';
-import type { Look, Seen } from './preview/preview.ts';
-import type { ScenarioWorld } from './world.ts';
+import { type Decision, findRefusal } from './decide.ts';
+import type { ScenarioInputs } from './inputs.ts';
+import type { Preview, SourceView } from './preview/preview.ts';
 
 const condition = (
   type: string,
@@ -28,7 +28,7 @@ const MAX_MESSAGE_LENGTH = 4096;
 export function acceptedCondition(
   decision: Decision,
   capture: CaptureOutcome | undefined,
-  { generation, status }: Pick<ScenarioWorld['parsed'], 'generation' | 'status'>,
+  { generation, status }: Pick<ScenarioInputs['parsed'], 'generation' | 'status'>,
 ): ConditionUpdate | undefined {
   const { acceptance, effectiveSpec, acceptedGeneration, candidate } = decision;
   const isOlder = effectiveSpec !== undefined && acceptedGeneration !== generation;
@@ -43,7 +43,7 @@ export function acceptedCondition(
     specCheck?.refused !== undefined && (isOlder || specCheck.refused.reason !== 'NothingSelected');
   if (isRefused)
     return refuse(specCheck.refused.reason, specCheck.refused.message, isOlder ? fallbackNote : '');
-  if (specCheck === undefined && refusalIn(status.conditions ?? [], generation) !== undefined)
+  if (specCheck === undefined && findRefusal(status.conditions ?? [], generation) !== undefined)
     return undefined;
   if (candidate !== undefined) {
     const message = `generation ${acceptedGeneration ?? '?'} is in effect; generation ${generation} will be validated by the next capture`;
@@ -106,7 +106,7 @@ const inFormerStore = ({ store }: PointStatus, { replication }: DRScenarioSpec):
     ? ''
     : `; it is in the previous store, ${describeStore(store)}, because no point in ${describeStore(replication.store)} has been verified yet. See the Replicated condition`;
 
-function describePreview({ resources }: DRScenarioSpec, preview: Seen | undefined): string {
+function describePreview({ resources }: DRScenarioSpec, preview: SourceView | undefined): string {
   if (preview === undefined) return 'a preview of the source is in progress';
   const { length } = preview.record.objects;
   return resources.namespaces.length === 0
@@ -119,7 +119,7 @@ export function replicatedCondition(
   decision: Decision,
   spec: DRScenarioSpec,
   capture: CaptureOutcome | undefined,
-  preview: Look['found'] | undefined,
+  preview: Preview['result'] | undefined,
 ): ConditionUpdate | undefined {
   if (capture?.kind === 'succeeded') {
     const { manifest } = capture.point;
@@ -147,7 +147,7 @@ export function replicatedCondition(
 export function volumesCondition(
   capture: CaptureOutcome | undefined,
   elsewhere: string | undefined,
-  pvcs: ClaimsOfPoint | undefined,
+  pvcs: PvcDataSummary | undefined,
   { conditions = [] }: DRScenarioStatus,
 ): ConditionUpdate | undefined {
   if (elsewhere !== undefined)
@@ -172,7 +172,7 @@ export function volumesCondition(
   );
 }
 
-function copiedCondition({ copied, unprotected }: ClaimsOfPoint): ConditionUpdate {
+function copiedCondition({ copied, unprotected }: PvcDataSummary): ConditionUpdate {
   const [worst] = unprotected;
   if (worst === undefined) {
     const message = `the data of ${counted(copied, 'PVC')} is in the recovery point, and the recovery region can read it`;

@@ -1,7 +1,7 @@
 /** Tests the whole scenario reconcile against an in-memory objective cluster and a fake engine. */
 import { Registry } from 'prom-client';
 import { expect, it } from 'vitest';
-import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
+import { shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../test/support/memory-cluster.ts';
@@ -18,15 +18,15 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { scenarioMetrics } from '../../metrics/scenario-metrics.ts';
-import type { Rehearsal } from '../../replication/apply-outcome.ts';
+import type { DryRunProgress } from '../../replication/apply-outcome.ts';
 import type { PublishedPoint } from '../../replication/engine.ts';
 import type { KeptPoint, PointSummary } from '../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
-import { createCaptures } from './capture/captures.ts';
-import { createAppearances } from './capture/namespace-poller.ts';
+import { createNamespacePoller } from './capture/namespace-poller.ts';
 import { runCapture } from './capture/run-capture.ts';
+import { createCaptures } from './capture/scheduler.ts';
 import { drScenarioReconciler } from './controller.ts';
-import { createReviews } from './feasibility/feasible-reviews.ts';
+import { createFeasibilityJob } from './feasibility/job.ts';
 import { createDiscovery } from './points/discovery.ts';
 
 const key = { namespace: 'dr', name: 'shop' };
@@ -73,7 +73,7 @@ interface World {
 }
 
 /** @param rehearse returns or throws the result of the dry run */
-function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsal>) {
+function running(rehearse: (signal: AbortSignal) => DryRunProgress | Promise<DryRunProgress>) {
   const clock = manualClock();
   let status: object = {};
   const inputs: World = {
@@ -158,7 +158,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
       return { kept, removed: [], ...(inputs.missing.length === 0 ? {} : { missing }) };
     },
     open: async () => ({ ...published, object: () => undefined }),
-    rehearse: async (_point, _scenario, _target, _before, _budget, stop) => rehearse(stop),
+    dryRun: async (_point, _scenario, _target, _before, _budget, stop) => rehearse(stop),
   });
   const predictions: (number | undefined)[] = [];
   const events: string[] = [];
@@ -185,12 +185,12 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     clock,
     log: silent,
   };
-  const reviews = createReviews({
+  const reviews = createFeasibilityJob({
     ...common,
     queue: { add: () => void (woken.reviews += 1) },
     callers: { add: () => void (woken.scenarios += 1) },
   });
-  const appearances = createAppearances({
+  const appearances = createNamespacePoller({
     ...common,
     queue: { add: ignore },
     callers: { add: ignore },
@@ -218,7 +218,7 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
     metrics: {
       ...metrics,
       scenarioState: ignore,
-      proof: ignore,
+      drTest: ignore,
       scenario: (name, facts) => {
         predictions.push(facts.predictedRto);
         metrics.scenario(name, facts);
@@ -283,11 +283,11 @@ function running(rehearse: (signal: AbortSignal) => Rehearsal | Promise<Rehearsa
   };
 }
 
-const everything: Rehearsal = {
+const everything: DryRunProgress = {
   done: 1,
   total: 1,
   accepted: 1,
-  notRehearsed: new Map(),
+  unchecked: new Map(),
   findings: [],
   added: [],
 };
@@ -576,7 +576,7 @@ it('recreates a lost RecoveryPoint object from the status', async () => {
   await pass();
   change({ active: {}, isDead: true });
   const [object] = points.all({ group: 'antipode.dev', kind: 'RecoveryPoint' });
-  points.take('RecoveryPoint.antipode.dev/dr/p1');
+  points.remove('RecoveryPoint.antipode.dev/dr/p1');
 
   expect((await pass()).recoveryPoints).toMatchObject([{ name: 'p1', verifiedAt: expect.any(String) }]);
   expect(named(points)).toEqual(['p1']);

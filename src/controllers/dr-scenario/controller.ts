@@ -13,38 +13,38 @@ import { afterAttempt, type PastCaptures } from '../../domain/protection/past-ca
 import { millis } from '../../domain/time.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
-import { sparingLog } from '../../kube/watch-log.ts';
+import { throttledLog } from '../../kube/watch-log.ts';
 import type { Engines } from '../../replication/engines.ts';
 import type { Transfers } from '../../replication/volumes/transfers.ts';
 import { setFinalizer } from '../fencing-finalizer.ts';
 import { publishStatus } from '../resources.ts';
-import type { Subject } from './capture/capture.ts';
+import type { CaptureSubject } from './capture/capture.ts';
 import { recordGraph } from './capture/graph-record.ts';
 import type { CaptureEnd } from './capture/run-capture.ts';
 import { type Decision, decide } from './decide.ts';
-import type { ActDeps } from './deps.ts';
-import { namesRequestOf } from './dns/dns-checks.ts';
+import type { ReplicationDeps } from './deps.ts';
+import { dnsCheckRequestOf } from './dns/dns-checks.ts';
 import { startDueTest } from './dr-test/schedule.ts';
 import { startFailover } from './failover/start-failover.ts';
-import { feasibilityView } from './feasibility/feasible-view.ts';
-import { questionOf } from './feasibility/question.ts';
-import { letGo } from './fencing/deleted.ts';
-import { gateRequestOf } from './fencing/request.ts';
-import { type GatesView, gatesView, hasGates } from './fencing/view.ts';
+import { feasibilityRequestOf } from './feasibility/request.ts';
+import { feasibilityView } from './feasibility/view.ts';
+import { finalizeScenario } from './fencing/finalize.ts';
+import { fencingRequestOf } from './fencing/request.ts';
+import { type FencingView, fencingView, hasFences } from './fencing/view.ts';
 import { type GatherDeps, gather } from './gather.ts';
+import { identityOf, type ScenarioInputs } from './inputs.ts';
 import type { ScenarioJobs } from './jobs.ts';
-import { nextLook } from './next-look.ts';
 import { discoveryRequestOf } from './points/discovery.ts';
-import { type TellDeps, tellPoints } from './points/tell-points.ts';
-import { answerTo, lookRequestOf, seenBy } from './preview/preview.ts';
+import { type SyncPointsDeps, syncRecoveryPoints } from './points/sync-points.ts';
+import { previewRequestOf, previewResultFor, sourceViewOf } from './preview/preview.ts';
 import { type ReportDeps, report } from './report.ts';
+import { requeueDelay } from './requeue.ts';
 import { standbyRequestOf } from './standby/standby.ts';
 import { standbyView } from './standby/standby-view.ts';
-import { type Outcome, statusFor } from './status.ts';
+import { type JobResults, statusFor } from './status.ts';
 import { maintenanceRequestOf } from './volumes/maintenance.ts';
-import { identityOf, type ScenarioWorld } from './world.ts';
 
-export interface DRScenarioDeps extends ActDeps, GatherDeps, TellDeps, ReportDeps {
+export interface DRScenarioDeps extends ReplicationDeps, GatherDeps, SyncPointsDeps, ReportDeps {
   readonly jobs: ScenarioJobs;
   readonly transfers: Pick<Transfers, 'of'>;
   readonly engines: Pick<Engines, 'forget'>;
@@ -60,7 +60,7 @@ interface Context extends DRScenarioDeps {
 /** What the phases after `decide` work on. */
 interface Run {
   readonly key: Key;
-  readonly world: ScenarioWorld;
+  readonly world: ScenarioInputs;
   readonly decision: Decision;
 }
 
@@ -69,7 +69,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
   const histories = new Map<string, PastCaptures>();
   const context: Context = { ...deps, histories };
   // While a source region is down, every capture fails with the same message.
-  const log = sparingLog(deps.log, clock, (fields) => textAt(fields, 'scenario') ?? '');
+  const log = throttledLog(deps.log, clock, (fields) => textAt(fields, 'scenario') ?? '');
   return async (key, signal) => {
     const gathered = await gather(key, deps, signal);
     if (gathered.kind === 'gone') return forgetScenario(key, context);
@@ -78,7 +78,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     if (fencing.kind === 'stop') return fencing.next;
     const { world: inputs, conditions } = fencing.view;
 
-    const history = jobs.namespacePoller.look(key, inputs, histories.get(keyText(key)));
+    const history = jobs.namespacePoller.poll(key, inputs, histories.get(keyText(key)));
     const specCheck = jobs.captures.outcome(key)?.capture.specCheck;
     const decision = decide(inputs, history, { tick: clock.tick(), instant: clock.now() }, specCheck);
     const run = { key, world: inputs, decision };
@@ -93,7 +93,7 @@ export function drScenarioReconciler(deps: DRScenarioDeps): Reconcile {
     histories.set(keyText(key), newHistory);
     if (ended !== undefined) jobs.captures.acknowledge(key, ended);
     if (status !== undefined) report(key, inputs, decision, capture, status, { ...deps, log });
-    return after(nextLook(decision, capture !== undefined, histories.size));
+    return after(requeueDelay(decision, capture !== undefined, histories.size));
   };
 }
 
@@ -113,28 +113,28 @@ function resetReplication(key: Key, { jobs, histories, engines }: Context): void
 }
 
 type FencingPhase =
-  | { readonly kind: 'continue'; readonly view: GatesView }
+  | { readonly kind: 'continue'; readonly view: FencingView }
   | { readonly kind: 'stop'; readonly next: Next };
 
 /** Determines where the application runs and maintains the finalizer. Stops the reconcile of a deleted scenario. */
 async function reconcileFencing(
   key: Key,
-  gathered: ScenarioWorld,
+  gathered: ScenarioInputs,
   context: Context,
   signal: AbortSignal,
 ): Promise<FencingPhase> {
   const { fencing } = context.jobs;
-  const request = gateRequestOf(gathered);
-  const view = gatesView(gathered, request, fencing.start(key, request));
+  const request = fencingRequestOf(gathered);
+  const view = fencingView(gathered, request, fencing.start(key, request));
   const { object, parsed } = view.world;
   const isChecked = (): boolean => request === undefined || fencing.hasChecked(request);
   const isDeleted = object.metadata.deletionTimestamp !== undefined;
   if (isDeleted || view.hasReversed) resetReplication(key, context);
-  if (isDeleted) return { kind: 'stop', next: await letGo(view, isChecked(), context, signal) };
+  if (isDeleted) return { kind: 'stop', next: await finalizeScenario(view, isChecked(), context, signal) };
   // A new scenario may be a recreated one. Only its fences then record that the application has left the source.
   const isNew = parsed.status.recoveryPoint === undefined && parsed.status.placement === undefined;
   if (isNew && !isChecked()) return { kind: 'stop', next: after(millis(200)) };
-  if (hasGates(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
+  if (hasFences(parsed.status)) await setFinalizer(context.objective, drScenarioKind, object, true, signal);
   return { kind: 'continue', view };
 }
 
@@ -184,7 +184,7 @@ function scheduleCapture(run: Run, { jobs, engines }: DRScenarioDeps): CaptureEn
   return ended;
 }
 
-function captureSubject({ world: inputs, decision }: Run, spec: DRScenarioSpec): Subject {
+function captureSubject({ world: inputs, decision }: Run, spec: DRScenarioSpec): CaptureSubject {
   const { candidate, acceptedGeneration } = decision;
   const { generation } = inputs.parsed;
   return {
@@ -201,19 +201,19 @@ function startJobs(
   ended: CaptureEnd | undefined,
   { durations }: PastCaptures,
   { jobs, transfers }: DRScenarioDeps,
-): Outcome {
+): JobResults {
   const capture = ended?.capture;
-  const feasibility = jobs.feasibility.start(key, questionOf(inputs, decision, capture));
+  const feasibility = jobs.feasibility.start(key, feasibilityRequestOf(inputs, decision, capture));
   const standby = jobs.standby.start(key, standbyRequestOf(inputs, decision, capture));
-  const previewRequest = lookRequestOf(inputs, decision);
+  const previewRequest = previewRequestOf(inputs, decision);
   return {
     capture,
     announcements: ended?.announcements,
     feasibility: feasibilityView(inputs, decision, durations, feasibility),
     standby: standbyView(inputs, decision, standby),
-    preview: answerTo(previewRequest, jobs.preview.start(key, previewRequest)),
-    seen: jobs.dnsChecks.start(key, namesRequestOf(inputs, decision))?.names,
-    found: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
+    preview: previewResultFor(previewRequest, jobs.preview.start(key, previewRequest)),
+    checkedRecords: jobs.dnsChecks.start(key, dnsCheckRequestOf(inputs, decision))?.names,
+    discovered: jobs.discovery.start(key, discoveryRequestOf(inputs, decision.effectiveSpec)),
     replication: jobs.captures.state(key),
     maintenance: jobs.volumeMaintenance.start(key, maintenanceRequestOf(inputs, decision)),
     transfers: transfers.of(identityOf(inputs)),
@@ -228,13 +228,13 @@ function startJobs(
  */
 async function publish(
   { world: inputs, decision }: Run,
-  outcome: Outcome,
+  outcome: JobResults,
   deps: DRScenarioDeps,
   signal: AbortSignal,
 ): Promise<DRScenarioStatus | undefined> {
   const { object } = inputs;
   const now = deps.clock.now();
-  const status = await tellPoints(
+  const status = await syncRecoveryPoints(
     inputs,
     statusFor(inputs, decision, outcome, now),
     outcome,
@@ -242,7 +242,7 @@ async function publish(
     now,
     signal,
   );
-  await recordGraph(object, seenBy(outcome.capture, outcome.preview)?.record, deps, signal);
+  await recordGraph(object, sourceViewOf(outcome.capture, outcome.preview)?.record, deps, signal);
   try {
     await publishStatus(deps.objective, object, status, signal);
     return status;

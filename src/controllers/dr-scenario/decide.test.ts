@@ -1,16 +1,16 @@
 import { describe, expect, it } from 'vitest';
-import { anExecution, aRegion, aWorld, shopSpec } from '../../../test/support/dr-scenario/world.ts';
-import { afterAttempt, nothingRemembered } from '../../domain/protection/past-captures.ts';
+import { anExecution, aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, minutes, seconds, type Tick, tick } from '../../domain/time.ts';
 import { type Decision, decide } from './decide.ts';
 
 const now = { tick: 1_000_000 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
-const decideOn = (inputs: Parameters<typeof decide>[0], cache = nothingRemembered): Decision =>
+const decideOn = (inputs: Parameters<typeof decide>[0], cache = NO_PAST_CAPTURES): Decision =>
   decide(inputs, cache, now);
 
 describe('a scenario', () => {
   it('captures at once when this process has never captured it', () => {
-    expect(decideOn(aWorld())).toMatchObject({
+    expect(decideOn(aScenarioInputs())).toMatchObject({
       acceptance: { kind: 'accepted' },
       activeRegion: 'eu-west',
       capture: { kind: 'now' },
@@ -19,24 +19,24 @@ describe('a scenario', () => {
 
   it('waits when a capture has just been made', () => {
     const cache = afterAttempt(
-      nothingRemembered,
+      NO_PAST_CAPTURES,
       { kind: 'succeeded', startedAt: now.tick, took: millis(0) },
       now.tick,
     );
-    expect(decideOn(aWorld(), cache).capture).toMatchObject({ kind: 'wait' });
+    expect(decideOn(aScenarioInputs(), cache).capture).toMatchObject({ kind: 'wait' });
   });
 
   it('captures just before an exclusion window, waits during it, and resumes when it ends', () => {
     const exclusionWindows = [{ from: '12:03', to: '13:00' }];
     const objectives = { rpo: '5m', rto: '10m' };
-    const inputs = aWorld({ spec: { objectives, replication: { schedule: { exclusionWindows } } } });
+    const inputs = aScenarioInputs({ spec: { objectives, replication: { schedule: { exclusionWindows } } } });
     const at = (time: string, endedAt: string): Decision['capture'] => {
       const begin = now.instant;
       const since = (text: string): number => Date.parse(`2026-03-01T${text}Z`) - begin;
       const ended = tick(now.tick + since(endedAt));
       const took = seconds(10);
       const attempt = { kind: 'succeeded', startedAt: tick(ended - took), took } as const;
-      const cache = afterAttempt(nothingRemembered, attempt, ended);
+      const cache = afterAttempt(NO_PAST_CAPTURES, attempt, ended);
       const then = { tick: tick(now.tick + since(time)), instant: instant(begin + since(time)) };
       return decide(inputs, cache, then).capture;
     };
@@ -54,7 +54,7 @@ describe('a scenario', () => {
 
   it('keeps the last accepted spec in effect when an edit names an unknown region', () => {
     const status = { acceptedSpec: shopSpec, acceptedGeneration: 1 };
-    const decision = decideOn(aWorld({ spec: { recovery: { region: 'mars' } }, status }));
+    const decision = decideOn(aScenarioInputs({ spec: { recovery: { region: 'mars' } }, status }));
     expect(decision).toMatchObject({
       acceptance: { kind: 'rejected', reason: 'RegionNotFound' },
       acceptedGeneration: 1,
@@ -64,7 +64,7 @@ describe('a scenario', () => {
   });
 
   it('does nothing while no spec was ever accepted', () => {
-    const decision = decideOn(aWorld({ spec: { recovery: { region: 'mars' } } }));
+    const decision = decideOn(aScenarioInputs({ spec: { recovery: { region: 'mars' } } }));
     expect(decision).toMatchObject({
       effectiveSpec: undefined,
       capture: { kind: 'held' },
@@ -73,7 +73,7 @@ describe('a scenario', () => {
   });
 
   it('does not capture while an execution runs', () => {
-    const decision = decideOn(aWorld({ executions: [anExecution('x', { phase: 'Running' })] }));
+    const decision = decideOn(aScenarioInputs({ executions: [anExecution('x', { phase: 'Running' })] }));
     expect(decision.capture).toMatchObject({ kind: 'held', reason: 'ExecutionRunning' });
   });
 
@@ -85,27 +85,33 @@ describe('a scenario', () => {
       ['eu-west', aRegion('eu-west-1', { verdict: 'Failed', since: now.instant })],
       ['eu-north', aRegion('eu-north-1')],
     ]);
-    expect(decideOn(aWorld({ spec: { suspend: true, resources, failover }, status, regions }))).toMatchObject(
-      {
-        acceptedGeneration: 2,
-        effectiveSpec: { resources },
-        capture: { kind: 'held', reason: 'Suspended' },
-        failover: { kind: 'withheld' },
-      },
-    );
+    expect(
+      decideOn(aScenarioInputs({ spec: { suspend: true, resources, failover }, status, regions })),
+    ).toMatchObject({
+      acceptedGeneration: 2,
+      effectiveSpec: { resources },
+      capture: { kind: 'held', reason: 'Suspended' },
+      failover: { kind: 'withheld' },
+    });
   });
 
   it('does not capture from a failed source', () => {
-    const regions = new Map(aWorld().regions).set('eu-west', aRegion('eu-west-1', { verdict: 'Failed' }));
-    expect(decideOn(aWorld({ regions })).capture).toMatchObject({ kind: 'held', reason: 'SourceFailed' });
+    const regions = new Map(aScenarioInputs().regions).set(
+      'eu-west',
+      aRegion('eu-west-1', { verdict: 'Failed' }),
+    );
+    expect(decideOn(aScenarioInputs({ regions })).capture).toMatchObject({
+      kind: 'held',
+      reason: 'SourceFailed',
+    });
   });
 
   it('still tries to capture from a source whose control plane was unreachable at the last probe', () => {
-    const regions = new Map(aWorld().regions).set(
+    const regions = new Map(aScenarioInputs().regions).set(
       'eu-west',
       aRegion('eu-west-1', { verdict: 'Unreachable' }),
     );
-    expect(decideOn(aWorld({ regions })).capture.kind).toBe('now');
+    expect(decideOn(aScenarioInputs({ regions })).capture.kind).toBe('now');
   });
 
   describe('after a successful failover', () => {
@@ -123,7 +129,7 @@ describe('a scenario', () => {
 
     it('is active in the recovery region and captures no more', () => {
       const done = anExecution('x', { phase: 'Succeeded', finishedAt: '2026-03-01T11:00:00Z', plan });
-      const decision = decideOn(aWorld({ executions: [done] }));
+      const decision = decideOn(aScenarioInputs({ executions: [done] }));
       expect(decision).toMatchObject({
         activeRegion: 'eu-north',
         capture: { kind: 'held', reason: 'FailedOver' },
@@ -131,14 +137,16 @@ describe('a scenario', () => {
     });
 
     it('stays there when the record of the execution has been deleted', () => {
-      const decision = decideOn(aWorld({ status: { activeRegion: 'eu-north', acceptedSpec: shopSpec } }));
+      const decision = decideOn(
+        aScenarioInputs({ status: { activeRegion: 'eu-north', acceptedSpec: shopSpec } }),
+      );
       expect(decision.activeRegion).toBe('eu-north');
     });
 
     it('is not moved by an execution of an earlier scenario of the same name', () => {
       const old = { ...plan, scenarioUid: 'uid-0' };
       const done = anExecution('x', { phase: 'Succeeded', finishedAt: '2026-03-01T11:00:00Z', plan: old });
-      expect(decideOn(aWorld({ executions: [done] })).activeRegion).toBe('eu-west');
+      expect(decideOn(aScenarioInputs({ executions: [done] })).activeRegion).toBe('eu-west');
     });
 
     it('is active in the recovery region when the application serves there, although the execution failed', () => {
@@ -155,7 +163,7 @@ describe('a scenario', () => {
         plan,
         conditions: [serving],
       };
-      expect(decideOn(aWorld({ executions: [anExecution('x', its)] }))).toMatchObject({
+      expect(decideOn(aScenarioInputs({ executions: [anExecution('x', its)] }))).toMatchObject({
         activeRegion: 'eu-north',
         capture: { kind: 'held', reason: 'FailedOver' },
       });
@@ -163,7 +171,7 @@ describe('a scenario', () => {
 
     it('stays in the source region when the execution failed', () => {
       const failed = anExecution('x', { phase: 'Failed', finishedAt: '2026-03-01T11:00:00Z', plan });
-      expect(decideOn(aWorld({ executions: [failed] })).activeRegion).toBe('eu-west');
+      expect(decideOn(aScenarioInputs({ executions: [failed] })).activeRegion).toBe('eu-west');
     });
   });
 });

@@ -8,18 +8,23 @@ import { accessProblem } from '../../domain/access.ts';
 import { findCondition } from '../../domain/conditions.ts';
 import { lastMove, type Move } from '../../domain/execution/last-move.ts';
 import { oriented } from '../../domain/fencing/reverse.ts';
-import { type Acceptance, accept, needsTrial, REFUSALS } from '../../domain/protection/acceptance.ts';
+import {
+  type Acceptance,
+  accept,
+  needsTrial,
+  SPEC_REJECTION_REASONS,
+} from '../../domain/protection/acceptance.ts';
 import { decideFailover, type FailoverDecision } from '../../domain/protection/automatic-failover.ts';
 import type { PastCaptures } from '../../domain/protection/past-captures.ts';
 import { nextCapture, soonestCapture } from '../../domain/protection/schedule.ts';
-import { elsewhereOnly } from '../../domain/protection/verified-points.ts';
+import { explainDataElsewhere } from '../../domain/protection/verified-points.ts';
 import { type ExecutionView, isFailingOver } from '../executions.ts';
-import { type CaptureDecision, type Now, scheduled } from './capture/capture-due.ts';
-import type { Judged } from './capture/outcome.ts';
+import { type CaptureDecision, type Now, scheduleNextCapture } from './capture/capture-due.ts';
+import type { SpecCheck } from './capture/outcome.ts';
+import { type DivertedRecord, divertedRecordsOf } from './failover/diverted-dns.ts';
 import { failoverFacts } from './failover/failover-facts.ts';
-import { type NameAway, namesAway } from './failover/names-away.ts';
-import { isClosedIn } from './fencing/view.ts';
-import { rightsOf, type ScenarioWorld } from './world.ts';
+import { isFencedIn } from './fencing/view.ts';
+import { accessContextOf, type ScenarioInputs } from './inputs.ts';
 
 export interface Decision {
   readonly acceptance: Acceptance;
@@ -33,14 +38,19 @@ export interface Decision {
   /** Also undefined while DNS records point to another region and no failover is known. */
   readonly activeRegion: string | undefined;
   /** DNS records that point away from the source although no failover has succeeded. */
-  readonly away: readonly NameAway[];
+  readonly divertedRecords: readonly DivertedRecord[];
   readonly running: ExecutionView | undefined;
   readonly capture: CaptureDecision;
   readonly failover: FailoverDecision;
 }
 
 /** @param specCheck the result of the last capture's attempt to use a spec */
-export function decide(inputs: ScenarioWorld, history: PastCaptures, now: Now, specCheck?: Judged): Decision {
+export function decide(
+  inputs: ScenarioInputs,
+  history: PastCaptures,
+  now: Now,
+  specCheck?: SpecCheck,
+): Decision {
   const { parsed } = inputs;
   const acceptance = checkAcceptance(inputs);
   const { acceptedSpec, acceptedGeneration, conditions = [] } = parsed.status;
@@ -60,7 +70,7 @@ export function decide(inputs: ScenarioWorld, history: PastCaptures, now: Now, s
   if (isValidated || acceptedSpec === undefined || acceptedGeneration === generation) return adopt();
   if (spec.suspend || !needsTrial(acceptedSpec, spec)) return adopt();
   const base = { acceptance, candidate: oriented(spec, parsed.status.placement) };
-  const isRefused = refusalIn(conditions, generation) !== undefined;
+  const isRefused = findRefusal(conditions, generation) !== undefined;
   const tried = decideWithSpec(acceptedSpec, acceptedGeneration, base, inputs, history, now, !isRefused);
   // While captures are blocked, none can validate the edit. Accept it, so that the user's change takes effect.
   const { capture } = tried;
@@ -68,17 +78,19 @@ export function decide(inputs: ScenarioWorld, history: PastCaptures, now: Now, s
 }
 
 /** The condition with which a capture refused this generation. It is kept until the spec or the source changes. */
-export function refusalIn(conditions: readonly Condition[], generation: number): Condition | undefined {
+export function findRefusal(conditions: readonly Condition[], generation: number): Condition | undefined {
   const accepted = findCondition(conditions, 'Accepted');
   const isForGeneration = accepted?.status === 'False' && accepted.observedGeneration === generation;
-  return isForGeneration && [...REFUSALS].some((reason) => reason === accepted.reason) ? accepted : undefined;
+  return isForGeneration && [...SPEC_REJECTION_REASONS].some((reason) => reason === accepted.reason)
+    ? accepted
+    : undefined;
 }
 
 function decideWithSpec(
   accepted: DRScenarioSpec | undefined,
   acceptedGeneration: number | undefined,
   acceptanceResult: Pick<Decision, 'acceptance' | 'candidate'>,
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   history: PastCaptures,
   now: Now,
   isUntried = false,
@@ -95,35 +107,36 @@ function decideWithSpec(
     return {
       ...base,
       activeRegion: undefined,
-      away: [],
+      divertedRecords: [],
       running: undefined,
       capture: held,
       failover: { kind: 'manual' },
     };
   }
   const move = lastMove(inputs.executions, inputs.object.metadata.uid, placement);
-  const elsewhere = namesAway(inputs, effectiveSpec);
+  const elsewhere = divertedRecordsOf(inputs, effectiveSpec);
   const known = activeRegionOf(inputs, effectiveSpec, move, elsewhere);
   const isDecided = known !== undefined && known !== effectiveSpec.source.region && move?.isWhole !== false;
-  const away = isDecided ? [] : elsewhere;
-  const activeRegion = known ?? (away.length === 0 ? effectiveSpec.source.region : undefined);
+  const divertedRecords = isDecided ? [] : elsewhere;
+  const activeRegion = known ?? (divertedRecords.length === 0 ? effectiveSpec.source.region : undefined);
   const running = inputs.executions.find(isFailingOver);
   // After a change of recovery region, that region has no volume data until the next capture.
-  const hasNoRecoveryData = elsewhereOnly(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
+  const hasNoRecoveryData =
+    explainDataElsewhere(inputs.points.offered, effectiveSpec.recovery.region) !== undefined;
   const plan = isUntried || hasNoRecoveryData ? soonestCapture : nextCapture;
   return {
     ...base,
     activeRegion,
-    away,
+    divertedRecords,
     running,
     capture:
-      captureBlocker(inputs, effectiveSpec, activeRegion, away, running) ??
-      scheduled(inputs, effectiveSpec, history, now, plan),
+      captureBlocker(inputs, effectiveSpec, activeRegion, divertedRecords, running) ??
+      scheduleNextCapture(inputs, effectiveSpec, history, now, plan),
     failover: decideFailover(failoverFacts(inputs, effectiveSpec, activeRegion, now.instant)),
   };
 }
 
-function checkAcceptance(inputs: ScenarioWorld): Acceptance {
+function checkAcceptance(inputs: ScenarioInputs): Acceptance {
   const { parsed, regions, objectiveRegion } = inputs;
   if (parsed.kind === 'invalid') return { kind: 'rejected', reason: 'InvalidSpec', message: parsed.message };
   const acceptance = accept(parsed.spec, { regions, objectiveRegion });
@@ -132,9 +145,9 @@ function checkAcceptance(inputs: ScenarioWorld): Acceptance {
 }
 
 /** Why the regions' current access rules deny this spec, if they do. */
-const accessDenial = (inputs: ScenarioWorld, spec: DRScenarioSpec): string | undefined =>
+const accessDenial = (inputs: ScenarioInputs, spec: DRScenarioSpec): string | undefined =>
   accessProblem(spec, {
-    ...rightsOf(inputs),
+    ...accessContextOf(inputs),
     source: inputs.regions.get(spec.source.region)?.access,
     recovery: inputs.regions.get(spec.recovery.region)?.access,
   });
@@ -144,10 +157,10 @@ const accessDenial = (inputs: ScenarioWorld, spec: DRScenarioSpec): string | und
  * partial failover, an administrator may have switched the DNS records back to the source.
  */
 function activeRegionOf(
-  { parsed: { status } }: ScenarioWorld,
+  { parsed: { status } }: ScenarioInputs,
   { source, dns }: DRScenarioSpec,
   move: Move | undefined,
-  away: readonly NameAway[],
+  away: readonly DivertedRecord[],
 ): string | undefined {
   const isSwitchedBack = move?.isWhole === false && dns.records.length > 0 && away.length === 0;
   return isSwitchedBack ? source.region : (move?.region ?? status.activeRegion);
@@ -155,10 +168,10 @@ function activeRegionOf(
 
 /** Why captures are blocked, or undefined if they are allowed. */
 function captureBlocker(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
   activeRegion: string | undefined,
-  away: readonly NameAway[],
+  away: readonly DivertedRecord[],
   running: ExecutionView | undefined,
 ): CaptureDecision | undefined {
   if (running !== undefined) {
@@ -179,7 +192,7 @@ function captureBlocker(
   if (inputs.regions.get(spec.source.region)?.verdict === 'Failed') {
     return { kind: 'held', reason: 'SourceFailed', message: `region ${spec.source.region} has failed` };
   }
-  if (isClosedIn(inputs.parsed.status, spec.source.region)) {
+  if (isFencedIn(inputs.parsed.status, spec.source.region)) {
     return {
       kind: 'held',
       reason: 'GateClosed',

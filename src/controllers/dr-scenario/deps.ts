@@ -1,10 +1,10 @@
 /** Dependencies that the parts of the scenario controller share. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import type { Announcer } from '../../dns/external-dns.ts';
+import type { DnsPublisher } from '../../dns/external-dns.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import type { Engine } from '../../replication/engine.ts';
-import type { Outlines } from './capture/compare.ts';
+import type { Outlines } from './capture/detect-mass-deletion.ts';
 
 export interface CaptureDeps {
   readonly objective: Cluster;
@@ -13,7 +13,7 @@ export interface CaptureDeps {
   readonly outlines: Outlines;
 }
 
-export interface ActDeps extends CaptureDeps {
-  readonly announcer: Announcer;
+export interface ReplicationDeps extends CaptureDeps {
+  readonly announcer: DnsPublisher;
   readonly clock: Clock;
 }

@@ -10,10 +10,10 @@ import {
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 import { parseResource } from '../../api/v1alpha1/parse.ts';
 import { regionHealthKind, regionHealthSpec, regionHealthStatus } from '../../api/v1alpha1/region-health.ts';
-import { announcedNames } from '../../dns/external-dns.ts';
+import { listPublishedRecords } from '../../dns/external-dns.ts';
 import type { AccessPolicy } from '../../domain/access.ts';
-import { provenPoints } from '../../domain/dr-test/results.ts';
-import { specInForce } from '../../domain/fencing/reverse.ts';
+import { testedPoints } from '../../domain/dr-test/results.ts';
+import { effectiveSpec } from '../../domain/fencing/reverse.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import { type ExecutionView, executionsOf } from '../executions.ts';
@@ -21,7 +21,7 @@ import { isGone } from '../fencing-finalizer.ts';
 import { type KnownPoints, knownPoints, readPointObjects } from '../recovery-point/known-points.ts';
 import { regionFactsOf } from '../region-facts.ts';
 import { resourceOf } from '../resources.ts';
-import type { RegionView, ScenarioWorld } from './world.ts';
+import type { RegionView, ScenarioInputs } from './inputs.ts';
 
 export interface GatherDeps {
   readonly objective: Cluster;
@@ -37,7 +37,7 @@ export async function gather(
   key: Key,
   { objective, objectiveRegion, accessPolicy, storePlace }: GatherDeps,
   signal: AbortSignal,
-): Promise<ScenarioWorld | { readonly kind: 'gone' }> {
+): Promise<ScenarioInputs | { readonly kind: 'gone' }> {
   const object = await objective.get(resourceOf(drScenarioKind), key, signal);
   if (object === undefined || isGone(object)) return { kind: 'gone' };
   const identity = { namespace: key.namespace ?? '', name: key.name };
@@ -46,7 +46,7 @@ export async function gather(
     objective.list(resourceOf(regionHealthKind), {}, signal),
     executionsOf(identity, objective, signal),
     readPointObjects(objective, identity, signal),
-    hasDnsRecords(parsed) ? announcedNames(objective, identity, signal) : [],
+    hasDnsRecords(parsed) ? listPublishedRecords(objective, identity, signal) : [],
     objectiveRegion(signal),
   ]);
   return {
@@ -57,7 +57,7 @@ export async function gather(
     objectiveRegion: region,
     accessPolicy,
     points: withDrTestResults(
-      knownPoints(points, parsed.status, acceptedOf(specInForce(parsed.status), storePlace)),
+      knownPoints(points, parsed.status, acceptedOf(effectiveSpec(parsed.status), storePlace)),
       executions,
     ),
     executions,
@@ -67,7 +67,7 @@ export async function gather(
 
 /** Adds the time of the last successful DR test to each point. */
 function withDrTestResults(known: KnownPoints, executions: readonly ExecutionView[]): KnownPoints {
-  const testedAtByDigest = provenPoints(executions);
+  const testedAtByDigest = testedPoints(executions);
   if (testedAtByDigest.size === 0) return known;
   const offered = known.offered.map((point) => {
     const provenAt = testedAtByDigest.get(point.digest);
@@ -81,7 +81,7 @@ const acceptedOf = (acceptedSpec: DRScenarioSpec | undefined, storePlace: Gather
   acceptedSpec && { sourceRegion: acceptedSpec.source.region, store: storePlace(acceptedSpec) };
 
 /** Most scenarios have no DNS records, which saves a request. */
-function hasDnsRecords(parsed: ScenarioWorld['parsed']): boolean {
+function hasDnsRecords(parsed: ScenarioInputs['parsed']): boolean {
   const specs = [parsed.status.acceptedSpec, parsed.kind === 'valid' ? parsed.spec : undefined];
   return specs.some((spec) => spec !== undefined && spec.dns.records.length > 0);
 }

@@ -6,26 +6,26 @@ import { millis, minutes } from '../../domain/time.ts';
 import { RUN_DEADLINE } from '../../kube/controller-loop.ts';
 import type { WorkQueue } from '../../kube/work-queue.ts';
 import type { DeclareJob, JobQueues } from '../background-jobs.ts';
-import { LONGEST_READ } from '../background-read.ts';
-import { createCaptures } from './capture/captures.ts';
-import { createAppearances } from './capture/namespace-poller.ts';
+import { MAX_READ_DURATION } from '../background-read.ts';
+import { createNamespacePoller } from './capture/namespace-poller.ts';
 import { type RunCaptureDeps, runCapture } from './capture/run-capture.ts';
-import { createNameLooks, type NameLooksDeps } from './dns/dns-checks.ts';
-import { createReviews } from './feasibility/feasible-reviews.ts';
-import { createGateKeeper } from './fencing/keeper.ts';
-import type { KeeperDeps } from './fencing/look-at-gates.ts';
-import { createLookout } from './fencing/lookout.ts';
+import { createCaptures } from './capture/scheduler.ts';
+import { createDnsChecks, type DnsChecksDeps } from './dns/dns-checks.ts';
+import { createFeasibilityJob } from './feasibility/job.ts';
+import { createFenceReconciler } from './fencing/fence-reconciler.ts';
+import { createReachabilityPoller } from './fencing/reachability-poller.ts';
+import type { FencingDeps } from './fencing/read-fences.ts';
 import { createDiscovery } from './points/discovery.ts';
-import { createGarbage } from './points/garbage.ts';
-import { createLooks } from './preview/preview.ts';
+import { createGarbageCollection } from './points/garbage-collection.ts';
+import { createPreviews } from './preview/preview.ts';
 import { createStandbys, type StandbyDeps } from './standby/standby.ts';
 import { createMaintenance } from './volumes/maintenance.ts';
 
 export interface ScenarioJobsDeps
   extends RunCaptureDeps,
     Pick<StandbyDeps, 'events'>,
-    Pick<KeeperDeps, 'store'>,
-    Pick<NameLooksDeps, 'authority' | 'resolveHost'> {
+    Pick<FencingDeps, 'store'>,
+    Pick<DnsChecksDeps, 'authority' | 'resolveHost'> {
   /** Receives the key of a scenario when one of its jobs has a new result. */
   readonly scenarios: Pick<WorkQueue, 'add'>;
 }
@@ -33,7 +33,7 @@ export interface ScenarioJobsDeps
 /** Copying large volumes takes hours. */
 const VOLUME_COPY_DEADLINE = minutes(6 * 60);
 /** For jobs that may spend most of a run reading from a slow store. */
-const STORE_READ_DEADLINE = millis(LONGEST_READ + RUN_DEADLINE);
+const STORE_READ_DEADLINE = millis(MAX_READ_DURATION + RUN_DEADLINE);
 /** The first sync of a standby writes the whole application. */
 const STANDBY_DEADLINE = minutes(15);
 
@@ -48,23 +48,23 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
       createCaptures({ ...withQueue(queue), run: (request, signal) => runCapture(request, deps, signal) }),
     ),
     namespacePoller: declareJob({ name: 'appearances', workers: 2 }, (queue) =>
-      createAppearances(withQueue(queue)),
+      createNamespacePoller(withQueue(queue)),
     ),
     feasibility: declareJob({ name: 'reviews', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>
-      createReviews(withQueue(queue)),
+      createFeasibilityJob(withQueue(queue)),
     ),
     standby: declareJob({ name: 'standbys', workers: 2, deadline: STANDBY_DEADLINE }, (queue) =>
       createStandbys(withQueue(queue)),
     ),
     garbageCollection: declareJob({ name: 'garbage', workers: 2 }, (queue) =>
-      createGarbage({ ...deps, queue }),
+      createGarbageCollection({ ...deps, queue }),
     ),
     discovery: declareJob({ name: 'finds', workers: 2, deadline: STORE_READ_DEADLINE }, (queue) =>
       createDiscovery(withQueue(queue)),
     ),
-    dnsChecks: declareJob({ name: 'names', workers: 4 }, (queue) => createNameLooks(withQueue(queue))),
+    dnsChecks: declareJob({ name: 'names', workers: 4 }, (queue) => createDnsChecks(withQueue(queue))),
     preview: declareJob({ name: 'looks', workers: 4, deadline: STORE_READ_DEADLINE }, (queue) =>
-      createLooks(withQueue(queue)),
+      createPreviews(withQueue(queue)),
     ),
     // These workers only wait for mover Pods, and each region has its own limit on those.
     volumeMaintenance: declareJob({ name: 'volumes', workers: 64, deadline: VOLUME_COPY_DEADLINE }, (queue) =>
@@ -72,9 +72,9 @@ export function createScenarioJobs(deps: ScenarioJobsDeps, declareJob: DeclareJo
     ),
     fencing: declareJob({ name: 'gates', workers: 32, deadline: STORE_READ_DEADLINE }, (queue) => {
       const poller = declareJob({ name: 'lookouts', workers: 4 }, (regions) =>
-        createLookout({ ...deps, queue: regions, callers: queue }),
+        createReachabilityPoller({ ...deps, queue: regions, callers: queue }),
       );
-      return createGateKeeper({ ...withQueue(queue), poller });
+      return createFenceReconciler({ ...withQueue(queue), poller });
     }),
   };
 }

@@ -1,8 +1,8 @@
 /** Reports changes in a scenario's status through metrics, logs and Events. */
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { isWell } from '../../domain/overview/well.ts';
-import { claimsOf } from '../../domain/protection/data-at-risk.ts';
+import { isHealthyCondition } from '../../domain/overview/healthy-condition.ts';
+import { summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
 import { type Millis, millis, parseDuration } from '../../domain/time.ts';
 import type { EventRecorder } from '../../kube/events.ts';
@@ -11,20 +11,20 @@ import { type Key, keyText } from '../../kube/reconciler.ts';
 import type { Metrics } from '../../metrics/metrics.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { type Decision } from './decide.ts';
-import { proofFacts } from './dr-test/schedule.ts';
-import type { Stored } from './points/stored.ts';
+import { drTestFacts } from './dr-test/schedule.ts';
+import { type ScenarioInputs } from './inputs.ts';
+import type { StoreContents } from './points/store-contents.ts';
 import { stateForMetrics } from './state-for-metrics.ts';
-import { type ScenarioWorld } from './world.ts';
 
 export interface ReportDeps {
   readonly log: Log;
   readonly events: EventRecorder;
-  readonly metrics: Pick<Metrics, 'proof' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
+  readonly metrics: Pick<Metrics, 'drTest' | 'scenario' | 'scenarioState' | 'forgetScenario' | 'capture'>;
 }
 
 export function report(
   key: Key,
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   decision: Decision,
   outcome: CaptureOutcome | undefined,
   status: DRScenarioStatus,
@@ -35,7 +35,7 @@ export function report(
   deps.metrics.scenarioState(name, stateForMetrics(inputs.executions, status));
   if (decision.effectiveSpec !== undefined) {
     deps.metrics.scenario(name, factsOf(decision.effectiveSpec, status));
-    deps.metrics.proof(name, proofFacts(decision.effectiveSpec, status));
+    deps.metrics.drTest(name, drTestFacts(decision.effectiveSpec, status));
   }
   if (outcome !== undefined) deps.metrics.capture(name, outcome.kind);
   if (outcome?.kind === 'succeeded') {
@@ -57,7 +57,7 @@ export function report(
     if (before?.status === condition.status && before.reason === condition.reason) continue;
     deps.events.record(
       inputs.object,
-      isWell(condition) ? 'Normal' : 'Warning',
+      isHealthyCondition(condition) ? 'Normal' : 'Warning',
       condition.reason,
       `${condition.type} is ${condition.status}: ${condition.message}`,
     );
@@ -66,8 +66,8 @@ export function report(
 
 /** Logs a store problem after every capture, but records an Event only once for each missing point. */
 function reportProblem(
-  { object, points }: ScenarioWorld,
-  { missing = [], problem = '' }: Stored,
+  { object, points }: ScenarioInputs,
+  { missing = [], problem = '' }: StoreContents,
   fields: object,
   { log, events }: ReportDeps,
 ): void {
@@ -80,7 +80,7 @@ function reportProblem(
 function factsOf(spec: DRScenarioSpec, status: DRScenarioStatus) {
   const { recoveryPoint, replication, rpo, rto } = status;
   const duration = replication?.lastCaptureMillis;
-  const { copied, atRisk, unprotected } = claimsOf(status, spec);
+  const { copied, atRisk, unprotected } = summarizePvcData(status, spec);
   return {
     rpo: parseDuration(spec.objectives.rpo) ?? millis(0),
     rto: parseDuration(spec.objectives.rto) ?? millis(0),

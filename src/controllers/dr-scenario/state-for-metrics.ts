@@ -1,6 +1,6 @@
 /** Derives the state of a scenario that metrics expose. */
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { wentBack } from '../../domain/execution/went-back.ts';
+import { wasRolledBack } from '../../domain/execution/rollback-status.ts';
 import type { ScenarioState } from '../../metrics/state-metrics.ts';
 import type { ExecutionView } from '../executions.ts';
 
@@ -11,7 +11,9 @@ export function stateForMetrics(
 ): ScenarioState {
   // DR tests have their own metrics. Neither a test nor a rolled-back move changes what a failed failover left.
   const last = executions
-    .filter(({ spec, status }) => spec.kind !== 'Test' && status.startedAt !== undefined && !wentBack(status))
+    .filter(
+      ({ spec, status }) => spec.kind !== 'Test' && status.startedAt !== undefined && !wasRolledBack(status),
+    )
     .toSorted((a, b) => (a.status.startedAt ?? '').localeCompare(b.status.startedAt ?? ''))
     .at(-1);
   const lastExecution = last && { kind: last.spec.kind, phase: last.status.phase ?? 'Pending' };

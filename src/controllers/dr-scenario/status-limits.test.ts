@@ -1,9 +1,9 @@
 /** The status must fit its schema, however long the messages from clusters, stores and commands are. */
 import fc from 'fast-check';
 import { expect, it } from 'vitest';
-import { anExecution, aRegion, aWorld } from '../../../test/support/dr-scenario/world.ts';
+import { anExecution, aRegion, aScenarioInputs } from '../../../test/support/dr-scenario/inputs.ts';
 import { drScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
-import { nothingRemembered } from '../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
 import { statusFor } from './status.ts';
@@ -14,16 +14,16 @@ const anyText = fc.nat({ max: 12_000 }).map((length) => 'E'.repeat(length));
 it('the status fits its schema for messages of any length', () => {
   fc.assert(
     fc.property(anyText, anyText, fc.boolean(), (message, problem, hasExecution) => {
-      const regions = new Map(aWorld().regions).set(
+      const regions = new Map(aScenarioInputs().regions).set(
         'eu-west',
         aRegion('eu-west-1', { verdict: 'Failed', since: now.instant, message }),
       );
-      const inputs = aWorld({
+      const inputs = aScenarioInputs({
         spec: { failover: { mode: 'Automatic' } },
         regions,
         executions: hasExecution ? [anExecution('x', { phase: 'Failed', message })] : [],
       });
-      const decision = decide(inputs, nothingRemembered, now);
+      const decision = decide(inputs, NO_PAST_CAPTURES, now);
       const finding = { object: message, reason: 'RecoveryRefuses' as const, message, remedy: problem };
       const findings = [finding, finding, finding];
       const outcome = {

@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { aRegion, aWorld, shopSpec } from '../../../test/support/dr-scenario/world.ts';
+import { aRegion, aScenarioInputs, shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { afterAttempt, nothingRemembered } from '../../domain/protection/past-captures.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../domain/protection/past-captures.ts';
 import { instant, millis, type Tick } from '../../domain/time.ts';
 import { decide } from './decide.ts';
 import type { Announcement } from './dns/dns-condition.ts';
-import type { Stored } from './points/stored.ts';
+import type { StoreContents } from './points/store-contents.ts';
 import { statusFor } from './status.ts';
 
 const noon = instant(Date.parse('2026-03-01T12:00:00Z'));
@@ -52,11 +52,11 @@ const captured = {
 
 describe('the DNS records of a scenario', () => {
   const dnsReady = (...announcements: readonly Announcement[]) => {
-    const inputs = aWorld({
+    const inputs = aScenarioInputs({
       spec: { dns: { records: announcements.map(({ hostname }) => recordOf(hostname)) } },
     });
     const outcome = { ...nothingDone, announcements };
-    const { conditions } = statusFor(inputs, decide(inputs, nothingRemembered, now), outcome, noon);
+    const { conditions } = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), outcome, noon);
     return findCondition(conditions ?? [], 'DNSReady');
   };
   const recordOf = (hostname: string) => ({
@@ -94,8 +94,8 @@ describe('the DNS records of a scenario', () => {
 
 describe('the status of a scenario', () => {
   it('is Protecting before the first recovery point', () => {
-    const inputs = aWorld();
-    const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
+    const inputs = aScenarioInputs();
+    const status = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
     expect(status.phase).toBe('Protecting');
     expect(findCondition(status.conditions ?? [], 'Protected')).toMatchObject({
       status: 'False',
@@ -104,10 +104,10 @@ describe('the status of a scenario', () => {
   });
 
   it('is Protected by a verified point, dated by its capture and not the end of the transfer', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture: captured },
       noon,
     );
@@ -125,7 +125,7 @@ describe('the status of a scenario', () => {
 
   it('takes the capture duration from the last run that created a point, not from an unchanged one', () => {
     const replication = { lastDurationMillis: 4000, lastCaptureMillis: 4000 };
-    const inputs = aWorld({ status: { replication } });
+    const inputs = aScenarioInputs({ status: { replication } });
     const { stored, startedAt } = captured;
     const runs = [
       { kind: 'unchanged' as const, point: captured.point, asOf: noon, stored, startedAt, took: millis(18) },
@@ -140,7 +140,7 @@ describe('the status of a scenario', () => {
     ];
 
     const seen = runs.map((capture) => {
-      const decision = decide(inputs, nothingRemembered, now);
+      const decision = decide(inputs, NO_PAST_CAPTURES, now);
       return statusFor(inputs, decision, { ...nothingDone, capture }, noon).replication;
     });
 
@@ -149,7 +149,7 @@ describe('the status of a scenario', () => {
   });
 
   it('reports a prune problem although the capture succeeded', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const stored = {
       points: [summary],
       problem: 'older recovery points could not be removed: access denied',
@@ -157,7 +157,7 @@ describe('the status of a scenario', () => {
     const capture = { ...captured, stored };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture },
       noon,
     );
@@ -170,12 +170,12 @@ describe('the status of a scenario', () => {
   });
 
   it('lists verification warnings before the warnings of the point itself', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const warned = { ...point, manifest: { ...point.manifest, warnings: ['a doubt'] } };
     const capture = { ...captured, point: warned, warnings: ['no volume was made of its snapshots'] };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture },
       noon,
     );
@@ -189,11 +189,11 @@ describe('the status of a scenario', () => {
       digest: `d${index}`,
     }));
     const known = others.slice(-50).map((one) => ({ ...one, verifiedAt: '2026-03-01T11:00:00Z' }));
-    const inputs = aWorld({ status: { recoveryPoints: known } });
+    const inputs = aScenarioInputs({ status: { recoveryPoints: known } });
     const capture = { ...captured, stored: { points: [summary, ...others] } };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture },
       noon,
     );
@@ -204,10 +204,10 @@ describe('the status of a scenario', () => {
   });
 
   it('names the PVCs that would be restored empty', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture: captured },
       noon,
     );
@@ -226,8 +226,10 @@ describe('the status of a scenario', () => {
       bytes: 1,
       digest: 'd',
     };
-    const inputs = aWorld({ status: { recoveryPoint: old, recoveryPoints: [old], acceptedSpec: shopSpec } });
-    const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
+    const inputs = aScenarioInputs({
+      status: { recoveryPoint: old, recoveryPoints: [old], acceptedSpec: shopSpec },
+    });
+    const status = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
     expect(status.phase).toBe('AtRisk');
     expect(status.recoveryPoint).toEqual(old);
   });
@@ -247,12 +249,12 @@ describe('the status of a scenario', () => {
     const south = { ...shopSpec, recovery: { region: 'eu-south' } };
     const statusIn = (spec: object, ...recoveryPoints: (typeof there | typeof bare)[]) => {
       const [recoveryPoint] = recoveryPoints;
-      const inputs = aWorld({
+      const inputs = aScenarioInputs({
         spec,
         status: { recoveryPoint, recoveryPoints, acceptedSpec: shopSpec },
         regions: new Map(['eu-west', 'eu-north', 'eu-south'].map((name) => [name, aRegion(`${name}-1`)])),
       });
-      return statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, noon);
+      return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, noon);
     };
 
     it('is not Protected by a point whose data is in another region, and names that region', () => {
@@ -287,13 +289,13 @@ describe('the status of a scenario', () => {
   it('adds volume data details to a point that an earlier version listed', () => {
     const { name, capturedAt, digest } = summary;
     const known = { name, capturedAt, objects: 1, bytes: 100, digest, verifiedAt: '2026-03-01T11:59:55Z' };
-    const inputs = aWorld({ status: { recoveryPoints: [known] } });
+    const inputs = aScenarioInputs({ status: { recoveryPoints: [known] } });
     const stored = { points: [{ ...summary, claimsWithData: 1, dataRegion: 'eu-north' }] };
     const capture = { ...captured, kind: 'unchanged' as const, asOf: noon, stored };
 
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture },
       noon,
     );
@@ -309,10 +311,10 @@ describe('the status of a scenario', () => {
     const confirmedAt = '2026-03-01T11:00:00Z';
     const lost = { ...summary, name: 'p0', digest: 'd0', verifiedAt, confirmedAt };
     const bare = { ...summary, name: 'p0', digest: 'd0' };
-    const after = (status: DRScenarioStatus, stored: Stored | undefined): DRScenarioStatus => {
-      const inputs = aWorld({ status });
+    const after = (status: DRScenarioStatus, stored: StoreContents | undefined): DRScenarioStatus => {
+      const inputs = aScenarioInputs({ status });
       const capture = stored === undefined ? undefined : { ...run, stored };
-      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
+      return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), { ...nothingDone, capture }, noon);
     };
 
     const first = after(
@@ -332,7 +334,7 @@ describe('the status of a scenario', () => {
 
   it('is not Protected by a point that the store has lost', () => {
     const lost = { ...summary, name: 'p0', digest: 'd0', verifiedAt: '2026-03-01T11:59:59Z' };
-    const inputs = aWorld({ status: { recoveryPoints: [lost], recoveryPoint: lost } });
+    const inputs = aScenarioInputs({ status: { recoveryPoints: [lost], recoveryPoint: lost } });
     const capture = {
       kind: 'failed' as const,
       reason: 'VerificationFailed' as const,
@@ -344,7 +346,7 @@ describe('the status of a scenario', () => {
 
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture },
       noon,
     );
@@ -366,8 +368,10 @@ describe('the status of a scenario', () => {
     const status = { recoveryPoint: ahead, recoveryPoints: [ahead], acceptedSpec: shopSpec };
     const statusAfter = (capture: Parameters<typeof statusFor>[2]['capture'], counted: object = {}) => {
       const newest = { ...ahead, ...counted };
-      const inputs = aWorld({ status: { ...status, recoveryPoint: newest, recoveryPoints: [newest] } });
-      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
+      const inputs = aScenarioInputs({
+        status: { ...status, recoveryPoint: newest, recoveryPoints: [newest] },
+      });
+      return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), { ...nothingDone, capture }, noon);
     };
 
     it('is not Protected, because the age of the point is unknown', () => {
@@ -414,7 +418,7 @@ describe('the status of a scenario', () => {
       bytes: 1,
       digest: 'd',
     };
-    const inputs = aWorld({
+    const inputs = aScenarioInputs({
       status: {
         recoveryPoint: good,
         recoveryPoints: [good],
@@ -431,7 +435,7 @@ describe('the status of a scenario', () => {
     };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture: failed },
       noon,
     );
@@ -447,11 +451,11 @@ describe('the status of a scenario', () => {
   });
 
   it('reports when a running capture started', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const running = { kind: 'running' as const, since: instant(noon - 1000) };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, replication: running },
       noon,
     );
@@ -459,11 +463,11 @@ describe('the status of a scenario', () => {
   });
 
   it('reports why a due capture is waiting', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const waiting = { kind: 'waiting' as const, ahead: 3 };
     const status = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, replication: waiting },
       noon,
     );
@@ -471,9 +475,9 @@ describe('the status of a scenario', () => {
   });
 
   it('reports the time and reason of the next capture', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const cache = afterAttempt(
-      nothingRemembered,
+      NO_PAST_CAPTURES,
       { kind: 'succeeded', startedAt: 0 as Tick, took: millis(0) },
       0 as Tick,
     );
@@ -483,16 +487,16 @@ describe('the status of a scenario', () => {
   });
 
   it('keeps the time of transition while the status of a condition stays the same', () => {
-    const inputs = aWorld();
+    const inputs = aScenarioInputs();
     const first = statusFor(
       inputs,
-      decide(inputs, nothingRemembered, now),
+      decide(inputs, NO_PAST_CAPTURES, now),
       { ...nothingDone, capture: captured },
       noon,
     );
     const later = instant(noon + 10_000);
-    const next = aWorld({ status: first });
-    const second = statusFor(next, decide(next, nothingRemembered, now), nothingDone, later);
+    const next = aScenarioInputs({ status: first });
+    const second = statusFor(next, decide(next, NO_PAST_CAPTURES, now), nothingDone, later);
     expect(findCondition(second.conditions ?? [], 'Protected')?.lastTransitionTime).toBe(
       '2026-03-01T12:00:00.000Z',
     );
@@ -500,10 +504,10 @@ describe('the status of a scenario', () => {
 
   describe('with an unchanged source', () => {
     const protectedStatus = () => {
-      const inputs = aWorld();
+      const inputs = aScenarioInputs();
       return statusFor(
         inputs,
-        decide(inputs, nothingRemembered, now),
+        decide(inputs, NO_PAST_CAPTURES, now),
         { ...nothingDone, capture: captured },
         noon,
       );
@@ -518,8 +522,8 @@ describe('the status of a scenario', () => {
       took: millis(20),
     };
     const statusAfter = (capture: typeof unchanged) => {
-      const inputs = aWorld({ status: protectedStatus() });
-      return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, later);
+      const inputs = aScenarioInputs({ status: protectedStatus() });
+      return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), { ...nothingDone, capture }, later);
     };
 
     it('confirms the same point, and is Protected by it however old it is', () => {
@@ -545,8 +549,8 @@ describe('the status of a scenario', () => {
     });
 
     it('is at risk again when it was last confirmed longer ago than the RPO', () => {
-      const inputs = aWorld({ status: protectedStatus() });
-      const status = statusFor(inputs, decide(inputs, nothingRemembered, now), nothingDone, later);
+      const inputs = aScenarioInputs({ status: protectedStatus() });
+      const status = statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), nothingDone, later);
       expect(status.phase).toBe('AtRisk');
     });
   });
@@ -558,8 +562,8 @@ describe('PVC data', () => {
     const volumesWithoutData = strategy === 'Exclude' ? [claim] : [];
     const withVolumes = { ...manifest, volumes: [{ claim, strategy, reason: 'so' }], volumesWithoutData };
     const capture = { ...captured, restored, point: { ...point, manifest: withVolumes } };
-    const inputs = aWorld({ spec: { replication: { volumes } } });
-    return statusFor(inputs, decide(inputs, nothingRemembered, now), { ...nothingDone, capture }, noon);
+    const inputs = aScenarioInputs({ spec: { replication: { volumes } } });
+    return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), { ...nothingDone, capture }, noon);
   };
 
   it('puts the scenario at risk when it is neither copied nor excluded, though a point holds the RPO', () => {

@@ -1,5 +1,5 @@
 /** Builds the status of a scenario from its inputs, the decision and the results of its jobs. Pure. */
-import { fitted } from '../../api/fitted.ts';
+import { truncateToSchema } from '../../api/truncate.ts';
 import {
   type DRScenarioSpec,
   type DRScenarioStatus,
@@ -8,17 +8,17 @@ import {
 import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { Transfer } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { type ConditionUpdate, withConditions } from '../../domain/conditions.ts';
-import { type ClaimsOfPoint, claimsOf } from '../../domain/protection/data-at-risk.ts';
+import { type PvcDataSummary, summarizePvcData } from '../../domain/protection/data-at-risk.ts';
 import { currentAsOf } from '../../domain/protection/point-age.ts';
 import { isVerified, isVerifiedFor } from '../../domain/protection/point-data.ts';
 import { newestFirst } from '../../domain/protection/point-order.ts';
-import { placing } from '../../domain/protection/point-store.ts';
-import { elsewhereOnly, unprovenOnly } from '../../domain/protection/verified-points.ts';
+import { pointStoreUpdater } from '../../domain/protection/point-store.ts';
+import { explainDataElsewhere, explainUnverifiedPoints } from '../../domain/protection/verified-points.ts';
 import { elapsed, type Instant } from '../../domain/time.ts';
 import type { ExecutionView } from '../executions.ts';
-import type { CaptureState } from './capture/captures.ts';
 import type { CaptureOutcome } from './capture/outcome.ts';
 import { replicationStatus } from './capture/replication-status.ts';
+import type { CaptureState } from './capture/scheduler.ts';
 import {
   acceptedCondition,
   failoverCondition,
@@ -28,28 +28,28 @@ import {
   volumesCondition,
 } from './conditions.ts';
 import type { Decision } from './decide.ts';
-import { dnsCondition, type NamesOutcome } from './dns/dns-condition.ts';
-import { proofOf } from './dr-test/schedule.ts';
-import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/feasible-view.ts';
+import { type DnsOutcome, dnsCondition } from './dns/dns-condition.ts';
+import { drTestView } from './dr-test/schedule.ts';
+import { type FeasibilityView, feasibilityStatus, feasibleCondition } from './feasibility/view.ts';
+import type { ScenarioInputs } from './inputs.ts';
 import type { Discovered } from './points/discovery.ts';
+import { massDeletionAfter, sourceIntactCondition } from './points/mass-deletion.ts';
 import { pointsAfter } from './points/points-after.ts';
-import { intactCondition, vanishedAfter } from './points/vanished.ts';
-import { type Look, type Seen, seenBy } from './preview/preview.ts';
+import { type Preview, type SourceView, sourceViewOf } from './preview/preview.ts';
 import type { StandbyView } from './standby/standby-view.ts';
 import type { MaintenanceResult } from './volumes/maintenance.ts';
 import { volumeStatuses } from './volumes/volume-status.ts';
-import type { ScenarioWorld } from './world.ts';
 
-export interface Outcome extends NamesOutcome {
+export interface JobResults extends DnsOutcome {
   readonly capture: CaptureOutcome | undefined;
   /** The preview of a suspended scenario. */
-  readonly preview?: Look['found'] | undefined;
+  readonly preview?: Preview['result'] | undefined;
   /** Undefined to keep the current status. */
   readonly feasibility?: FeasibilityView | undefined;
   /** Undefined to keep the current status. */
   readonly standby?: StandbyView;
   /** The points found in the store while none are listed. Undefined until a search has finished. */
-  readonly found?: Discovered | undefined;
+  readonly discovered?: Discovered | undefined;
   /** Updates to the fencing conditions. */
   readonly gates?: readonly ConditionUpdate[];
   readonly maintenance?: MaintenanceResult | undefined;
@@ -59,9 +59,9 @@ export interface Outcome extends NamesOutcome {
 }
 
 export function statusFor(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   decision: Decision,
-  outcome: Outcome,
+  outcome: JobResults,
   now: Instant,
 ): DRScenarioStatus {
   const before = inputs.parsed.status;
@@ -73,27 +73,27 @@ export function statusFor(
     now,
   );
   const points = limitPoints(offered);
-  const vanished = vanishedAfter(inputs, outcome.capture);
+  const vanished = massDeletionAfter(inputs, outcome.capture);
   const recoveryPoint = currentPoint(before, points, decision);
-  const drTest = proofOf(inputs, decision, now);
-  const source = seenBy(outcome.capture, outcome.preview);
+  const drTest = drTestView(inputs, decision, now);
+  const source = sourceViewOf(outcome.capture, outcome.preview);
   const sampled = outcome.capture?.kind === 'succeeded' ? outcome.capture.restored : undefined;
   const observations = {
-    seen: source,
+    source,
     sampled,
     maintenance: outcome.maintenance,
     executions: inputs.executions,
   };
   const volumes = volumeStatuses(before.volumes, observations, decision.effectiveSpec, now);
   const claims =
-    decision.effectiveSpec === undefined ? undefined : claimsOf({ volumes }, decision.effectiveSpec);
+    decision.effectiveSpec === undefined ? undefined : summarizePvcData({ volumes }, decision.effectiveSpec);
   const updates = [
     ...conditionUpdates(inputs, decision, outcome, { points, recoveryPoint, vanished, claims }, now),
     ...(outcome.gates ?? []),
     ...(drTest.condition === undefined ? [] : [drTest.condition]),
   ];
   const { feasibility, rto } = feasibilityStatus(before, outcome.feasibility);
-  return fitted(drScenarioStatus, {
+  return truncateToSchema(drScenarioStatus, {
     ...before,
     observedGeneration: inputs.parsed.generation,
     acceptedGeneration: decision.acceptedGeneration,
@@ -137,7 +137,7 @@ function currentPoint(
   // A point that has dropped out of the list is no longer available.
   const candidates =
     points.length === 0 && recoveryPoint !== undefined
-      ? [placing(acceptedSpec, effectiveSpec)(recoveryPoint)]
+      ? [pointStoreUpdater(acceptedSpec, effectiveSpec)(recoveryPoint)]
       : points;
   return newestFirst(candidates).find(
     (point) => effectiveSpec === undefined || isVerifiedFor(point, effectiveSpec.recovery.region),
@@ -149,13 +149,13 @@ interface Points {
   /** The newest point that is verified for the recovery region. */
   readonly recoveryPoint: PointStatus | undefined;
   readonly vanished: DRScenarioStatus['vanished'];
-  readonly claims: ClaimsOfPoint | undefined;
+  readonly claims: PvcDataSummary | undefined;
 }
 
 function conditionUpdates(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   decision: Decision,
-  outcome: Outcome,
+  outcome: JobResults,
   { points, recoveryPoint: point, vanished, claims }: Points,
   now: Instant,
 ): readonly ConditionUpdate[] {
@@ -163,7 +163,7 @@ function conditionUpdates(
   const accepted = update === undefined ? [] : [update];
   const { effectiveSpec } = decision;
   if (effectiveSpec === undefined) return accepted;
-  const elsewhere = elsewhereOnly(points, effectiveSpec.recovery.region);
+  const elsewhere = explainDataElsewhere(points, effectiveSpec.recovery.region);
   const optional = [
     replicatedCondition(decision, effectiveSpec, outcome.capture, outcome.preview),
     volumesCondition(
@@ -175,7 +175,7 @@ function conditionUpdates(
     dnsCondition(inputs, decision, effectiveSpec, outcome),
     outcome.feasibility === undefined ? undefined : feasibleCondition(outcome.feasibility),
     outcome.standby?.condition,
-    intactCondition(inputs, vanished),
+    sourceIntactCondition(inputs, vanished),
   ];
   return [
     ...accepted,
@@ -193,12 +193,12 @@ function conditionUpdates(
 
 function noPointReason(
   points: readonly PointStatus[],
-  { found }: Outcome,
+  { discovered }: JobResults,
   { recovery }: DRScenarioSpec,
 ): string | undefined {
-  const problem = points.length === 0 ? found?.problem : undefined;
+  const problem = points.length === 0 ? discovered?.problem : undefined;
   return problem === undefined
-    ? unprovenOnly(points, recovery.region)
+    ? explainUnverifiedPoints(points, recovery.region)
     : `no recovery point has been captured and verified yet, and the store could not be searched for existing ones: ${problem}`;
 }
 
@@ -212,7 +212,7 @@ const ageOf = (point: PointStatus | undefined, now: Instant) => {
 function phaseOf(
   decision: Decision,
   updates: readonly ConditionUpdate[],
-  claims: ClaimsOfPoint | undefined,
+  claims: PvcDataSummary | undefined,
   vanished: DRScenarioStatus['vanished'],
 ): DRScenarioStatus['phase'] {
   if (decision.effectiveSpec === undefined) return 'Pending';
@@ -228,13 +228,16 @@ function phaseOf(
 }
 
 /** Undefined if no PVC has data that should be copied. */
-function dataOf(claims: ClaimsOfPoint | undefined): string | undefined {
+function dataOf(claims: PvcDataSummary | undefined): string | undefined {
   const { copied = 0, atRisk = [], unprotected = [] } = claims ?? {};
   const all = copied + atRisk.length;
   return all === 0 ? undefined : `${copied - unprotected.length}/${all}`;
 }
 
-function graphOf({ record, warnings }: Seen, generation: number | undefined): DRScenarioStatus['graph'] {
+function graphOf(
+  { record, warnings }: SourceView,
+  generation: number | undefined,
+): DRScenarioStatus['graph'] {
   const { objects, units, edges, leftOut, longestPath } = record;
   return {
     ...(generation === undefined ? {} : { observedGeneration: generation }),
@@ -259,7 +262,7 @@ const startTimeOf = ({ status: { startedAt, finishedAt } }: ExecutionView): stri
   startedAt ?? finishedAt ?? '~';
 
 /** The newest execution, and the RPO and RTO that the newest successful failover achieved. */
-function lastExecution(inputs: ScenarioWorld, before: DRScenarioStatus) {
+function lastExecution(inputs: ScenarioInputs, before: DRScenarioStatus) {
   const ordered = inputs.executions.toSorted((a, b) => startTimeOf(a).localeCompare(startTimeOf(b)));
   const last = ordered.at(-1);
   // A failed execution also has a report, but it achieved no RPO or RTO.

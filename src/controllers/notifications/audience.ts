@@ -1,9 +1,9 @@
 /** Determines the active subscriptions and the current notifications, for both detection and delivery. */
 import type { KubeObject } from '../../api/object.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
-import { mayBeToldAt } from '../../domain/notify/allowed.ts';
-import type { News } from '../../domain/notify/news.ts';
-import { saidBy } from '../../domain/notify/said.ts';
+import { isReceiverUrlAllowed } from '../../domain/notify/allowed.ts';
+import { notificationsOf } from '../../domain/notify/from-status.ts';
+import type { StatusNotification } from '../../domain/notify/notification.ts';
 import { type Subscription, subscriptionsOf } from '../../domain/notify/subscriptions.ts';
 
 /** The cached resources of the objective cluster. */
@@ -30,7 +30,7 @@ export interface Audience {
 export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptions): Audience {
   const all = subscriptionsOf(watched.scenarios(), receivers);
   const isAllowed = (subscription: Subscription): boolean =>
-    subscription.scenario === undefined || mayBeToldAt(addressOf(subscription.receiver), allowed);
+    subscription.scenario === undefined || isReceiverUrlAllowed(addressOf(subscription.receiver), allowed);
   return {
     subscriptions: all.filter(isAllowed),
     refused: all.filter((subscription) => !isAllowed(subscription)),
@@ -39,5 +39,9 @@ export function audienceOf(watched: Watched, { receivers, allowed }: NotifyOptio
 
 const addressOf = ({ webhook, alertmanager }: Receiver): string => webhook?.url ?? alertmanager?.url ?? '';
 
-export const allSaid = ({ regions, scenarios, executions }: Watched): readonly News[] =>
-  [...regions(), ...scenarios(), ...executions()].flatMap(saidBy);
+export const currentNotifications = ({
+  regions,
+  scenarios,
+  executions,
+}: Watched): readonly StatusNotification[] =>
+  [...regions(), ...scenarios(), ...executions()].flatMap(notificationsOf);

@@ -3,12 +3,12 @@
  * not block the others. It is retried with backoff and receives its notifications in order when it recovers.
  */
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { type Alert, alertsOf, TELL_AGAIN, withResolved } from '../../domain/notify/alerts.ts';
+import { ALERT_RESEND_INTERVAL, type Alert, alertsOf, withResolved } from '../../domain/notify/alerts.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
 import { after, done, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
 import { alertsMessage } from '../../notify/messages.ts';
-import { allSaid, audienceOf, type NotifyOptions, type Watched } from './audience.ts';
-import { tellWebhook, type WebhookDeps } from './webhook.ts';
+import { audienceOf, currentNotifications, type NotifyOptions, type Watched } from './audience.ts';
+import { deliverToWebhook, type WebhookDeps } from './webhook.ts';
 
 export interface DeliverDeps extends WebhookDeps {
   readonly watched: Watched;
@@ -38,7 +38,7 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
     const result =
       webhook === undefined
         ? await sendAlerts(subscription, fired, deps, signal)
-        : await tellWebhook(subscription, webhook, deps, signal);
+        : await deliverToWebhook(subscription, webhook, deps, signal);
     if (typeof result !== 'string') return result;
     const message = `cannot deliver notifications to receiver ${subscription.receiver.name}: ${result}; delivery will be retried`;
     if (subscription.scenario !== undefined)
@@ -54,17 +54,17 @@ export function deliveryReconciler(deps: DeliverDeps): Reconcile {
 
 /** @returns when to resend the alerts, or why delivery failed */
 async function sendAlerts(
-  { key, receiver, hears }: Subscription,
+  { key, receiver, accepts }: Subscription,
   fired: Map<string, readonly Alert[]>,
   { watched, clock, post }: DeliverDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
   const now = clock.now();
-  const firing = alertsOf(allSaid(watched).filter(hears), now);
+  const firing = alertsOf(currentNotifications(watched).filter(accepts), now);
   const alerts = withResolved(firing, fired.get(key) ?? [], now);
   if (alerts.length === 0 || receiver.alertmanager === undefined) return done;
   const posted = await post(alertsMessage(receiver.alertmanager.url, alerts), signal);
   if (posted.kind !== 'taken') return posted.message;
   fired.set(key, firing);
-  return firing.length === 0 ? done : after(TELL_AGAIN);
+  return firing.length === 0 ? done : after(ALERT_RESEND_INTERVAL);
 }

@@ -9,16 +9,16 @@ import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
 import { notifyEvent } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { CONFIG_MAPS } from '../../api/v1alpha1/graph-config-map.ts';
-import type { Letter } from '../../domain/notify/outbox.ts';
-import type { Told } from '../../domain/notify/told.ts';
+import type { RecordedIds } from '../../domain/notify/deduplicate.ts';
+import type { OutboxEntry } from '../../domain/notify/outbox.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 
 export const LEDGER_NAME = 'antipode-notifications';
 
 /** The member names are the keys of the ConfigMap: `told` has the recorded IDs and `letters` is the outbox. */
 export interface Records {
-  readonly told: Told;
-  readonly letters: readonly Letter[];
+  readonly told: RecordedIds;
+  readonly letters: readonly OutboxEntry[];
 }
 
 export interface Ledger {

@@ -11,8 +11,8 @@ import type { Reconcile } from '../../kube/reconciler.ts';
 import { keyFromText } from '../../kube/reconciler.ts';
 import type { Message, Posted } from '../../notify/post.ts';
 import { deliveryReconciler } from './deliver.ts';
+import { detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger.ts';
-import { noticeReconciler } from './notice.ts';
 import { signingKeys } from './webhook.ts';
 
 const never = new AbortController().signal;
@@ -42,7 +42,7 @@ beforeEach(() => {
 });
 
 /** A newly started operator, whose only state is what the cluster stores. */
-function started(): { look: () => Promise<unknown> } {
+function started(): { reconcile: () => Promise<unknown> } {
   const of = (kind: string) => () => others.filter((object) => object.kind === kind);
   const watched = { regions: of('RegionHealth'), scenarios: () => [scenario], executions: of('DRExecution') };
   const ledger = createLedger({ objective: cluster.cluster, namespace: 'antipode', assertLeading: () => {} });
@@ -56,7 +56,7 @@ function started(): { look: () => Promise<unknown> } {
     events: { record },
     log: silent,
   };
-  const notice = noticeReconciler({ ...common, deliveries: { add: (key) => void waiting.add(key) } });
+  const notice = detectionReconciler({ ...common, deliveries: { add: (key) => void waiting.add(key) } });
   const deliver: Reconcile = deliveryReconciler({
     ...common,
     signingKey: signingKeys(cluster.cluster, 'antipode'),
@@ -66,7 +66,7 @@ function started(): { look: () => Promise<unknown> } {
     },
   });
   return {
-    look: async () => {
+    reconcile: async () => {
       await notice({ name: 'all' }, never);
       return Promise.allSettled([...waiting].map((key) => deliver(keyFromText(key), never)));
     },
@@ -79,15 +79,15 @@ describe('a webhook', () => {
   it('receives every notification exactly once after an outage, across operator restarts', async () => {
     others = [aRegion('Failed', 0, 3)];
     answer = { kind: 'away', message: 'connection refused' };
-    await started().look();
+    await started().reconcile();
     others = [...others, anExecution({ started: 1, names: [2], phase: 'Succeeded', finished: 3 })];
-    await started().look();
+    await started().reconcile();
     posted = [];
     answer = { kind: 'taken' };
     const operator = started();
-    await operator.look();
-    await operator.look();
-    await started().look();
+    await operator.reconcile();
+    await operator.reconcile();
+    await started().reconcile();
 
     expect(posted.map(({ body }) => JSON.parse(body).type)).toEqual([
       'dev.antipode.region.failed.v1',
@@ -101,8 +101,8 @@ describe('a webhook', () => {
   it('writes nothing while nothing happens', async () => {
     others = [aRegion('Healthy', 0)];
     const operator = started();
-    await operator.look();
-    await operator.look();
+    await operator.reconcile();
+    await operator.reconcile();
     expect(cluster.calls.filter((call) => !call.startsWith('get'))).toEqual([]);
     expect(posted).toEqual([]);
   });
@@ -112,10 +112,10 @@ describe('a webhook', () => {
     others = [aRegion('Failed', 0, 3)];
     answer = { kind: 'away', message: 'connection refused' };
     const operator = started();
-    await operator.look();
+    await operator.reconcile();
     await clock.advance(minutes(25 * 60));
-    await operator.look();
-    await operator.look();
+    await operator.reconcile();
+    await operator.reconcile();
     expect(events).toEqual(['NotificationDelayed', 'NotificationLost']);
   });
 
@@ -123,7 +123,7 @@ describe('a webhook', () => {
     const executions = Array.from({ length: 30 }, (_, index) => anExecution({ name: `go-${index}` }));
     others = [aRegion('Failed', 0, 3), ...executions];
     answer = { kind: 'refused', message: 'responded with status 400', excerpt: 'no' };
-    await started().look();
+    await started().reconcile();
     expect(posted).toHaveLength(31);
   });
 });
@@ -137,10 +137,10 @@ describe('a signing key', () => {
     byDefault = [];
     others = [aRegion('Failed', 0, 3)];
     cluster.put(secret('antipode/hook'));
-    await started().look();
+    await started().reconcile();
     expect(posted).toEqual([]);
     cluster.put(secret('dr/hook'));
-    await started().look();
+    await started().reconcile();
     expect(posted[0]?.headers['webhook-signature']).toMatch(/^v1,.{44}$/);
   });
 });
@@ -150,7 +150,7 @@ describe('a receiver that is not allowed', () => {
     scenario = aScenario({}, { notify: [{ name: 'page', webhook: { url: 'http://a:99999' } }] });
     others = [aRegion('Failed', 0, 3)];
     allowed = ['https://other.example.com'];
-    await started().look();
+    await started().reconcile();
     expect(posted.map(({ url }) => url)).toEqual([webhook.url]);
   });
 
@@ -159,7 +159,7 @@ describe('a receiver that is not allowed', () => {
     others = [aRegion('Failed', 0, 3)];
     byDefault = [];
     allowed = ['https://other.example.com'];
-    await started().look();
+    await started().reconcile();
     expect(posted).toEqual([]);
     expect(events).toEqual(['ReceiverNotAllowed']);
   });
@@ -170,13 +170,13 @@ describe('Alertmanager', () => {
     byDefault = notify.parse([{ name: 'on-call', alertmanager: { url: 'http://alerts.example.com/am/' } }]);
     others = [aRegion('Failed', 0, 3)];
     const operator = started();
-    expect(await operator.look()).toEqual([
+    expect(await operator.reconcile()).toEqual([
       { status: 'fulfilled', value: { kind: 'after', delay: minutes(1) } },
     ]);
     await clock.advance(minutes(1));
     others = [aRegion('Healthy', 1)];
-    await operator.look();
-    await operator.look();
+    await operator.reconcile();
+    await operator.reconcile();
 
     expect(posted.map(({ url }) => url)).toEqual(Array(2).fill('http://alerts.example.com/am/api/v2/alerts'));
     const [first, last] = posted.map(({ body }) => JSON.parse(body)[0]);

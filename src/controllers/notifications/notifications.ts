@@ -5,12 +5,12 @@ import type { Cluster } from '../../kube/cluster.ts';
 import type { Reconcile } from '../../kube/reconciler.ts';
 import { poster } from '../../notify/post.ts';
 import { type DeliverDeps, deliveryReconciler } from './deliver.ts';
+import { type DetectionDeps, detectionReconciler } from './detect.ts';
 import { createLedger } from './ledger.ts';
-import { type NoticeDeps, noticeReconciler } from './notice.ts';
 import { signingKeys } from './webhook.ts';
 
 interface NotificationsDeps
-  extends Omit<NoticeDeps, 'ledger' | 'clock'>,
+  extends Omit<DetectionDeps, 'ledger' | 'clock'>,
     Omit<DeliverDeps, 'ledger' | 'post' | 'signingKey' | 'clock'> {
   readonly clock: Clock;
   readonly objective: Cluster;
@@ -28,7 +28,7 @@ export function notificationReconcilers(deps: NotificationsDeps): {
   const post = poster(deps.clock);
   const signingKey = signingKeys(deps.objective, deps.namespace);
   return {
-    news: noticeReconciler({ ...deps, ledger }),
+    news: detectionReconciler({ ...deps, ledger }),
     deliveries: deliveryReconciler({ ...deps, ledger, post, signingKey }),
   };
 }

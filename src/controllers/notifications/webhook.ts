@@ -2,9 +2,9 @@
 import { textAt } from '../../api/fields.ts';
 import type { Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
-import { dueTo, type Letter, withoutAddressee } from '../../domain/notify/outbox.ts';
+import { isStale } from '../../domain/notify/deduplicate.ts';
+import { dueTo, type OutboxEntry, withoutReceiver } from '../../domain/notify/outbox.ts';
 import type { Subscription } from '../../domain/notify/subscriptions.ts';
-import { isStale } from '../../domain/notify/told.ts';
 import type { Clock } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
@@ -31,18 +31,18 @@ export interface WebhookDeps {
 const BATCH_SIZE = 10;
 
 /** @returns the cause if any notification was not delivered */
-export async function tellWebhook(
+export async function deliverToWebhook(
   subscription: Subscription,
   webhook: Webhook,
   deps: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Next | string> {
   const { key, receiver } = subscription;
-  const settle = (settled: readonly Letter[]) => {
+  const settle = (settled: readonly OutboxEntry[]) => {
     const ids = new Set(settled.map(({ news }) => news.id));
     const without = (records: Records) => ({
       ...records,
-      letters: withoutAddressee(records.letters, key, ids),
+      letters: withoutReceiver(records.letters, key, ids),
     });
     return deps.ledger.change(without, signal);
   };
@@ -58,51 +58,55 @@ export async function tellWebhook(
   let problem: string | undefined;
   for (let first = 0; first < due.length; first += BATCH_SIZE) {
     const sent = await send(due.slice(first, first + BATCH_SIZE), subscription, webhook, deps, signal);
-    await settle(sent.taken);
+    await settle(sent.accepted);
     problem = sent.problem ?? problem;
-    if (sent.isAway) break;
+    if (sent.isUnavailable) break;
   }
   return problem ?? done;
 }
 
 interface Sent {
-  readonly taken: readonly Letter[];
+  readonly accepted: readonly OutboxEntry[];
   /** Undefined if all were accepted. */
   readonly problem: string | undefined;
   /** The receiver is unavailable, so the remaining notifications are not attempted now. */
-  readonly isAway: boolean;
+  readonly isUnavailable: boolean;
 }
 
 async function send(
-  letters: readonly Letter[],
+  letters: readonly OutboxEntry[],
   { key, scenario }: Subscription,
   { url, secretName }: Webhook,
   { post, signingKey, clock, log }: WebhookDeps,
   signal: AbortSignal,
 ): Promise<Sent> {
-  const taken: Letter[] = [];
+  const accepted: OutboxEntry[] = [];
   const secret =
     secretName === undefined ? undefined : await signingKey(scenario?.metadata.namespace, secretName, signal);
-  if (secret?.kind === 'unreadable') return { taken, problem: secret.message, isAway: true };
+  if (secret?.kind === 'unreadable') return { accepted, problem: secret.message, isUnavailable: true };
   let problem: string | undefined;
   for (const entry of letters) {
     const message = webhookMessage(url, entry.news, secret?.key, clock.now());
     if (message === undefined)
-      return { taken, problem: `Secret ${secretName} has no signing key: ${KEY_FORMAT}`, isAway: true };
+      return {
+        accepted,
+        problem: `Secret ${secretName} has no signing key: ${KEY_FORMAT}`,
+        isUnavailable: true,
+      };
     const posted = await post(message, signal);
-    if (posted.kind === 'taken') taken.push(entry);
+    if (posted.kind === 'taken') accepted.push(entry);
     else problem = posted.message;
     // A receiver that rejects one notification may accept the next. An unavailable one accepts none.
-    if (posted.kind === 'away') return { taken, problem, isAway: true };
+    if (posted.kind === 'away') return { accepted, problem, isUnavailable: true };
     if (posted.kind === 'refused')
       log.warn({ receiver: key, id: entry.news.id, answer: posted.excerpt }, 'a notification was refused');
   }
-  return { taken, problem, isAway: false };
+  return { accepted, problem, isUnavailable: false };
 }
 
 const KEY_FORMAT = 'its `key` must be whsec_ and 24 to 64 random bytes in base64';
 
-function giveUp({ news }: Letter, { key, receiver, scenario }: Subscription, deps: WebhookDeps): void {
+function giveUp({ news }: OutboxEntry, { key, receiver, scenario }: Subscription, deps: WebhookDeps): void {
   const message = `dropped a notification that could not be delivered to receiver ${receiver.name} within a day: ${news.summary}`;
   deps.log.error({ receiver: key, id: news.id }, message);
   if (scenario !== undefined)

@@ -1,6 +1,6 @@
 /** Tests keeping and deleting a RecoveryPoint against an in-memory objective cluster and a fake engine. */
 import { beforeEach, describe, expect, it } from 'vitest';
-import { shopSpec } from '../../../test/support/dr-scenario/world.ts';
+import { shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { type MemoryCluster, memoryCluster } from '../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../test/support/objects.ts';
@@ -187,7 +187,7 @@ describe('a recovery point', () => {
   });
 
   it('is removed without its scenario, once its leftovers in the regions are gone', async () => {
-    objective.take('DRScenario.antipode.dev/dr/shop');
+    objective.remove('DRScenario.antipode.dev/dr/shop');
     aPoint({ deletionTimestamp }, { dataRegion: 'eu-north' });
     left = 'eu-north does not answer';
     await reconcile();
@@ -199,7 +199,7 @@ describe('a recovery point', () => {
   });
 
   it('is kept when it is a Velero backup and its scenario is gone', async () => {
-    objective.take('DRScenario.antipode.dev/dr/shop');
+    objective.remove('DRScenario.antipode.dev/dr/shop');
     aPoint({ deletionTimestamp });
     await reconcile(7);
     expect(calls).toEqual([]);

@@ -16,7 +16,7 @@ import { StoreError } from '../../store/store.ts';
 import { departurePoint } from '../departure.ts';
 import { resourceOf } from '../resources.ts';
 import { type Point, type RemovalDeps, removePoint, type ScenarioView } from './remove-point.ts';
-import { say } from './status.ts';
+import { publishPointStatus } from './status.ts';
 
 const RETRY_LATER = after(minutes(1));
 
@@ -39,11 +39,11 @@ async function scenarioOf(
   name: string,
   objective: Cluster,
   signal: AbortSignal,
-): Promise<Pick<Point, 'of' | 'scenario'>> {
-  const of = { namespace, name };
-  const object = await objective.get(resourceOf(drScenarioKind), of, signal);
+): Promise<Pick<Point, 'scenarioKey' | 'scenario'>> {
+  const scenarioKey = { namespace, name };
+  const object = await objective.get(resourceOf(drScenarioKind), scenarioKey, signal);
   if (object === undefined || object.metadata.deletionTimestamp !== undefined)
-    return { of, scenario: undefined };
+    return { scenarioKey, scenario: undefined };
   const { status } = parseResource(object, { spec: drScenarioSpec, status: drScenarioStatus });
   const points = [...(status.recoveryPoints ?? []), ...(status.missingPoints ?? [])];
   const scenario: ScenarioView = {
@@ -53,7 +53,7 @@ async function scenarioOf(
     listed: new Set(points.map((point) => point.name)),
     verified: new Set((status.recoveryPoints ?? []).filter(isVerified).map((point) => point.name)),
   };
-  return { of, scenario };
+  return { scenarioKey, scenario };
 }
 
 /** Writes the hold to the store only when `spec.keep` has changed. */
@@ -75,6 +75,6 @@ async function hold(
     );
     return RETRY_LATER;
   }
-  await say({ ...status, kept: reason }, object, objective, signal);
+  await publishPointStatus({ ...status, kept: reason }, object, objective, signal);
   return done;
 }

@@ -93,7 +93,7 @@ export function knownPoints(
     }
     const merged = newer(listed.get(name), point && pointFromStatus(name, point.status, accepted?.store));
     if (merged !== undefined)
-      offered.push(isOfSource(point?.status, accepted?.sourceRegion) ? merged : unproven(merged));
+      offered.push(isOfSource(point?.status, accepted?.sourceRegion) ? merged : withoutVerification(merged));
   }
   return { offered: withoutDeleted(offered, known), missing, objects: known };
 }
@@ -146,8 +146,11 @@ const isOfSource = ({ sourceRegion: of }: RecoveryPointStatus = {}, sourceRegion
   of === undefined || sourceRegion === undefined || of === sourceRegion;
 
 /** Clears the verification of a point that was compared with a former source region. */
-export const unproven = ({ verifiedAt: _at, confirmedAt: _until, ...point }: PointStatus): PointStatus =>
-  point;
+export const withoutVerification = ({
+  verifiedAt: _at,
+  confirmedAt: _until,
+  ...point
+}: PointStatus): PointStatus => point;
 
 /** Chooses between two records of one point. Either may have been written last. */
 function newer(listed: PointStatus | undefined, merged: PointStatus | undefined): PointStatus | undefined {

@@ -4,8 +4,8 @@
  * that users delete.
  */
 import { isDeepStrictEqual } from 'node:util';
-import { fitted } from '../../api/fitted.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { truncateToSchema } from '../../api/truncate.ts';
 import { API_VERSION } from '../../api/v1alpha1/common.ts';
 import type { MissingPoint, PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
 import type { StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
@@ -23,7 +23,7 @@ import { inParallel } from '../../kube/parallel.ts';
 import { publishStatus, resourceOf } from '../resources.ts';
 import type { KnownPoints, PointObject } from './known-points.ts';
 
-export interface PointsToTell {
+export interface DesiredPoints {
   readonly scenario: { readonly namespace: string; readonly name: string };
   readonly offered: readonly PointStatus[];
   readonly missing: readonly MissingPoint[];
@@ -43,7 +43,7 @@ const CONCURRENCY = 8;
 /** Logs API errors instead of throwing, so that they never block the scenario's status. The next reconcile retries. */
 export async function publishPoints(
   { objects }: KnownPoints,
-  wanted: PointsToTell,
+  wanted: DesiredPoints,
   deps: PublishDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -82,7 +82,7 @@ async function publishPoint(
   name: string,
   known: PointObject | undefined,
   status: RecoveryPointStatus,
-  { scenario, stored }: PointsToTell,
+  { scenario, stored }: DesiredPoints,
   { objective }: PublishDeps,
   signal: AbortSignal,
 ): Promise<void> {
@@ -101,7 +101,7 @@ async function publishPoint(
   };
   if (known === undefined) await objective.create(object, signal);
   const region = known?.status.sourceRegion ?? sourceRegion;
-  const fittedStatus = fitted(recoveryPointStatus, {
+  const fittedStatus = truncateToSchema(recoveryPointStatus, {
     ...status,
     ...(region === undefined ? {} : { sourceRegion: region }),
   });
@@ -128,7 +128,7 @@ async function drop({ object }: PointObject, objective: Cluster, signal: AbortSi
 
 function statusOf(
   point: MissingPoint & { readonly missing?: true },
-  { store }: PointsToTell,
+  { store }: DesiredPoints,
 ): RecoveryPointStatus {
   const { name: _name, store: ownStore, ...facts } = point;
   const { claims = 0, claimsWithData = 0, bytes } = point;

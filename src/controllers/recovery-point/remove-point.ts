@@ -22,10 +22,10 @@ import { CRDS, NAMESPACES } from '../../kube/resource-types.ts';
 import type { Engine } from '../../replication/engine.ts';
 import type { ScenarioIdentity } from '../../replication/scenario.ts';
 import { StoreError } from '../../store/store.ts';
-import { executionsOf, useOf } from '../executions.ts';
+import { executionsOf, pointsUsedBy } from '../executions.ts';
 import { resourceOf } from '../resources.ts';
 import { readPointObjects } from './known-points.ts';
-import { say } from './status.ts';
+import { publishPointStatus } from './status.ts';
 
 export interface RemovalDeps {
   readonly objective: Cluster;
@@ -54,7 +54,7 @@ export interface ScenarioView {
 export interface Point {
   readonly object: KubeObject;
   readonly status: RecoveryPointStatus;
-  readonly of: { readonly namespace: string; readonly name: string };
+  readonly scenarioKey: { readonly namespace: string; readonly name: string };
   /** Undefined if the scenario has been deleted. */
   readonly scenario: ScenarioView | undefined;
 }
@@ -113,14 +113,14 @@ async function cascadeReason(
 
 /** Why the point is still needed, according to the current state of the objective cluster. */
 async function reasonInUse(
-  { object, of, scenario }: Point,
+  { object, scenarioKey, scenario }: Point,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<string | undefined> {
   const { name } = object.metadata;
   if (scenario?.departure === name)
     return 'a failback needs it, so it is kept until the application moves again';
-  const { inUse, undecided } = useOf(await executionsOf(of, objective, signal), []);
+  const { inUse, undecided } = pointsUsedBy(await executionsOf(scenarioKey, objective, signal), []);
   const user = inUse.get(name) ?? undecided;
   return user === undefined ? undefined : `${user} needs it`;
 }
@@ -132,27 +132,27 @@ async function wait(
   signal: AbortSignal,
 ): Promise<Next> {
   if (status.message === message) return RETRY_LATER;
-  await say({ ...status, message }, object, objective, signal);
+  await publishPointStatus({ ...status, message }, object, objective, signal);
   events.record(object, 'Warning', 'RemovalWaits' satisfies RecoveryPointReason, message);
   return RETRY_LATER;
 }
 
 /** @throws StoreError, KubeError */
 async function deleteData(point: Point, deps: RemovalDeps, signal: AbortSignal): Promise<Next> {
-  const { object, of, scenario, status } = point;
+  const { object, scenarioKey, scenario, status } = point;
   const { name } = object.metadata;
   const spec = inStoreOf(scenario?.spec ?? specOf(status), status.store);
   const engine = deps.engine(spec);
   const manifest = scenario === undefined ? await engine.manifest(name, signal) : undefined;
   if (manifest?.archive.objects !== undefined) {
-    const message = `the data is kept, because it is a Velero backup and DRScenario ${of.name} no longer exists. Remove it with \`velero backup delete ${name}\``;
+    const message = `the data is kept, because it is a Velero backup and DRScenario ${scenarioKey.name} no longer exists. Remove it with \`velero backup delete ${name}\``;
     return release(point, 'DataKept', message, deps, signal);
   }
   const uid = scenario?.uid ?? manifest?.scenario.uid ?? '';
-  deps.removed.add(`${of.namespace}/${name}`);
-  if (!(await engine.remove({ ...of, uid }, name, signal)))
+  deps.removed.add(`${scenarioKey.namespace}/${name}`);
+  if (!(await engine.remove({ ...scenarioKey, uid }, name, signal)))
     return release(point, 'DataKept', FOREIGN_MESSAGE, deps, signal);
-  const left = await deleteVolumeData(point, spec, { ...of, uid }, deps, signal);
+  const left = await deleteVolumeData(point, spec, { ...scenarioKey, uid }, deps, signal);
   // If the scenario still exists, its garbage collection deletes the leftovers.
   if (left !== undefined && scenario === undefined) return wait(point, left, deps, signal);
   return release(point, 'PointRemoved', 'removed with its data', deps, signal);
@@ -193,7 +193,7 @@ async function deleteVolumeData(
 }
 
 async function release(
-  { object, of }: Point,
+  { object, scenarioKey }: Point,
   reason: RecoveryPointReason,
   message: string,
   { objective, events, log }: RemovalDeps,
@@ -202,7 +202,7 @@ async function release(
   const { name, namespace = '', finalizers = [] } = object.metadata;
   const left = finalizers.filter((finalizer) => finalizer !== POINT_FINALIZER);
   events.record(object, 'Normal', reason, message);
-  log.info({ scenario: `${of.namespace}/${of.name}`, point: name, reason }, message);
+  log.info({ scenario: `${scenarioKey.namespace}/${scenarioKey.name}`, point: name, reason }, message);
   await objective.mergePatch(
     resourceOf(recoveryPointKind),
     { namespace, name },

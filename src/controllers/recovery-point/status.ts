@@ -9,7 +9,7 @@ import type { RecoveryPointStatus } from '../../api/v1alpha1/recovery-point.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 
 /** @throws KubeError */
-export async function say(
+export async function publishPointStatus(
   { kept, message }: Pick<RecoveryPointStatus, 'kept' | 'message'>,
   { kind, metadata: { name, namespace = '' } }: KubeObject,
   objective: Cluster,

@@ -4,11 +4,11 @@ import { findCondition, withConditions } from '../../domain/conditions.ts';
 import { instant, tick } from '../../domain/time.ts';
 import type { ClusterAccess } from '../../kube/cluster.ts';
 import { accessConditions } from './access-conditions.ts';
-import type { ControlPlaneSight } from './control-plane.ts';
+import type { ControlPlaneCheck } from './control-plane.ts';
 
 const now = instant(Date.parse('2026-06-01T00:00:00Z'));
-const answering: ControlPlaneSight = { kind: 'answers', nodes: [], cluster: { client: undefined, uid: 'u' } };
-const silent: ControlPlaneSight = {
+const answering: ControlPlaneCheck = { kind: 'answers', nodes: [], cluster: { client: undefined, uid: 'u' } };
+const silent: ControlPlaneCheck = {
   kind: 'silent',
   reason: 'NoAnswer',
   why: 'is unreachable',
@@ -16,7 +16,7 @@ const silent: ControlPlaneSight = {
   contact: false,
   indicatesOutage: true,
 };
-const refusing: ControlPlaneSight = { ...silent, reason: 'Unauthorized', contact: true };
+const refusing: ControlPlaneCheck = { ...silent, reason: 'Unauthorized', contact: true };
 
 function conditions(
   access: Extract<ClusterAccess, { kind: 'available' }>,

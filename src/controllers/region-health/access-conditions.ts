@@ -6,14 +6,14 @@ import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-healt
 import type { ConditionUpdate } from '../../domain/conditions.ts';
 import { elapsed, type Instant, minutes, toRfc3339 } from '../../domain/time.ts';
 import type { RegionCache } from './cache.ts';
-import type { Sights } from './gather.ts';
+import type { RegionCheckResults } from './gather.ts';
 
 export interface Update extends ConditionUpdate {
   readonly reason: RegionHealthReason;
 }
 
 export function accessConditions(
-  results: Sights,
+  results: RegionCheckResults,
   { zones, cluster }: Pick<RegionCache, 'zones' | 'cluster'>,
   now: Instant,
 ): readonly Update[] {
@@ -21,7 +21,7 @@ export function accessConditions(
   return [accepted(results), reachable(results, wasSeen), credentials(results, now)];
 }
 
-function accepted({ access }: Sights): Update {
+function accepted({ access }: RegionCheckResults): Update {
   if (access.kind === 'available')
     return {
       type: 'Accepted',
@@ -32,7 +32,7 @@ function accepted({ access }: Sights): Update {
   return { type: 'Accepted', status: 'False', reason: access.reason, message: access.message };
 }
 
-function reachable({ controlPlane, access }: Sights, wasSeen: boolean): Update {
+function reachable({ controlPlane, access }: RegionCheckResults, wasSeen: boolean): Update {
   if (controlPlane.kind === 'silent') {
     const status = controlPlane.reason === 'NotAsked' ? 'Unknown' : 'False';
     const mayBeWrongHost = !wasSeen && WRONG_HOST_REASONS.has(controlPlane.reason);
@@ -67,7 +67,7 @@ function loopbackRemedy(server: string): string {
 const EXPIRY_WARNING_PERIOD = minutes(7 * 24 * 60);
 
 /** The expiry time uses the issuer's clock, so this only warns. The API server decides whether to reject them. */
-function credentials({ access }: Sights, now: Instant): Update {
+function credentials({ access }: RegionCheckResults, now: Instant): Update {
   const type = 'CredentialsCurrent';
   if (access.kind === 'unavailable')
     return { type, status: 'Unknown', reason: access.reason, message: access.message };

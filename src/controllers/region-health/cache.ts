@@ -3,13 +3,13 @@
  * restart. The verdict, the zones, their cluster and the sequence must survive, so they are read back from the status.
  */
 import { findCondition } from '../../domain/conditions.ts';
-import type { Heard } from '../../domain/health/hearing.ts';
 import { type HealthState, resume } from '../../domain/health/hysteresis.ts';
 import type { ProbeHistory } from '../../domain/health/probe-history.ts';
+import type { ReceivedObservation } from '../../domain/health/received-observation.ts';
 import { fromRfc3339, type Instant, type Millis, type Tick } from '../../domain/time.ts';
-import type { SeenCluster } from './control-plane.ts';
+import type { ClusterIdentity } from './control-plane.ts';
 import type { ValidSubject } from './gather.ts';
-import { type Proofs, provenIn } from './proofs.ts';
+import { type PassedProbes, passedProbesFromStatus } from './passed-probes.ts';
 
 export interface RegionCache {
   /** The UID of the RegionHealth. An object recreated under the same name gets a new cache. */
@@ -19,19 +19,19 @@ export interface RegionCache {
   readonly health: HealthState;
   /** By probe name, with the digest of the probe's target. */
   readonly probes: ReadonlyMap<string, { readonly asked: string; readonly history: ProbeHistory }>;
-  readonly proofs: Proofs;
+  readonly proofs: PassedProbes;
   /** When a probe last passed; undefined when none ever did. */
   readonly lastServed: Instant | undefined;
   /** The zones where nodes were last seen. Empty if the current cluster never had any. */
   readonly zones: readonly string[];
   /** The cluster where the region's nodes were last seen, if any. */
-  readonly cluster: SeenCluster | undefined;
+  readonly cluster: ClusterIdentity | undefined;
   /** The sequence number of the last observation. */
   readonly sequence: number;
   /** The hysteresis state behind this cluster's vote. */
   readonly vote: HealthState;
   /** Received observations by observer name. */
-  readonly heard: ReadonlyMap<string, Heard>;
+  readonly heard: ReadonlyMap<string, ReceivedObservation>;
 }
 
 /** When a region was last checked and its status last published. */
@@ -50,7 +50,7 @@ export interface Round {
 export type Subject = Pick<ValidSubject, 'object' | 'spec' | 'status' | 'generation' | 'probes'>;
 
 /** Rebuilds the cache from the status, for a process that has not observed the region yet. */
-export function recall(subject: Subject, observer: string): RegionCache {
+export function cacheFromStatus(subject: Subject, observer: string): RegionCache {
   const { status, object, spec } = subject;
   const own = status.observations?.find((observation) => observation.observer === observer);
   const discovered = findCondition(status.conditions ?? [], 'Discovered')?.status === 'True';
@@ -59,7 +59,7 @@ export function recall(subject: Subject, observer: string): RegionCache {
     region: spec.region,
     health: resume(own?.verdict),
     probes: new Map(),
-    proofs: provenIn(subject),
+    proofs: passedProbesFromStatus(subject),
     lastServed: status.lastServedAt === undefined ? undefined : fromRfc3339(status.lastServedAt),
     zones: discovered ? (status.zones ?? []).map((zone) => zone.name) : [],
     cluster: status.clusterUid === undefined ? undefined : { client: undefined, uid: status.clusterUid },
@@ -78,7 +78,7 @@ export function currentCache(
   subject: Subject,
   observer: string,
 ): RegionCache {
-  const fromStatus = recall(subject, observer);
+  const fromStatus = cacheFromStatus(subject, observer);
   const { uid, region } = fromStatus;
   if (cached === undefined || cached.uid !== uid) return fromStatus;
   if (fromStatus.sequence > cached.sequence) return fromStatus;

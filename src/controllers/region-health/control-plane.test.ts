@@ -3,18 +3,18 @@ import { manualClock } from '../../../test/support/manual-clock.ts';
 import { partialCluster } from '../../../test/support/region.ts';
 import { seconds } from '../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
-import { type ControlPlaneSight, lookAtControlPlane } from './control-plane.ts';
+import { type ControlPlaneCheck, checkControlPlane } from './control-plane.ts';
 
 const never = new AbortController().signal;
 
 /** Checks an API server whose calls fail with `code` and, if given, an HTTP status. */
-function checkWithError(code: KubeErrorCode, status?: number): Promise<ControlPlaneSight> {
+function checkWithError(code: KubeErrorCode, status?: number): Promise<ControlPlaneCheck> {
   const details = { cluster: 'west', ...(status === undefined ? {} : { status }) };
   const cluster = partialCluster('west', {
     raw: () => Promise.reject(new KubeError(code, 'west: cannot get /readyz', details)),
   });
   const watch = { cluster, nodes: async () => [], uid: async () => 'uid', stop: () => undefined };
-  return lookAtControlPlane(watch, manualClock(), seconds(2), never);
+  return checkControlPlane(watch, manualClock(), seconds(2), never);
 }
 
 test.each([

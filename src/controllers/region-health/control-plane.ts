@@ -11,15 +11,15 @@ import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { NodeWatch } from './node-watch.ts';
 
 /** Identifies a cluster across observations. */
-export interface SeenCluster {
+export interface ClusterIdentity {
   /** Undefined if the cluster was observed by a previous process. */
   readonly client: Cluster | undefined;
   /** Undefined when it could not be read. */
   readonly uid: string | undefined;
 }
 
-export type ControlPlaneSight =
-  | { readonly kind: 'answers'; readonly nodes: readonly KubeObject[]; readonly cluster: SeenCluster }
+export type ControlPlaneCheck =
+  | { readonly kind: 'answers'; readonly nodes: readonly KubeObject[]; readonly cluster: ClusterIdentity }
   | {
       readonly kind: 'silent';
       readonly reason: RegionHealthReason;
@@ -43,12 +43,12 @@ export type ControlPlaneSight =
 const ATTEMPTS = 2;
 
 /** @throws the abort reason of `signal`, or an unexpected error */
-export async function lookAtControlPlane(
+export async function checkControlPlane(
   watch: NodeWatch,
   clock: Clock,
   timeout: Millis,
   signal: AbortSignal,
-): Promise<ControlPlaneSight> {
+): Promise<ControlPlaneCheck> {
   try {
     return await withDeadline(clock, timeout, signal, async (bounded) => {
       await watch.cluster.raw('/readyz', bounded, { attempts: ATTEMPTS });
@@ -61,7 +61,7 @@ export async function lookAtControlPlane(
   }
 }
 
-function explain(error: unknown): ControlPlaneSight {
+function explain(error: unknown): ControlPlaneCheck {
   if (error instanceof DeadlineExceededError)
     return { ...EXPLANATIONS.Unreachable, kind: 'silent', detail: error.message };
   if (error instanceof KubeError) return { ...explanationOf(error), kind: 'silent', detail: error.message };
@@ -70,10 +70,10 @@ function explain(error: unknown): ControlPlaneSight {
 
 /** Unauthorized without an HTTP status means that no credentials could be obtained, so no request was sent. */
 function explanationOf({ code, status }: KubeError): Explanation {
-  return code === 'Unauthorized' && status === undefined ? UNASKED : EXPLANATIONS[code];
+  return code === 'Unauthorized' && status === undefined ? NOT_QUERIED : EXPLANATIONS[code];
 }
 
-type Explanation = Omit<Extract<ControlPlaneSight, { kind: 'silent' }>, 'kind' | 'detail'>;
+type Explanation = Omit<Extract<ControlPlaneCheck, { kind: 'silent' }>, 'kind' | 'detail'>;
 
 const NOT_READY: Explanation = {
   reason: 'NotReady',
@@ -88,7 +88,7 @@ const UNEXPECTED_RESPONSE: Explanation = {
   indicatesOutage: false,
 };
 
-export const UNASKED: Explanation = {
+export const NOT_QUERIED: Explanation = {
   reason: 'NotAsked',
   why: 'cannot be queried',
   contact: false,

@@ -341,7 +341,7 @@ describe('a restart of the operator', () => {
   ])('a probe in a status without provenProbes %s', async (_, verdict, expected) => {
     await run(seconds(12));
     const { provenProbes: __, ...status } = objective.status('west');
-    objective.tell('west', { ...status, verdict });
+    objective.setStatus('west', { ...status, verdict });
     lose(west, 'west-1');
     reconcile = start();
     await run(seconds(60));

@@ -15,13 +15,19 @@ import type { ConditionState } from '../../metrics/condition-metrics.ts';
 import type { Prober } from '../../probes/prober.ts';
 import { publishStatus } from '../resources.ts';
 import { currentCache, type RegionCache, type Round } from './cache.ts';
-import { type Conferred, confer } from './confer.ts';
+import { collectVotes, type QuorumDecision } from './collect-votes.ts';
 import { decide } from './decide.ts';
 import { eventsBetween } from './events.ts';
-import { look, readSubject, type Sights, type Subject, type ValidSubject } from './gather.ts';
+import {
+  checkRegion,
+  type RegionCheckResults,
+  readSubject,
+  type Subject,
+  type ValidSubject,
+} from './gather.ts';
 import { type NodeWatch, watchNodes } from './node-watch.ts';
 import type { ObserverLinks } from './observer-links.ts';
-import { invalidStatus, statusOf, tellsTheSame } from './status.ts';
+import { invalidStatus, isSameRegionStatus, statusOf } from './status.ts';
 
 /** For metrics. `region` is the RegionHealth's name. */
 export interface RegionObserver {
@@ -107,7 +113,7 @@ async function handleInvalidOrDeleted(
   if (subject.kind === 'gone') return done;
   const { object, status: before, generation, message } = subject;
   const status = invalidStatus(before, generation, message, deps.clock.now());
-  if (tellsTheSame(before, status)) return done;
+  if (isSameRegionStatus(before, status)) return done;
   await publishStatus(deps.objective, object, status, signal);
   for (const { type, reason, message: text } of eventsBetween(before, status))
     deps.events.record(object, type, reason, text);
@@ -146,11 +152,11 @@ async function observe(
   const { spec, rules } = subject;
   const polledAt = clock.tick();
   const [results, readings] = await Promise.all([
-    look(subject, access, watch, deps, signal),
+    checkRegion(subject, access, watch, deps, signal),
     deps.observerLinks?.read(name, spec.quorum?.observers ?? [], rules.controlPlaneTimeout, signal),
   ]);
   const own = decide(subject, results, cache, watched.contactChecks.values(), observerName);
-  const decision = confer(subject, own, {
+  const decision = collectVotes(subject, own, {
     cluster: deps.objectiveUid,
     readings,
     polledAt,
@@ -192,8 +198,8 @@ function watchOf(
 /** @returns when the status was last published */
 async function publish(
   subject: ValidSubject,
-  results: Sights,
-  decision: Conferred,
+  results: RegionCheckResults,
+  decision: QuorumDecision,
   publishedAt: Tick | undefined,
   deps: RegionHealthDeps,
   signal: AbortSignal,
@@ -203,7 +209,7 @@ async function publish(
   const surroundings = { accessPolicy, objectiveRegion: await deps.objectiveRegion(signal) };
   const status = statusOf(subject, results, decision, surroundings, clock.now());
   const recent = publishedAt !== undefined && between(publishedAt, clock.tick()) < STATUS_REFRESH_INTERVAL;
-  if (recent && tellsTheSame(before, status)) return publishedAt;
+  if (recent && isSameRegionStatus(before, status)) return publishedAt;
   await publishStatus(objective, object, status, signal);
   report(object, before, status, deps);
   return clock.tick();

@@ -5,19 +5,19 @@
 import type { RegionHealthStatus, Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Pending, settle } from '../../domain/health/hysteresis.ts';
 import {
-  type Elsewhere,
+  checkOtherRegions,
   isolationSuspected,
-  lookElsewhere,
+  type OtherRegions,
   type RegionObservation,
 } from '../../domain/health/isolation.ts';
-import { isFaltering } from '../../domain/health/probe-history.ts';
+import { whyOutageUndetectable } from '../../domain/health/outage-detection.ts';
+import { hasUnconfirmedFailures } from '../../domain/health/probe-history.ts';
 import { type RawVerdict, regionVerdict } from '../../domain/health/region.ts';
 import { castVote } from '../../domain/health/vote.ts';
-import { whyWithheld } from '../../domain/health/withheld.ts';
 import { formatDuration, type Instant, instant, type Millis, millis, seconds } from '../../domain/time.ts';
 import type { RegionCache } from './cache.ts';
 import { collect } from './evidence.ts';
-import type { Sights, ValidSubject } from './gather.ts';
+import type { RegionCheckResults, ValidSubject } from './gather.ts';
 
 type Observation = NonNullable<RegionHealthStatus['observations']>[number];
 
@@ -54,7 +54,7 @@ const RECOVERY_REPORT_STEP = seconds(30);
  */
 export function decide(
   subject: ValidSubject,
-  results: Sights,
+  results: RegionCheckResults,
   cache: RegionCache,
   contactChecks: Iterable<RegionObservation>,
   observer: string,
@@ -64,7 +64,7 @@ export function decide(
   const { evidence, ...collected } = collect(spec.region, results, cache);
   const raw = regionVerdict(evidence, rules.region);
   const contactCheck = contactCheckOf(subject, results);
-  const elsewhere = lookElsewhere(contactChecks, object.metadata.name, cache.health.suspectedSince, at);
+  const elsewhere = checkOtherRegions(contactChecks, object.metadata.name, cache.health.suspectedSince, at);
   const isolated = contactCheck !== undefined && isolationSuspected(contactCheck, elsewhere);
   const alone = elsewhere.kind === 'alone';
   const hasContact = contactCheck?.contact === true || elsewhere.kind === 'contact';
@@ -81,7 +81,9 @@ export function decide(
       : describeVerdict(raw, state.verdict, pending, mayFail ? undefined : elsewhere, subject),
   };
   const vote = castVote(cache.vote, result, rules.timing, hasContact, at);
-  const hasUnconfirmed = [...collected.probes.values()].some(({ history }) => isFaltering(history));
+  const hasUnconfirmed = [...collected.probes.values()].some(({ history }) =>
+    hasUnconfirmedFailures(history),
+  );
   const lastServed = servedAt(results) ?? cache.lastServed;
   return {
     cache: { ...cache, ...collected, lastServed, health: state, sequence: own.sequence, vote: vote.state },
@@ -91,7 +93,7 @@ export function decide(
     isolated,
     alone,
     lostFor: vote.lostFor,
-    withheld: own.verdict === 'Failed' ? undefined : whyWithheld(evidence, rules.region),
+    withheld: own.verdict === 'Failed' ? undefined : whyOutageUndetectable(evidence, rules.region),
     anotherCluster: evidence.controlPlane.kind === 'answers' && evidence.controlPlane.another,
     observation: own,
     contactCheck,
@@ -108,12 +110,15 @@ const ISOLATED_RESULT = {
 } as const;
 
 /** Returns when the last probe of this observation passed, or undefined if none did. */
-function servedAt({ begun, probes }: Sights): Instant | undefined {
+function servedAt({ begun, probes }: RegionCheckResults): Instant | undefined {
   const passed = probes.flatMap(({ outcome }) => (outcome.kind === 'passed' ? outcome.latency : []));
   return passed.length === 0 ? undefined : instant(begun + Math.max(...passed));
 }
 
-function contactCheckOf({ object, rules }: ValidSubject, results: Sights): RegionObservation | undefined {
+function contactCheckOf(
+  { object, rules }: ValidSubject,
+  results: RegionCheckResults,
+): RegionObservation | undefined {
   const blind = results.controlPlane.kind === 'silent' && results.controlPlane.reason === 'NotAsked';
   if (blind && results.probes.length === 0) return undefined;
   const answered = results.controlPlane.kind === 'answers' || results.controlPlane.contact;
@@ -121,7 +126,7 @@ function contactCheckOf({ object, rules }: ValidSubject, results: Sights): Regio
   return { region: object.metadata.name, at: results.at, contact, freshFor: rules.timing.maxGap };
 }
 
-function isolationMessage(region: string, elsewhere: Elsewhere, verdict: Verdict): string {
+function isolationMessage(region: string, elsewhere: OtherRegions, verdict: Verdict): string {
   const others = elsewhere.kind === 'nothing' ? elsewhere.regions : [];
   const unreachable = [region, ...others].toSorted().join(', ');
   const kept =
@@ -134,7 +139,7 @@ function describeVerdict(
   raw: RawVerdict,
   verdict: Verdict,
   pending: Pending,
-  held: Elsewhere | undefined,
+  held: OtherRegions | undefined,
   { spec, rules }: ValidSubject,
 ): string {
   const { timing } = rules;

@@ -2,7 +2,7 @@
 import type { RegionHealthReason } from '../../api/v1alpha1/reasons/region-health.ts';
 import type { RegionHealthStatus, Verdict, ZoneState } from '../../api/v1alpha1/region-health.ts';
 import { findCondition } from '../../domain/conditions.ts';
-import { QUORATE } from './confer.ts';
+import { QUORATE } from './collect-votes.ts';
 
 export interface RegionEvent {
   readonly type: 'Normal' | 'Warning';

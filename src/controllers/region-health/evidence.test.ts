@@ -4,9 +4,9 @@ import { partialCluster } from '../../../test/support/region.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { regionHealthSpec } from '../../api/v1alpha1/region-health.ts';
 import { instant } from '../../domain/time.ts';
-import { type RegionCache, recall, type Subject } from './cache.ts';
+import { cacheFromStatus, type RegionCache, type Subject } from './cache.ts';
 import { collect } from './evidence.ts';
-import type { Sights } from './gather.ts';
+import type { RegionCheckResults } from './gather.ts';
 
 const clock = manualClock(instant(0));
 const client = partialCluster('west', {});
@@ -30,7 +30,7 @@ const resultsWith = (
   nodes: readonly KubeObject[],
   uid: string | undefined = 'uid',
   cluster = client,
-): Sights => ({
+): RegionCheckResults => ({
   at: clock.tick(),
   begun: clock.now(),
   access: { kind: 'available', cluster },
@@ -39,8 +39,11 @@ const resultsWith = (
 });
 
 /** Returns the cache of the region `west` after these observations. */
-const after = (...results: readonly Sights[]): RegionCache =>
-  results.reduce((cache, result) => ({ ...cache, ...collect('west', result, cache) }), recall(subject, 'o'));
+const after = (...results: readonly RegionCheckResults[]): RegionCache =>
+  results.reduce(
+    (cache, result) => ({ ...cache, ...collect('west', result, cache) }),
+    cacheFromStatus(subject, 'o'),
+  );
 
 const unlabelled = [node(undefined, true), node(undefined, true), node(undefined, true)];
 

@@ -4,28 +4,33 @@
  */
 import type { RegionEvidence } from '../../domain/health/evidence.ts';
 import { type NodeCount, nodesOfRegion } from '../../domain/health/nodes.ts';
-import { type ProbeHistory, remember } from '../../domain/health/probe-history.ts';
+import { type ProbeHistory, recordProbeOutcome } from '../../domain/health/probe-history.ts';
 import type { NodeEvidence } from '../../domain/health/zone.ts';
 import type { RegionCache } from './cache.ts';
-import type { SeenCluster } from './control-plane.ts';
-import type { Sights } from './gather.ts';
+import type { ClusterIdentity } from './control-plane.ts';
+import type { RegionCheckResults } from './gather.ts';
+import { type PassedProbes, passRecordOf, updatePassedProbes } from './passed-probes.ts';
 import type { PlannedProbe } from './probe-plan.ts';
-import { type Proofs, proofOf, provenBy } from './proofs.ts';
 
 /** Every field except `evidence` is stored in the cache. */
 export interface Collected {
   readonly evidence: RegionEvidence;
   readonly probes: RegionCache['probes'];
-  readonly proofs: Proofs;
+  readonly proofs: PassedProbes;
   readonly zones: readonly string[];
   /** The cluster where the region's nodes were last seen. */
-  readonly cluster: SeenCluster | undefined;
+  readonly cluster: ClusterIdentity | undefined;
 }
 
-export function collect(region: string, results: Sights, cache: RegionCache): Collected {
+export function collect(region: string, results: RegionCheckResults, cache: RegionCache): Collected {
   const histories = results.probes.map(({ probe, outcome }) => ({
     probe,
-    history: remember(probe.name, historyOf(probe, cache), outcome, proofOf(cache.proofs, probe)),
+    history: recordProbeOutcome(
+      probe.name,
+      historyOf(probe, cache),
+      outcome,
+      passRecordOf(cache.proofs, probe),
+    ),
   }));
   const historiesIn = (zone: string | undefined): ProbeHistory[] =>
     histories.filter(({ probe }) => probe.zone === zone).map(({ history }) => history);
@@ -46,7 +51,7 @@ export function collect(region: string, results: Sights, cache: RegionCache): Co
       probes: historiesIn(undefined),
     },
     probes: new Map(histories.map(({ probe: { name, asked }, history }) => [name, { asked, history }])),
-    proofs: provenBy(cache.proofs, results.probes),
+    proofs: updatePassedProbes(cache.proofs, results.probes),
     zones: discovered,
     cluster: observed.cluster,
   };
@@ -62,11 +67,15 @@ interface ObservedNodes {
   readonly zones: ReadonlyMap<string, NodeCount>;
   /** The current zones or, if there are none, those previously seen in the same cluster. */
   readonly discovered: readonly string[];
-  readonly cluster: SeenCluster | undefined;
+  readonly cluster: ClusterIdentity | undefined;
   readonly othersReady: boolean;
 }
 
-function observeNodes(region: string, { controlPlane }: Sights, cache: RegionCache): ObservedNodes {
+function observeNodes(
+  region: string,
+  { controlPlane }: RegionCheckResults,
+  cache: RegionCache,
+): ObservedNodes {
   const { cluster } = cache;
   if (controlPlane.kind === 'silent') {
     const silent = { ...controlPlane, unasked: controlPlane.reason === 'NotAsked' };
@@ -89,7 +98,7 @@ function observeNodes(region: string, { controlPlane }: Sights, cache: RegionCac
   };
 }
 
-function compare(before: SeenCluster, now: SeenCluster): 'same' | 'another' | 'untold' {
+function compare(before: ClusterIdentity, now: ClusterIdentity): 'same' | 'another' | 'untold' {
   if (before.client === now.client) return 'same';
   if (before.uid === undefined || now.uid === undefined) return 'untold';
   return before.uid === now.uid ? 'same' : 'another';

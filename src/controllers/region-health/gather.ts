@@ -15,7 +15,7 @@ import type { Cluster, ClusterAccess } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
 import type { Prober } from '../../probes/prober.ts';
 import { resourceOf } from '../resources.ts';
-import { type ControlPlaneSight, lookAtControlPlane, UNASKED } from './control-plane.ts';
+import { type ControlPlaneCheck, checkControlPlane, NOT_QUERIED } from './control-plane.ts';
 import type { NodeWatch } from './node-watch.ts';
 import { type PlannedProbe, planProbes } from './probe-plan.ts';
 
@@ -42,13 +42,13 @@ export interface ValidSubject {
 }
 
 /** The results of one observation. */
-export interface Sights {
+export interface RegionCheckResults {
   /** When the observation began. */
   readonly at: Tick;
   /** The same moment on the wall clock, for reporting. */
   readonly begun: Instant;
   readonly access: ClusterAccess;
-  readonly controlPlane: ControlPlaneSight;
+  readonly controlPlane: ControlPlaneCheck;
   readonly probes: readonly { readonly probe: PlannedProbe; readonly outcome: ProbeOutcome }[];
 }
 
@@ -70,7 +70,7 @@ export async function readSubject(key: Key, objective: Cluster, signal: AbortSig
   return { kind: 'valid', object, generation, spec, status, rules: rules.rules, probes: plan.probes };
 }
 
-export interface LookDeps {
+export interface CheckRegionDeps {
   readonly clock: Clock;
   readonly probes: Prober;
 }
@@ -79,19 +79,19 @@ export interface LookDeps {
  * Checks the API server and runs the probes in parallel. Never takes longer than the longest of their timeouts.
  * @param watch the region's node watch, or undefined if there is no client
  */
-export async function look(
+export async function checkRegion(
   subject: ValidSubject,
   access: ClusterAccess,
   watch: NodeWatch | undefined,
-  { clock, probes: prober }: LookDeps,
+  { clock, probes: prober }: CheckRegionDeps,
   signal: AbortSignal,
-): Promise<Sights> {
+): Promise<RegionCheckResults> {
   const { rules } = subject;
   const [at, begun] = [clock.tick(), clock.now()];
   const [controlPlane, probes] = await Promise.all([
     access.kind === 'unavailable' || watch === undefined
       ? notQueried(access)
-      : lookAtControlPlane(watch, clock, rules.controlPlaneTimeout, signal),
+      : checkControlPlane(watch, clock, rules.controlPlaneTimeout, signal),
     Promise.all(subject.probes.map((probe) => runProbe(probe, prober, rules.probeTimeout, signal))),
   ]);
   return { at, begun, access, controlPlane, probes };
@@ -101,7 +101,7 @@ async function runProbe(probe: PlannedProbe, prober: Prober, timeout: Millis, si
   return { probe, outcome: await prober(probe.target, timeout, signal) };
 }
 
-function notQueried(access: ClusterAccess): ControlPlaneSight {
+function notQueried(access: ClusterAccess): ControlPlaneCheck {
   const detail = access.kind === 'unavailable' ? access.message : 'there is no client yet';
-  return { ...UNASKED, kind: 'silent', detail };
+  return { ...NOT_QUERIED, kind: 'silent', detail };
 }

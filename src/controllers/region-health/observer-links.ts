@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { decodeText } from '../../api/text-file.ts';
 import { regionHealthKind } from '../../api/v1alpha1/region-health.ts';
 import { type ObserverRef, sharedView } from '../../api/v1alpha1/region-health-quorum.ts';
-import type { Reading } from '../../domain/health/hearing.ts';
+import type { ObserverReading } from '../../domain/health/received-observation.ts';
 import type { Clock, Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withinDeadline } from '../../kube/deadline.ts';
@@ -23,7 +23,7 @@ export interface ObserverLinks {
     observers: readonly ObserverRef[],
     timeout: Millis,
     signal: AbortSignal,
-  ): Promise<ReadonlyMap<string, Reading>>;
+  ): Promise<ReadonlyMap<string, ObserverReading>>;
   /** Closes the links of a region, or all. */
   close(region?: string): Promise<void>;
 }
@@ -52,7 +52,7 @@ export function createObserverLinks(deps: ObserverLinksDeps): ObserverLinks {
     async read(region, observers, timeout, signal) {
       const names = new Set(observers.map(({ name }) => name));
       await closeWhere(links, (link) => link.region === region && !names.has(link.observer));
-      const readOne = async (observer: ObserverRef): Promise<[string, Reading]> => {
+      const readOne = async (observer: ObserverRef): Promise<[string, ObserverReading]> => {
         const reading = await withinDeadline(deps.clock, timeout, signal, async (bounded) => {
           const client = await clientOf(region, observer, links, deps, bounded);
           if (typeof client === 'string') return none(client);
@@ -99,7 +99,7 @@ async function clientOf(
 }
 
 /** Reads only `status.view`. Other fields may be from any version, and the verdict may echo this cluster's. */
-function viewIn(object: KubeObject | undefined, region: string): Reading {
+function viewIn(object: KubeObject | undefined, region: string): ObserverReading {
   if (object === undefined) return none(`it has no RegionHealth ${region}: apply the same manifest there`);
   const view = fieldsAt(object, 'status', 'view');
   if (view === undefined)
@@ -120,11 +120,11 @@ const PROBLEMS: Readonly<Partial<Record<KubeErrorCode, string>>> = {
     'the kubeconfig has no permission to get RegionHealths: use the reader ServiceAccount that part=observer creates',
 };
 
-function explain(error: unknown): Reading {
+function explain(error: unknown): ObserverReading {
   if (error instanceof DeadlineExceededError) return none(UNREACHABLE);
   if (error instanceof KubeError)
     return none(PROBLEMS[error.code] ?? `check its kubeconfig: ${error.message}`);
   throw error;
 }
 
-const none = (problem: string): Reading => ({ kind: 'none', problem });
+const none = (problem: string): ObserverReading => ({ kind: 'none', problem });

@@ -1,5 +1,5 @@
 /** Builds a RegionHealth's status from a decision: the message, the zone table and the conditions. */
-import { fitted } from '../../api/fitted.ts';
+import { truncateToSchema } from '../../api/truncate.ts';
 import {
   type RegionHealthStatus,
   regionHealthStatus,
@@ -11,15 +11,15 @@ import { counted } from '../../domain/counted.ts';
 import type { ZoneVerdict } from '../../domain/health/zone.ts';
 import { between, type Instant, instant, type Tick, toRfc3339 } from '../../domain/time.ts';
 import { accessConditions, type Update } from './access-conditions.ts';
-import { type Conferred, MAX_ZONES, QUORATE } from './confer.ts';
+import { MAX_ZONES, QUORATE, type QuorumDecision } from './collect-votes.ts';
 import type { Decision } from './decide.ts';
-import type { Sights, ValidSubject } from './gather.ts';
-import { provenStatus } from './proofs.ts';
+import type { RegionCheckResults, ValidSubject } from './gather.ts';
+import { passedProbesStatus } from './passed-probes.ts';
 
 type ZoneStatus = NonNullable<RegionHealthStatus['zones']>[number];
 
 /** Settings that apply to all regions. */
-export interface Surroundings {
+export interface OperatorContext {
   readonly accessPolicy: AccessPolicy;
   /** The region where the operator runs, or undefined if its nodes are not labelled. */
   readonly objectiveRegion: string | undefined;
@@ -27,9 +27,9 @@ export interface Surroundings {
 
 export function statusOf(
   subject: ValidSubject,
-  results: Sights,
-  decision: Conferred,
-  { accessPolicy, objectiveRegion }: Surroundings,
+  results: RegionCheckResults,
+  decision: QuorumDecision,
+  { accessPolicy, objectiveRegion }: OperatorContext,
   now: Instant,
 ): RegionHealthStatus {
   const { raw, verdict, cache, view, quorum } = decision;
@@ -42,7 +42,7 @@ export function statusOf(
     health(verdict, decision),
     ...(quorum === undefined ? [] : [quorum.condition]),
   ];
-  return fitted(regionHealthStatus, {
+  return truncateToSchema(regionHealthStatus, {
     observedGeneration: subject.generation,
     verdict,
     verdictSince: sinceOf(before, verdict, now),
@@ -53,7 +53,7 @@ export function statusOf(
     zonesFailed: raw.zonesFailed,
     zonesTotal: raw.zones.length,
     zonesHealthy: `${healthy}/${raw.zones.length}`,
-    provenProbes: provenStatus(cache.proofs),
+    provenProbes: passedProbesStatus(cache.proofs),
     clusterUid: cache.cluster?.uid,
     ...(objectiveRegion === subject.spec.region ? { objective: true as const } : {}),
     zones: raw.zones.slice(0, MAX_ZONES).map((zone) => zoneStatus(zone, before, now)),
@@ -97,7 +97,7 @@ export function invalidStatus(
     { type: 'Reachable', status: 'Unknown', reason: 'NotAsked', message },
     { type: 'Healthy', status: 'Unknown', reason: 'NothingKnown', message },
   ];
-  return fitted(regionHealthStatus, {
+  return truncateToSchema(regionHealthStatus, {
     ...before,
     failingSince: undefined,
     withheld: message,
@@ -113,7 +113,7 @@ export function invalidStatus(
  * Compares two statuses, ignoring field order and the values that change with every observation (sequence, latency and
  * time of the last pass). The sequence of the shared view is compared, because other clusters use it as a heartbeat.
  */
-export function tellsTheSame(before: RegionHealthStatus, after: RegionHealthStatus): boolean {
+export function isSameRegionStatus(before: RegionHealthStatus, after: RegionHealthStatus): boolean {
   return JSON.stringify(significantFields(before)) === JSON.stringify(significantFields(after));
 }
 
@@ -134,7 +134,7 @@ function sinceOf(before: RegionHealthStatus, verdict: Verdict, now: Instant): st
 /** A Failed verdict comes some time after the outage began. The start time is kept while the verdict lasts. */
 function failing(
   before: RegionHealthStatus,
-  { verdict, cache, quorum }: Conferred,
+  { verdict, cache, quorum }: QuorumDecision,
   at: Tick,
   now: Instant,
 ): Pick<RegionHealthStatus, 'failingSince'> {

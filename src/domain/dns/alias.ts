@@ -30,7 +30,7 @@ export interface Hosts {
   readonly isBalancer: boolean;
 }
 
-export type Evidence =
+export type AliasEvidence =
   | { readonly kind: 'shown' }
   /** The record has probably been switched, but the addresses are not conclusive. */
   | { readonly kind: 'likely'; readonly message: string }
@@ -41,7 +41,7 @@ export const aliasOf = ({ targets }: Pick<Desired, 'targets'>): string | undefin
   targets.find(({ type }) => type === 'CNAME')?.value;
 
 /** @param served the addresses from one server; must not be empty */
-export function classifyAddresses(served: readonly string[], hosts: Hosts): Evidence {
+export function classifyAddresses(served: readonly string[], hosts: Hosts): AliasEvidence {
   const { desired, before, isBalancer } = hosts;
   const answer = canonical(served);
   const prefix = `returns ${answer.join(', ')} instead of ${desired.name}`;
@@ -90,8 +90,8 @@ function describeShared(addresses: readonly string[], { left, before = [] }: Hos
 const addressesOf = (host: Host | undefined): readonly string[] =>
   host?.found.kind === 'resolved' ? canonical(host.found.addresses) : [];
 
-const notShown = (message: string): Evidence => ({ kind: 'not-shown', message });
-const likely = (message: string): Evidence => ({ kind: 'likely', message });
+const notShown = (message: string): AliasEvidence => ({ kind: 'not-shown', message });
+const likely = (message: string): AliasEvidence => ({ kind: 'likely', message });
 
 const listWithVerb = (addresses: readonly string[]): string =>
   `${addresses.join(', ')} ${addresses.length === 1 ? 'is' : 'are'}`;

@@ -39,9 +39,11 @@ export function classifyAnswers(desired: Desired, views: readonly ServerView[], 
   if (views.length === 0) {
     return { kind: 'differs', message: `no authoritative server was found for ${desired.hostname}` };
   }
-  const responding = views.flatMap(({ server, reply }) => (isSaid(reply) ? [{ server, reply }] : []));
+  const responding = views.flatMap(({ server, reply }) =>
+    isDefiniteReply(reply) ? [{ server, reply }] : [],
+  );
   // A server that returns an error is treated as unreachable, and the remaining servers decide.
-  const silent = views.filter(({ reply }) => !isSaid(reply));
+  const silent = views.filter(({ reply }) => !isDefiniteReply(reply));
   const findings = responding.map((view) => ({ view, ...findingOf(desired, view, hosts) }));
   const wrong = findings.flatMap((finding) => (finding.kind === 'wrong' ? finding.message : []));
   if (wrong.length > 0) return { kind: 'differs', message: wrong.join('; ') };
@@ -61,7 +63,7 @@ export function classifyAnswers(desired: Desired, views: readonly ServerView[], 
 
 type DefiniteReply = Extract<ServerReply, { readonly kind: 'answers' | 'nxdomain' }>;
 
-export const isSaid = (reply: ServerReply): reply is DefiniteReply =>
+export const isDefiniteReply = (reply: ServerReply): reply is DefiniteReply =>
   reply.kind === 'answers' || reply.kind === 'nxdomain';
 
 /** True if a host name is desired but addresses are served, so the host must be resolved to compare them. */
@@ -84,7 +86,7 @@ function kindOf(reply: ServerReply): AnswerKind {
 
 /** Returns the name's own address records across all servers, or undefined if no server answered. */
 export function addressesServed(views: readonly ServerView[]): readonly string[] | undefined {
-  const parts = views.filter(({ reply }) => isSaid(reply));
+  const parts = views.filter(({ reply }) => isDefiniteReply(reply));
   if (parts.length === 0) return undefined;
   return canonical(
     parts.flatMap(({ reply }) =>

@@ -1,12 +1,12 @@
 import { describe, expect, test } from 'vitest';
 import {
-  announcementProblem,
   changeProblem,
   type DnsRecord,
   desiredOf,
-  moveProblem,
-  stuckNames,
+  dnsSwitchProblem,
+  publishProblem,
   typeChange,
+  unswitchableRecords,
 } from './desired.ts';
 
 const record: DnsRecord = {
@@ -92,7 +92,7 @@ describe('replacing the published targets', () => {
   };
 
   test('may be other addresses of the same kind', () => {
-    const problem = announcementProblem(record, 'recovery', targets('198.51.100.1'), announced('192.0.2.1'));
+    const problem = publishProblem(record, 'recovery', targets('198.51.100.1'), announced('192.0.2.1'));
     expect(problem).toBeUndefined();
   });
 
@@ -100,7 +100,7 @@ describe('replacing the published targets', () => {
     'explains how to recreate a record whose sides both changed type, from the %s side',
     (side) => {
       const after = targets(...(aliases[side].addresses ?? []));
-      const problem = announcementProblem(aliases, side, after, announced('192.0.2.1'));
+      const problem = publishProblem(aliases, side, after, announced('192.0.2.1'));
 
       expect(problem).toContain('from A (192.0.2.1) to CNAME');
       expect(problem).toContain('both sides of the record are now CNAME');
@@ -110,7 +110,7 @@ describe('replacing the published targets', () => {
   );
 
   test('recommends the same types if the sides differ', () => {
-    const problem = announcementProblem(
+    const problem = publishProblem(
       { ...record, source: service },
       'source',
       targets('lb.example.com'),
@@ -120,7 +120,7 @@ describe('replacing the published targets', () => {
   });
 
   test('offers both remedies if the other side comes from a Service', () => {
-    const problem = announcementProblem(
+    const problem = publishProblem(
       { ...record, source: service },
       'recovery',
       targets('198.51.100.1'),
@@ -134,10 +134,10 @@ describe('replacing the published targets', () => {
     const dual: DnsRecord = { ...record, source: both, recovery: both };
     const after = targets(...both.addresses);
 
-    expect(announcementProblem(dual, 'source', after, announced('192.0.2.1'))).toBeUndefined();
-    expect(
-      announcementProblem({ ...dual, recovery: service }, 'source', after, announced('192.0.2.1')),
-    ).toContain('from A (192.0.2.1) to A+AAAA');
+    expect(publishProblem(dual, 'source', after, announced('192.0.2.1'))).toBeUndefined();
+    expect(publishProblem({ ...dual, recovery: service }, 'source', after, announced('192.0.2.1'))).toContain(
+      'from A (192.0.2.1) to A+AAAA',
+    );
   });
 });
 
@@ -147,19 +147,22 @@ describe('a record whose source is a Service', () => {
   const service = 'dr/antipode-shop';
 
   test('cannot be switched from a host name to addresses', () => {
-    expect(moveProblem(mixed, balancer)).toMatch(
+    expect(dnsSwitchProblem(mixed, balancer)).toMatch(
       /from CNAME .* to A \(198\.51\.100\.1\).*same types on both sides$/,
     );
   });
 
   test('can be switched between addresses, and is undecided while the recovery address is unknown', () => {
-    expect(moveProblem(mixed, targets('192.0.2.1'))).toBeUndefined();
-    expect(moveProblem({ ...mixed, recovery: mixed.source }, balancer)).toBeUndefined();
+    expect(dnsSwitchProblem(mixed, targets('192.0.2.1'))).toBeUndefined();
+    expect(dnsSwitchProblem({ ...mixed, recovery: mixed.source }, balancer)).toBeUndefined();
   });
 
   test('is reported with a remedy before a failover reaches it', () => {
     const names = [{ hostname: record.hostname, service, targets: balancer }];
-    const [stuck, ...others] = stuckNames([mixed, { ...record, hostname: 'new.example.com' }], names);
+    const [stuck, ...others] = unswitchableRecords(
+      [mixed, { ...record, hostname: 'new.example.com' }],
+      names,
+    );
 
     expect(stuck).toMatch(/same types on both sides, or delete Service dr\/antipode-shop/);
     expect(others).toEqual([]);

@@ -101,14 +101,14 @@ export function typeChange(record: DnsRecord): string | undefined {
  * Returns why a failover could not switch a record that is published with `targets`. Returns undefined if it could, or
  * if the recovery addresses come from a Service and are not known yet.
  */
-export function moveProblem(record: DnsRecord, targets: readonly Target[]): string | undefined {
+export function dnsSwitchProblem(record: DnsRecord, targets: readonly Target[]): string | undefined {
   const recovery = specTargets(record, 'recovery');
   const problem = recovery === undefined ? undefined : changeProblem(record.hostname, targets, recovery);
   return problem === undefined ? undefined : `${problem}; ${SAME_TYPES}`;
 }
 
 /** The targets that a record's Service currently publishes. */
-export interface Announced {
+export interface PublishedTargets {
   /** `namespace/name` of that Service, in the objective cluster. */
   readonly service: string;
   readonly targets: readonly Target[];
@@ -118,11 +118,11 @@ export interface Announced {
  * Returns why `after`, the targets of `side`, must not replace the published targets, with the remedy. If the two sides
  * have different types, they must be made the same. If they already match, the record must be recreated.
  */
-export function announcementProblem(
+export function publishProblem(
   record: DnsRecord,
   side: Side,
   after: readonly Target[],
-  { service, targets }: Announced,
+  { service, targets }: PublishedTargets,
 ): string | undefined {
   const problem = changeProblem(record.hostname, targets, after);
   if (problem === undefined) return undefined;
@@ -137,15 +137,15 @@ export function announcementProblem(
 }
 
 /** Returns the cause and remedy for each published record that a failover is already known to be unable to switch. */
-export function stuckNames(
+export function unswitchableRecords(
   records: readonly DnsRecord[],
-  names: readonly (Announced & { readonly hostname: string })[],
+  names: readonly (PublishedTargets & { readonly hostname: string })[],
 ): readonly string[] {
   return records.flatMap((record) => {
     const recovery = specTargets(record, 'recovery');
     const announced = names.find(({ hostname }) => hostname === record.hostname);
     if (recovery === undefined || announced === undefined) return [];
-    return announcementProblem(record, 'recovery', recovery, announced) ?? [];
+    return publishProblem(record, 'recovery', recovery, announced) ?? [];
   });
 }
 

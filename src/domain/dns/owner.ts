@@ -4,7 +4,7 @@
  * explains why a record was not switched.
  */
 
-export interface Claim {
+export interface TxtOwnership {
   /** The TXT record's name. */
   readonly record: string;
   readonly owner: string;
@@ -23,7 +23,7 @@ export interface TxtNaming {
 const TYPE = '%{record_type}';
 
 /** Returns the possible TXT record names for `hostname`: prefixed with the record type (since v0.12), or bare. */
-export function claimNames(hostname: string, naming: TxtNaming = {}): readonly string[] {
+export function ownershipRecordNames(hostname: string, naming: TxtNaming = {}): readonly string[] {
   const { txtPrefix = '', txtSuffix = '', txtWildcardReplacement = '*' } = naming;
   const [first = '', ...rest] = hostname.split('.');
   const label = first === '*' ? txtWildcardReplacement : first;
@@ -37,7 +37,7 @@ export function claimNames(hostname: string, naming: TxtNaming = {}): readonly s
 }
 
 /** @returns undefined if the text is not an external-dns ownership record */
-export function parseClaim(record: string, text: string): Claim | undefined {
+export function parseTxtOwnership(record: string, text: string): TxtOwnership | undefined {
   const fields = new Map<string, string>();
   for (const part of text.replaceAll('"', '').split(',')) {
     const equals = part.indexOf('=');
@@ -53,8 +53,8 @@ export function parseClaim(record: string, text: string): Claim | undefined {
  * @param resource the Service that publishes the record, as external-dns names it: `service/<namespace>/<name>`
  * @param answer the kind of record currently served
  */
-export function explainStillness(
-  claims: readonly Claim[],
+export function explainUnswitchedRecord(
+  claims: readonly TxtOwnership[],
   resource: string,
   answer: 'nothing' | 'alias' | 'addresses',
 ): string {

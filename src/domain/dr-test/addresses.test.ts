@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { readdressing } from './addresses.ts';
+import { serviceAddressRewriter } from './addresses.ts';
 
 const services = [
   { namespace: 'shop', name: 'web' },
@@ -11,7 +11,7 @@ const namespaces = new Map([
   ['shop', 'drill-x1-shop'],
   ['shop-data', 'drill-x1-shop-data'],
 ]);
-const readdress = readdressing(services, namespaces);
+const readdress = serviceAddressRewriter(services, namespaces);
 const textIn = (text: string): unknown => {
   const changed = readdress(anObject('ConfigMap', 'shop/settings', { data: { text } }));
   return Object(changed['data']).text;

@@ -19,7 +19,7 @@ export type Readdress = (object: KubeObject) => KubeObject;
  * @param services the application's Services, with their source namespaces
  * @param namespaces maps source namespaces to those of the DR test
  */
-export function readdressing(services: readonly ServiceName[], namespaces: Mapping): Readdress {
+export function serviceAddressRewriter(services: readonly ServiceName[], namespaces: Mapping): Readdress {
   const places = new Map(
     services.flatMap(({ name, namespace }) => {
       const to = namespaces.get(namespace);

@@ -5,7 +5,7 @@ import { firstFew } from '../first-few.ts';
 const MAX_LISTED = 5;
 
 /** @param omitted the reason why each object was omitted, by source key */
-export function drillFindings(omitted: ReadonlyMap<string, string>): readonly string[] {
+export function notTestedWarnings(omitted: ReadonlyMap<string, string>): readonly string[] {
   const reasons = new Map<string, string[]>();
   for (const [key, reason] of omitted) {
     // The DR test creates its own namespaces under different names.

@@ -4,9 +4,9 @@
  */
 import { arrayAt, type Fields, fieldsAt, isFields, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
+import { type Setting, sideEffectAnnotations, withoutExternalAddress } from '../external-effects.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
-import { actingAnnotations, type Setting, withoutAddress } from '../reaching-out.ts';
 import { withField } from '../standby/field.ts';
 
 export type Isolated =
@@ -98,7 +98,7 @@ function settingsFor(object: KubeObject): readonly Setting[] {
     ...(kind === 'PersistentVolumeClaim'
       ? [{ path: ['spec', 'volumeName'] }, { path: ['spec', 'selector'] }]
       : []),
-    ...actingAnnotations(object),
+    ...sideEffectAnnotations(object),
     ...CLOUD_IDENTITY_ANNOTATIONS.map((name) => ({ path: ['metadata', 'annotations', name] })),
     // The controller that removes them manages only production, so they would block the cleanup.
     { path: ['metadata', 'finalizers'] },
@@ -107,7 +107,7 @@ function settingsFor(object: KubeObject): readonly Setting[] {
 
 /** Makes a Service cluster-internal. Its node ports belong to the production application. */
 function withinCluster(object: KubeObject): readonly Setting[] {
-  if (textAt(object, 'spec', 'type') !== 'NodePort') return withoutAddress(object);
+  if (textAt(object, 'spec', 'type') !== 'NodePort') return withoutExternalAddress(object);
   const ports = arrayAt(object, 'spec', 'ports').map((port) =>
     isFields(port) ? without(port, 'nodePort') : port,
   );

@@ -5,7 +5,7 @@
 import type { KubeObject } from '../../api/object.ts';
 
 /** Labels the namespaces of a DR test with its ID. */
-export const DRILL_LABEL = 'antipode.dev/drill';
+export const DR_TEST_LABEL = 'antipode.dev/drill';
 const POLICY_NAME = 'antipode-drill';
 
 /** The namespaces in which clusters commonly run DNS. */
@@ -15,8 +15,8 @@ const NODE_LOCAL_DNS = '169.254.20.10/32';
 const DNS_PORTS = [53, 5353].flatMap((port) => ['UDP', 'TCP'].map((protocol) => ({ protocol, port })));
 
 /** @param apiServers the endpoint addresses of the `kubernetes` Service */
-export function drillPolicy(namespace: string, id: string, apiServers: readonly string[]): KubeObject {
-  const sameTest = { namespaceSelector: { matchLabels: { [DRILL_LABEL]: id } } };
+export function isolationPolicy(namespace: string, id: string, apiServers: readonly string[]): KubeObject {
+  const sameTest = { namespaceSelector: { matchLabels: { [DR_TEST_LABEL]: id } } };
   const dns = {
     namespaceSelector: {
       matchExpressions: [{ key: 'kubernetes.io/metadata.name', operator: 'In', values: DNS_NAMESPACES }],
@@ -30,7 +30,7 @@ export function drillPolicy(namespace: string, id: string, apiServers: readonly 
   return {
     apiVersion: 'networking.k8s.io/v1',
     kind: 'NetworkPolicy',
-    metadata: { namespace, name: POLICY_NAME, labels: { [DRILL_LABEL]: id } },
+    metadata: { namespace, name: POLICY_NAME, labels: { [DR_TEST_LABEL]: id } },
     spec: {
       podSelector: {},
       policyTypes: ['Ingress', 'Egress'],

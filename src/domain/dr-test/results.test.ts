@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, minutes, parseDuration, toRfc3339 } from '../time.ts';
-import { dueTest, newestProof, outdatedTests, provenCondition, type TestView } from './results.ts';
+import { drTestCondition, dueTest, newestDrTestResult, outdatedTests, type TestView } from './results.ts';
 
 const hour = minutes(60);
 const begin = Date.parse('2026-03-01T00:00:00Z');
@@ -55,15 +55,15 @@ describe('the DR test result of a scenario', () => {
       aTest('two', 2, 'Succeeded'),
       aTest('three', 3, 'Failed'),
     ];
-    const proven = newestProof(executions, 'uid-1', undefined);
+    const proven = newestDrTestResult(executions, 'uid-1', undefined);
     expect(proven).toMatchObject({ execution: 'two', recoveryPoint: 'p-1' });
-    expect(newestProof([], 'uid-1', proven)).toBe(proven);
-    expect(newestProof(executions, 'of another scenario of that name', undefined)).toBeUndefined();
+    expect(newestDrTestResult([], 'uid-1', proven)).toBe(proven);
+    expect(newestDrTestResult(executions, 'of another scenario of that name', undefined)).toBeUndefined();
   });
 
   it('has no condition without a schedule or a test', () => {
-    expect(provenCondition([], 'uid-1', undefined, undefined, at(0))).toBeUndefined();
-    expect(provenCondition([], 'uid-1', undefined, hour, at(0))).toMatchObject({ reason: 'NeverProven' });
+    expect(drTestCondition([], 'uid-1', undefined, undefined, at(0))).toBeUndefined();
+    expect(drTestCondition([], 'uid-1', undefined, hour, at(0))).toMatchObject({ reason: 'NeverProven' });
   });
 
   it.each([
@@ -75,16 +75,16 @@ describe('the DR test result of a scenario', () => {
       'ProofSucceeded',
     ],
   ])('reports the latest result %s', (_, executions, reason) => {
-    const proven = newestProof(executions, 'uid-1', undefined);
-    expect(provenCondition(executions, 'uid-1', proven, parseDuration('24h'), at(3))).toMatchObject({
+    const proven = newestDrTestResult(executions, 'uid-1', undefined);
+    expect(drTestCondition(executions, 'uid-1', proven, parseDuration('24h'), at(3))).toMatchObject({
       reason,
     });
   });
 
   it('is too old after twice the interval', () => {
     const executions = [aTest('good', 1, 'Succeeded')];
-    const proven = newestProof(executions, 'uid-1', undefined);
-    const reasonAt = (hours: number) => provenCondition(executions, 'uid-1', proven, hour, at(hours))?.reason;
+    const proven = newestDrTestResult(executions, 'uid-1', undefined);
+    const reasonAt = (hours: number) => drTestCondition(executions, 'uid-1', proven, hour, at(hours))?.reason;
     expect([reasonAt(2), reasonAt(4)]).toEqual(['ProofSucceeded', 'ProofTooOld']);
   });
 });

@@ -27,7 +27,7 @@ export interface TestView {
   readonly status: DRExecutionStatus;
 }
 
-export type Proven = NonNullable<DRScenarioStatus['proven']>;
+export type DrTestResult = NonNullable<DRScenarioStatus['proven']>;
 
 /** Returns this scenario's DR tests that were admitted, newest first. */
 function testsOf(executions: readonly TestView[], scenarioUid: string | undefined): readonly TestView[] {
@@ -37,12 +37,12 @@ function testsOf(executions: readonly TestView[], scenarioUid: string | undefine
 }
 
 /** @param before the previously recorded result, which is kept because executions can be deleted */
-export function newestProof(
+export function newestDrTestResult(
   executions: readonly TestView[],
   scenarioUid: string | undefined,
-  before: Proven | undefined,
-): Proven | undefined {
-  const results = testsOf(executions, scenarioUid).flatMap(({ name, status }): readonly Proven[] =>
+  before: DrTestResult | undefined,
+): DrTestResult | undefined {
+  const results = testsOf(executions, scenarioUid).flatMap(({ name, status }): readonly DrTestResult[] =>
     status.phase === 'Succeeded' && status.finishedAt !== undefined && status.plan !== undefined
       ? [{ at: status.finishedAt, execution: name, recoveryPoint: status.plan.recoveryPoint }]
       : [],
@@ -53,7 +53,7 @@ export function newestProof(
 }
 
 /** Returns when each recovery point last passed a DR test, by digest. */
-export const provenPoints = (executions: readonly TestView[]): ReadonlyMap<string, string> =>
+export const testedPoints = (executions: readonly TestView[]): ReadonlyMap<string, string> =>
   new Map(
     executions
       .toSorted((a, b) => (a.status.finishedAt ?? '').localeCompare(b.status.finishedAt ?? ''))
@@ -73,10 +73,10 @@ function lastConclusiveTest(tests: readonly TestView[]): TestView | undefined {
 }
 
 /** Returns undefined if no DR test is scheduled and none has a result. */
-export function provenCondition(
+export function drTestCondition(
   executions: readonly TestView[],
   scenarioUid: string | undefined,
-  proven: Proven | undefined,
+  proven: DrTestResult | undefined,
   every: Millis | undefined,
   now: Instant,
 ): ConditionUpdate | undefined {

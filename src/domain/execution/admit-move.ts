@@ -8,9 +8,9 @@ import { formatDuration, millis, parseDuration } from '../time.ts';
 import {
   type Admission,
   type AdmissionFacts,
-  acceptedIn,
   admit,
-  busyWith,
+  checkAccepted,
+  checkNotBusy,
   type Refusal,
   refuse,
   type ScenarioFacts,
@@ -18,12 +18,12 @@ import {
 import { isPlannedMove } from './move-kinds.ts';
 
 export function admitMove(facts: AdmissionFacts): Admission {
-  const accepted = acceptedIn(facts);
+  const accepted = checkAccepted(facts);
   if (accepted.kind === 'refused' || facts.automatic) return admit(facts);
   const { scenario, spec } = accepted;
   const isPlanned = isPlannedMove(facts.spec.kind);
   return (
-    busyWith(facts) ??
+    checkNotBusy(facts) ??
     checkDirection(facts, scenario, spec) ??
     (isPlanned ? checkPlanned(facts, scenario, spec) : undefined) ??
     admit(facts)

@@ -4,11 +4,11 @@
  */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { accessProblem } from '../access.ts';
-import { type Admission, type AdmissionFacts, acceptedIn, busyWith, refuse } from './admit.ts';
+import { type Admission, type AdmissionFacts, checkAccepted, checkNotBusy, refuse } from './admit.ts';
 import { choosePoint } from './choose-point.ts';
 
 export function admitRestore(facts: AdmissionFacts): Admission {
-  const accepted = acceptedIn(facts);
+  const accepted = checkAccepted(facts);
   if (accepted.kind === 'refused') return accepted;
   const { scenario, spec } = accepted;
   const { scenario: name, recoveryPoint } = facts.spec;
@@ -23,7 +23,7 @@ export function admitRestore(facts: AdmissionFacts): Admission {
   const denied =
     scenario.rights && accessProblem(placed, { ...scenario.rights, source: access, recovery: access });
   if (denied !== undefined) return refuse('AccessDenied', denied);
-  const busy = busyWith(facts);
+  const busy = checkNotBusy(facts);
   if (busy !== undefined) return busy;
   const wanted = {
     scenario: name,

@@ -3,11 +3,11 @@
  * rules and other running executions are checked. Pure.
  */
 import { accessProblem } from '../access.ts';
-import { type Admission, type AdmissionFacts, acceptedIn, busyWith, refuse } from './admit.ts';
+import { type Admission, type AdmissionFacts, checkAccepted, checkNotBusy, refuse } from './admit.ts';
 import { choosePoint } from './choose-point.ts';
 
 export function admitTest(facts: AdmissionFacts): Admission {
-  const accepted = acceptedIn(facts);
+  const accepted = checkAccepted(facts);
   if (accepted.kind === 'refused') return accepted;
   const { scenario, spec } = accepted;
   const { scenario: name, recoveryPoint } = facts.spec;
@@ -16,7 +16,7 @@ export function admitTest(facts: AdmissionFacts): Admission {
     scenario.rights &&
     accessProblem(spec, { ...scenario.rights, source: source.access, recovery: recovery.access });
   if (denied !== undefined) return refuse('AccessDenied', denied);
-  const busy = busyWith(facts);
+  const busy = checkNotBusy(facts);
   if (busy !== undefined) return busy;
   const wanted = {
     scenario: name,

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, instant } from '../time.ts';
-import { type AdmissionFacts, admit, mayFind, mayPass } from './admit.ts';
+import { type AdmissionFacts, admit, isTransientRefusal, shouldSearchStore } from './admit.ts';
 import type { PointFacts } from './choose-point.ts';
 
 const spec = drScenarioSpec.parse({
@@ -114,7 +114,7 @@ describe('admit', () => {
     const mayFindBy = (changes: Partial<AdmissionFacts>): boolean => {
       const all = facts({ scenario, ...changes });
       const result = admit(all);
-      return result.kind === 'refused' && mayFind(all, result);
+      return result.kind === 'refused' && shouldSearchStore(all, result);
     };
 
     expect(mayFindBy({})).toBe(true);
@@ -255,7 +255,7 @@ describe('admit', () => {
       Object.values(refusals).flatMap(([changes]) => {
         const input = facts({ ...changes, automatic });
         const admission = admit(input);
-        return admission.kind === 'refused' && mayPass(input, admission) ? admission.rule : [];
+        return admission.kind === 'refused' && isTransientRefusal(input, admission) ? admission.rule : [];
       });
     expect(new Set(waited(true))).toEqual(
       new Set([

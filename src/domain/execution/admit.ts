@@ -9,12 +9,12 @@ import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type AccessFacts, accessProblem, type RegionAccess } from '../access.ts';
 import { typeChange } from '../dns/desired.ts';
+import { allowedDataLoss } from '../protection/allowed-data-loss.ts';
 import { emptyVolumes } from '../protection/data-at-risk.ts';
-import { lossAllowed } from '../protection/loss-allowed.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
 import { elapsed, formatDuration, type Instant } from '../time.ts';
 import { type ChosenPoint, choosePoint, type FoundPoint, type PointFacts } from './choose-point.ts';
-import { pointToGoOnWith, type Unfinished } from './earlier.ts';
+import { pointToResumeWith, type Unfinished } from './resume.ts';
 import { type EndedMove, tooSoonAfter } from './wait-period.ts';
 
 /** Marks executions that Antipode started automatically. Stricter rules apply to them. */
@@ -93,7 +93,7 @@ interface Accepted {
 }
 
 /** Checks the precondition of every execution: the scenario exists and has an accepted spec. */
-export function acceptedIn({ scenario, spec: { scenario: name } }: AdmissionFacts): Accepted | Refusal {
+export function checkAccepted({ scenario, spec: { scenario: name } }: AdmissionFacts): Accepted | Refusal {
   if (scenario === undefined) {
     return refuse(
       'ScenarioNotFound',
@@ -108,7 +108,7 @@ export function acceptedIn({ scenario, spec: { scenario: name } }: AdmissionFact
   return { kind: 'accepted', scenario, spec };
 }
 
-export function busyWith({ running: [other], spec }: AdmissionFacts): Refusal | undefined {
+export function checkNotBusy({ running: [other], spec }: AdmissionFacts): Refusal | undefined {
   if (other === undefined) return undefined;
   const message = `DRExecution ${other} is running on ${spec.scenario}: wait for it to finish`;
   return refuse('OneExecutionAtATime', message);
@@ -116,7 +116,7 @@ export function busyWith({ running: [other], spec }: AdmissionFacts): Refusal | 
 
 /** Applies the admission rules of a failover. */
 export function admit(facts: AdmissionFacts): Admission {
-  const accepted = acceptedIn(facts);
+  const accepted = checkAccepted(facts);
   if (accepted.kind === 'refused') return accepted;
   const { scenario, spec } = accepted;
   const name = facts.spec.scenario;
@@ -127,7 +127,7 @@ export function admit(facts: AdmissionFacts): Admission {
   if (denied !== undefined) return refuse('AccessDenied', denied);
   const obsolete = facts.automatic ? checkTrigger(facts, spec) : undefined;
   if (obsolete !== undefined) return obsolete;
-  const busy = busyWith(facts);
+  const busy = checkNotBusy(facts);
   if (busy !== undefined) return busy;
   const unfinished = facts.automatic ? undefined : scenario.unfinished;
   if (scenario.activeRegion === spec.recovery.region && unfinished === undefined) {
@@ -145,7 +145,7 @@ export function admit(facts: AdmissionFacts): Admission {
   // An automatic failover uses only verified points, because nobody reviews what it restores.
   const found = facts.automatic ? undefined : scenario.found;
   const choose = (recoveryPoint: string) => choosePoint({ ...wanted, recoveryPoint }, scenario.points, found);
-  const before = unfinished && pointToGoOnWith(unfinished, scenario.points);
+  const before = unfinished && pointToResumeWith(unfinished, scenario.points);
   const resumed = wanted.recoveryPoint === 'latest' && before !== undefined ? choose(before) : undefined;
   const choice = resumed?.kind === 'chosen' ? resumed : choose(wanted.recoveryPoint);
   if (choice.kind === 'none') return refuse('NoVerifiedRecoveryPoint', choice.message);
@@ -155,7 +155,7 @@ export function admit(facts: AdmissionFacts): Admission {
 }
 
 /** Builds the message for an unconfirmed mass deletion. */
-export const unanswered = (vanished: string): string =>
+export const describeUnconfirmedDeletion = (vanished: string): string =>
   `${vanished}, and the deletion has not been confirmed: check the DRScenario's SourceIntact condition`;
 
 export type Refusal = Extract<Admission, { kind: 'refused' }>;
@@ -195,7 +195,10 @@ const FINAL_REFUSALS: ReadonlySet<DRExecutionReason> = new Set([
 ]);
 
 /** Whether listing the store could change the refusal. The store is listed only if no verified point is usable. */
-export const mayFind = ({ automatic, scenario, spec }: AdmissionFacts, { rule }: Refusal): boolean =>
+export const shouldSearchStore = (
+  { automatic, scenario, spec }: AdmissionFacts,
+  { rule }: Refusal,
+): boolean =>
   rule === 'NoVerifiedRecoveryPoint' &&
   !automatic &&
   scenario !== undefined &&
@@ -207,8 +210,10 @@ export const mayFind = ({ automatic, scenario, spec }: AdmissionFacts, { rule }:
  * Whether to wait for the cause of a refusal to clear. Each failure creates only one automatic execution, so a
  * transient problem with a region, store or recovery point must not end it.
  */
-export const mayPass = ({ automatic }: Pick<AdmissionFacts, 'automatic'>, { rule }: Refusal): boolean =>
-  automatic && !FINAL_REFUSALS.has(rule);
+export const isTransientRefusal = (
+  { automatic }: Pick<AdmissionFacts, 'automatic'>,
+  { rule }: Refusal,
+): boolean => automatic && !FINAL_REFUSALS.has(rule);
 
 function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: PointFacts): Refusal | undefined {
   const { source, recovery, now } = facts;
@@ -217,13 +222,13 @@ function checkAutomatic(facts: AdmissionFacts, spec: DRScenarioSpec, point: Poin
     return refuse('RecoveryRegionUnhealthy', message);
   }
   const vanished = facts.scenario?.vanished;
-  if (vanished !== undefined) return refuse('MuchVanished', unanswered(vanished));
+  if (vanished !== undefined) return refuse('MuchVanished', describeUnconfirmedDeletion(vanished));
   const empty = emptyVolumes(facts.scenario?.atRisk, spec);
   if (empty !== undefined) return refuse('VolumeDataMissing', empty);
   const tooSoon = tooSoonAfter(facts.scenario?.moved, spec, now);
   if (tooSoon !== undefined) return refuse('WaitPeriod', tooSoon);
   const current = currentAsOf(point);
-  const budget = lossAllowed(spec);
+  const budget = allowedDataLoss(spec);
   const isKnown = current !== undefined && !isAhead(elapsed(current, now));
   const loss = isKnown ? elapsed(current, source.failingSince ?? source.since ?? now) : undefined;
   if (loss !== undefined && loss <= budget) return undefined;

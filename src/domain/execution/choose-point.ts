@@ -39,10 +39,10 @@ export interface FoundPoint
 
 export interface ChosenPoint extends PointFacts {
   /** Set if the scenario has not verified the point. It is then accepted if it can be read completely. */
-  readonly unproven?: Unproven;
+  readonly unproven?: Unverified;
 }
 
-export type Unproven = Pick<FoundPoint, 'foreign' | 'objective'>;
+export type Unverified = Pick<FoundPoint, 'foreign' | 'objective'>;
 
 export interface Wanted {
   /** The scenario's name. */
@@ -160,7 +160,7 @@ function whyNot(point: Pick<PointFacts, 'verifiedAt' | 'dataRegion'> | undefined
 }
 
 /** Builds the warning that asks the user to review what was restored from an unverified point. */
-export function describeUnproven(name: string, { foreign, objective }: Unproven): string {
+export function describeUnverifiedPoint(name: string, { foreign, objective }: Unverified): string {
   const base = `Recovery point ${name} was read completely and its digests match, but this DRScenario has not verified it against the source. Check that nothing is missing from the restored application.`;
   if (foreign !== true) return base;
   const origin = objective === undefined ? '' : `, ${objective}`;

@@ -4,4 +4,4 @@
  * The number of units restored concurrently. It is enough to saturate the recovery cluster even with single-object
  * units. The engine separately limits the number of concurrent requests.
  */
-export const UNITS_AT_ONCE = 48;
+export const MAX_CONCURRENT_UNITS = 48;

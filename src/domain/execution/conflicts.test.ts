@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { conflictsOf, type InTheWay } from './conflicts.ts';
+import { conflictsOf, type PermanentConflict } from './conflicts.ts';
 
 const units: Readonly<Record<string, readonly KubeObject[]>> = {
   db: [aWorkload('StatefulSet', 'shop/db'), anObject('Service', 'shop/db'), anObject('Secret', 'shop/db')],
@@ -27,7 +27,7 @@ const point = {
   },
   object: (key: string) => byKey.get(key),
 };
-const aConflict = (kind: InTheWay['kind'], key: string): InTheWay => ({
+const aConflict = (kind: PermanentConflict['kind'], key: string): PermanentConflict => ({
   kind,
   key,
   message: `${key} is there`,
@@ -36,7 +36,7 @@ const aConflict = (kind: InTheWay['kind'], key: string): InTheWay => ({
 describe('a conflicting object', () => {
   const rows: readonly (readonly [
     what: string,
-    InTheWay,
+    PermanentConflict,
     failed: readonly string[],
     held: readonly string[],
   ])[] = [

@@ -7,12 +7,12 @@
 import { numberAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
-import { isPassive } from '../graph/loose.ts';
 import { podTemplatesOf, WORKLOAD_KINDS } from '../graph/pod-template.ts';
+import { isPassive } from '../graph/standalone-objects.ts';
 import type { PointManifest } from '../protection/point.ts';
 
 /** A conflict that waiting cannot resolve. */
-export interface InTheWay {
+export interface PermanentConflict {
   readonly kind: 'foreign' | 'refused';
   readonly key: string;
   /** The message includes the remedy. */
@@ -35,7 +35,7 @@ export interface ConflictingPoint {
 
 /** @param target name of the recovery region */
 export function conflictsOf(
-  conflicts: readonly InTheWay[],
+  conflicts: readonly PermanentConflict[],
   point: ConflictingPoint,
   target: string,
 ): Conflicts {
@@ -44,7 +44,7 @@ export function conflictsOf(
   for (const { kind, key } of conflicts) {
     const object = point.object(key);
     const { namespace } = object?.metadata ?? {};
-    if (kind === 'foreign' && namespace !== undefined && isAtWork(object) && !taken.has(namespace))
+    if (kind === 'foreign' && namespace !== undefined && isServiceOrWorkload(object) && !taken.has(namespace))
       taken.set(namespace, key);
   }
   const failed = new Map<string, string>();
@@ -76,7 +76,7 @@ const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
 const REPLICA_FIELDS: readonly string[] = ['replicas', 'instances', 'members'];
 
 /** Whether the object can serve clients: a Service, or anything that runs Pods. */
-export function isAtWork(object: KubeObject | undefined): boolean {
+export function isServiceOrWorkload(object: KubeObject | undefined): boolean {
   if (object === undefined) return false;
   const kind = kindOf(object);
   if (kind === 'Service' || WORKLOADS.has(kind) || podTemplatesOf(object).length > 0) return true;

@@ -26,7 +26,7 @@ const isUnsuccessful = (step: StepStatus): boolean =>
 
 const isBlockedByDependency = (step: StepStatus): boolean => stepReason(step) === 'DependencyNotMet';
 
-export function obey(
+export function applyControl(
   steps: readonly StepStatus[],
   { cancelled, skip = [], isRetry = false }: Request,
   now: Instant,

@@ -3,7 +3,7 @@ import { expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, toRfc3339 } from '../time.ts';
-import { criticalPath, describePath, MOST_CRITICAL } from './critical-path.ts';
+import { criticalPath, describePath, MAX_CRITICAL_STEPS } from './critical-path.ts';
 import { planSteps } from './plan.ts';
 import { STEP_KINDS } from './step-kinds.ts';
 
@@ -107,7 +107,7 @@ test('a clock that was set back does not cause a cycle', () => {
 });
 
 test('a path that is too long is reduced to its slowest steps, in order', () => {
-  const path = Array.from({ length: MOST_CRITICAL + 1 }, (_, index) => ({
+  const path = Array.from({ length: MAX_CRITICAL_STEPS + 1 }, (_, index) => ({
     id: `restore/${index}`,
     took: millis(index === 5 ? 0 : 1000),
   }));

@@ -49,10 +49,10 @@ const lastOf = (all: readonly Timed[]): Timed | undefined =>
   );
 
 /** The schema's limit on the steps in a report's critical path. */
-export const MOST_CRITICAL = 64;
+export const MAX_CRITICAL_STEPS = 64;
 
 /** Formats the path for the report. If it is too long, only the slowest steps are kept. */
 export function describePath(path: readonly CriticalStep[]): { id: string; took: string }[] {
-  const longest = new Set(path.toSorted((a, b) => b.took - a.took).slice(0, MOST_CRITICAL));
+  const longest = new Set(path.toSorted((a, b) => b.took - a.took).slice(0, MAX_CRITICAL_STEPS));
   return path.filter((step) => longest.has(step)).map(({ id, took }) => ({ id, took: formatDuration(took) }));
 }

@@ -3,7 +3,7 @@
  * whose journal would exceed it must not start, and step messages must never make the journal of a running execution
  * unwritable. Pure.
  */
-import { cut } from '../../api/fitted.ts';
+import { truncate } from '../../api/truncate.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 
 /** etcd allows 1,572,864 bytes. The rest is reserved for metadata and the API server's storage overhead. */
@@ -39,8 +39,9 @@ const isWritable = (status: DRExecutionStatus): boolean =>
   bytesOf(status) + managedFieldsBytes(status.steps ?? []) <= MAX_STATUS_BYTES;
 
 function truncateStep({ notes, ...step }: StepStatus, limit: number): StepStatus {
-  const withMessage = step.message === undefined ? {} : { message: cut(step.message, limit) };
-  const withNotes = notes === undefined ? {} : { notes: notes.slice(0, 1).map((note) => cut(note, limit)) };
+  const withMessage = step.message === undefined ? {} : { message: truncate(step.message, limit) };
+  const withNotes =
+    notes === undefined ? {} : { notes: notes.slice(0, 1).map((note) => truncate(note, limit)) };
   return { ...step, ...withMessage, ...withNotes };
 }
 

@@ -8,5 +8,5 @@ export const isMove = ({ sourceRegion, recoveryRegion, drill }: ExecutionPlan): 
   sourceRegion !== recoveryRegion && drill === undefined;
 
 /** Whether the plan restores objects into the region where the application runs. */
-export const isPutBack = ({ sourceRegion, recoveryRegion }: ExecutionPlan): boolean =>
+export const isInPlaceRestore = ({ sourceRegion, recoveryRegion }: ExecutionPlan): boolean =>
   sourceRegion === recoveryRegion;

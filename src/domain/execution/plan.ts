@@ -5,8 +5,8 @@
  */
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { type Instant, instant, toRfc3339 } from '../time.ts';
+import type { DnsDependencies } from './dns-dependencies.ts';
 import { fitsPlanned } from './journal-size.ts';
-import type { NameNeeds } from './name-needs.ts';
 import { CLEANUP, checkStepId, dnsStepId, PREPARE, REPORT, restoreStepId, subjectOf } from './step-kinds.ts';
 
 /** The limits of the DRExecution status schema. A larger plan cannot be recorded, so it must not start. */
@@ -50,7 +50,7 @@ export interface PlanInput {
 export function planSteps(
   input: PlanInput,
   hostnames: readonly string[],
-  { units, aside }: NameNeeds = NO_DNS_DEPENDENCIES,
+  { units, aside }: DnsDependencies = NO_DNS_DEPENDENCIES,
   now: Instant = instant(0),
 ): PlanResult {
   const needs = new Map(input.units.map((unit) => [unit.id, new Set<string>()]));
@@ -76,7 +76,7 @@ export function planSteps(
       ...stateAfter(input.ran?.get(unit.id), now),
     }),
   );
-  const stepsWith = (known: NameNeeds['units']): readonly StepStatus[] => [
+  const stepsWith = (known: DnsDependencies['units']): readonly StepStatus[] => [
     { id: PREPARE, kind: 'Prepare', phase: 'Pending' },
     ...restores,
     ...hostnames.map((hostname): StepStatus => {
@@ -106,7 +106,7 @@ function stateAfter(ran: Ran | undefined, now: Instant): Partial<StepStatus> {
   return ran === 'ended' ? { phase: 'Succeeded', message } : { appliedAt: toRfc3339(now), message };
 }
 
-const NO_DNS_DEPENDENCIES: NameNeeds = { units: new Map(), aside: new Set() };
+const NO_DNS_DEPENDENCIES: DnsDependencies = { units: new Map(), aside: new Set() };
 
 const stepsFor = (units: Iterable<string>): string[] => [
   PREPARE,

@@ -4,7 +4,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant, millis, minutes } from '../time.ts';
 import { planSteps } from './plan.ts';
-import { type Observation, outcomeOf, pauseBefore, reduce, runningSteps } from './reducer.ts';
+import { backoffBefore, type Observation, outcomeOf, reduce, runningSteps } from './reducer.ts';
 import { restoreStepId, subjectOf } from './step-kinds.ts';
 
 const limits = { step: minutes(5), dns: minutes(2), check: minutes(1) };
@@ -154,7 +154,7 @@ describe('an execution', () => {
   });
 
   test('waits longer after each failed attempt, but never more than ten seconds', () => {
-    const pauses = [0, 1, 2, 3, 30].map((attempts) => pauseBefore({ attempts }));
+    const pauses = [0, 1, 2, 3, 30].map((attempts) => backoffBefore({ attempts }));
     expect(pauses).toEqual([500, 500, 1000, 2000, 10_000]);
   });
 });

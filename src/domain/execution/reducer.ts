@@ -11,15 +11,15 @@
  * After a crash, the journal therefore lists every step that may have had an effect. Running those steps again is
  * safe because they are idempotent.
  */
-import { cut } from '../../api/fitted.ts';
+import { truncate } from '../../api/truncate.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { firstFew, firstLines } from '../first-few.ts';
 import { stepReason } from '../stored-text.ts';
 import { formatDuration, type Instant, type Millis, millis, toRfc3339 } from '../time.ts';
 import type { Conflicts } from './conflicts.ts';
-import { isCancelled, isWaived, obey, type Request } from './control.ts';
+import { applyControl, isCancelled, isWaived, type Request } from './control.ts';
 import { type ExecutionPlan } from './plan-kind.ts';
-import { heeded, withRollback } from './rollback.ts';
+import { effectiveRequest, withRollback } from './rollback.ts';
 import { PREPARE, STEP_KINDS, subjectOf } from './step-kinds.ts';
 
 /** The result of running or checking one step. */
@@ -83,8 +83,8 @@ export function reduce(steps: readonly StepStatus[], pass: Pass): readonly StepS
   const conflicts = prepared?.kind === 'done' ? prepared.conflicts : undefined;
   const open = conflicts === undefined ? recorded : withConflicts(recorded, conflicts, pass.now);
   const { now } = pass;
-  const request = heeded(open, pass.request ?? {});
-  const settled = skip(obey(open, request, now), now);
+  const request = effectiveRequest(open, pass.request ?? {});
+  const settled = skip(applyControl(open, request, now), now);
   // A cancelled execution is cleaned up even while it is paused.
   return request.paused === true && request.cancelled !== true
     ? settled
@@ -123,7 +123,7 @@ function record(step: StepStatus, pass: Pass): StepStatus {
   return { ...updated, phase: 'Failed', finishedAt: moment, reason: 'TimedOut', message };
 }
 
-export const hasGivenUp = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
+export const hasTimedOut = (step: StepStatus): boolean => stepReason(step) === 'TimedOut';
 
 function observe(step: StepStatus, observation: Observation, moment: string): StepStatus {
   const message = clip(observation.message);
@@ -150,7 +150,7 @@ function withNotes(notes: readonly string[] = []): { notes?: string[] } {
   return { notes: kept.map(clip) };
 }
 
-const clip = (message: string): string => cut(message, MAX_MESSAGE);
+const clip = (message: string): string => truncate(message, MAX_MESSAGE);
 
 /** Skips the dependants of failed steps. Steps are not sorted by dependency, so it repeats until nothing changes. */
 function skip(steps: readonly StepStatus[], now: Instant): readonly StepStatus[] {
@@ -208,7 +208,10 @@ const POLL_INTERVAL = 500;
 const MAX_BACKOFF = 10_000;
 
 /** The delay between attempts doubles from 0.5s to 10s, to spare an overloaded or restarting cluster. */
-export function pauseBefore({ appliedAt, attempts = 0 }: Pick<StepStatus, 'appliedAt' | 'attempts'>): Millis {
+export function backoffBefore({
+  appliedAt,
+  attempts = 0,
+}: Pick<StepStatus, 'appliedAt' | 'attempts'>): Millis {
   const failures = appliedAt === undefined ? attempts : 0;
   return millis(Math.min(POLL_INTERVAL * 2 ** Math.max(0, failures - 1), MAX_BACKOFF));
 }

@@ -4,21 +4,21 @@
  */
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { NetworkFigure } from '../../api/v1alpha1/dr-execution-report.ts';
-import type { ClaimState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PvcState, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { isDataRequested } from '../protection/data-at-risk.ts';
 import type { PointManifest } from '../protection/point.ts';
 import { currentAsOf, isAhead } from '../protection/point-age.ts';
-import { asBeforeWarnings } from '../readiness-baseline/reported.ts';
+import { baselineWarnings } from '../readiness-baseline/warnings.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, type Millis, millis } from '../time.ts';
-import { claimStates } from '../volumes/claim-states.ts';
-import { claimWarnings, emptyClaims } from '../volumes/claim-warnings.ts';
-import type { Evidence } from '../volumes/evidence.ts';
+import type { PvcDataState } from '../volumes/pvc-data-state.ts';
+import { pvcStates } from '../volumes/pvc-states.ts';
+import { emptyPvcs, pvcWarnings } from '../volumes/pvc-warnings.ts';
 import type { RegionFacts } from './admit.ts';
 import { criticalPath, describePath } from './critical-path.ts';
 import { fenceWarnings } from './fence-warnings.ts';
-import { type ExecutionPlan, isMove, isPutBack } from './plan-kind.ts';
+import { type ExecutionPlan, isInPlaceRestore, isMove } from './plan-kind.ts';
 import { describeServing, servingOf } from './serving.ts';
 import { subjectOf } from './step-kinds.ts';
 
@@ -34,7 +34,7 @@ export interface ReportFacts {
   readonly startedAt: Instant;
   readonly now: Instant;
   /** The data verification result of each PVC, by refKey. */
-  readonly claims?: ReadonlyMap<string, Evidence>;
+  readonly claims?: ReadonlyMap<string, PvcDataState>;
   /** Additional warnings about the restored objects, one sentence each. */
   readonly dataNotes?: readonly string[];
   /** The state of the source at the end. Default: its state when the plan was made. */
@@ -52,7 +52,7 @@ export interface ReportFacts {
  */
 export function reportOf(facts: ReportFacts): ExecutionReport {
   const { plan, steps, startedAt, now, dataNotes = [], claims: verifications = new Map() } = facts;
-  const manifest = isPutBack(plan) ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
+  const manifest = isInPlaceRestore(plan) ? withRestoredPvcs(facts.manifest, verifications) : facts.manifest;
   const serving = isMove(plan) ? servingOf(steps) : undefined;
   const verdictAt = plan.verdictAt === undefined ? undefined : fromRfc3339(plan.verdictAt);
   const begunAt = verdictAt ?? startedAt;
@@ -64,12 +64,12 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
   const loss = isLossless ? millis(0) : span(current, until);
   const isKnown = isLossless || !isAhead(elapsed(current, startedAt));
   const took = plan.drill === undefined ? span(begunAt, lastOutcome(steps) ?? now) : untilReady(steps);
-  const claims = claimStates(
+  const claims = pvcStates(
     manifest ?? {},
     verifications,
     isLossless ? () => NOTHING : lostSince({ startedAt, until, isGrowing }),
   );
-  const emptyVolumes = isPutBack(plan) ? 0 : lostPvcs(facts, claims).length;
+  const emptyVolumes = isInPlaceRestore(plan) ? 0 : lostPvcs(facts, claims).length;
   const lost = emptyVolumes === 0 ? [] : [counted(emptyVolumes, 'claim')];
   return {
     ...(serving === undefined ? {} : { serving: `${describeServing(serving, plan.recoveryRegion)}.` }),
@@ -90,7 +90,7 @@ export function reportOf(facts: ReportFacts): ExecutionReport {
       ...unrecoveredWarnings(steps),
       ...(isKnown ? [] : [aheadWarning(plan)]),
       ...warningsOf(facts),
-      ...(manifest === undefined ? [] : claimWarnings(manifest, claims, verifications)),
+      ...(manifest === undefined ? [] : pvcWarnings(manifest, claims, verifications)),
       ...dataNotes.slice(0, MAX_LISTED),
       ...differenceWarnings(steps),
     ],
@@ -112,7 +112,7 @@ function measured({ plan, steps, network = [] }: ReportFacts): Partial<Execution
 /** Keeps only the restored PVCs. A Restore leaves the others unchanged. */
 const withRestoredPvcs = (
   manifest: PointManifest | undefined,
-  verifications: ReadonlyMap<string, Evidence>,
+  verifications: ReadonlyMap<string, PvcDataState>,
 ): PointManifest | undefined =>
   manifest && {
     ...manifest,
@@ -157,14 +157,14 @@ function describeLoss(loss: Millis, isGrowing: boolean): string {
 }
 
 /** The PVCs that were restored empty although their data was to be replicated. */
-function lostPvcs({ manifest, volumes }: ReportFacts, states: readonly ClaimState[]): readonly string[] {
+function lostPvcs({ manifest, volumes }: ReportFacts, states: readonly PvcState[]): readonly string[] {
   if (manifest === undefined) return [];
   const onPurpose = new Set(
     manifest.volumes?.flatMap((volume) => (volume.onPurpose === true ? [volume.claim] : [])),
   );
   const isLost = (claim: string): boolean =>
     !onPurpose.has(claim) && (volumes === undefined || isDataRequested(claim, volumes));
-  const lost = emptyClaims(manifest, states).filter(isLost);
+  const lost = emptyPvcs(manifest, states).filter(isLost);
   return lost;
 }
 
@@ -223,7 +223,7 @@ function warningsOf({ plan, manifest, source, steps }: ReportFacts): string[] {
     const message = `Recovery point ${plan.recoveryPoint} could not be read again, so the objects omitted from it are not listed here.`;
     return [...warnings, message];
   }
-  warnings.push(...asBeforeWarnings(manifest));
+  warnings.push(...baselineWarnings(manifest));
   const pointWarnings = manifest.warnings ?? [];
   warnings.push(...pointWarnings.slice(0, MAX_LISTED));
   if (pointWarnings.length > MAX_LISTED)

@@ -2,7 +2,7 @@ import { expect, test } from 'vitest';
 import { journalAt } from '../../../test/support/fencing/executed.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { instant } from '../time.ts';
-import { heeded, withRollback } from './rollback.ts';
+import { effectiveRequest, withRollback } from './rollback.ts';
 
 const NOW = instant(0);
 const failedAt = (id: string) => journalAt(id, { phase: 'Failed' });
@@ -40,5 +40,5 @@ test.each([
   ['after a DNS record is switched', false, journalAt('dns/a', {})],
   ['during a rollback', false, withRollback(failedAt('open'), NOW)],
 ])('cancelling %s takes effect: %s', (_, counts, steps) => {
-  expect(heeded(steps, { cancelled: true }).cancelled ?? false).toBe(counts);
+  expect(effectiveRequest(steps, { cancelled: true }).cancelled ?? false).toBe(counts);
 });

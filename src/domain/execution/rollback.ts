@@ -35,7 +35,7 @@ const mayRollBack = (steps: Steps): boolean =>
   !isCommitted(steps) && !steps.some(({ kind, phase }) => kind === 'DNS' && phase === 'Running');
 
 /** Drops the parts of a request that could leave both regions fenced. */
-export function heeded(steps: Steps, request: Request): Request {
+export function effectiveRequest(steps: Steps, request: Request): Request {
   if (!has(steps, 'Close')) return request;
   if (has(steps, 'Reopen'))
     return { skip: (request.skip ?? []).filter(({ step }) => step === STEP_KINDS.Withdraw.id) };

@@ -7,7 +7,7 @@ import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { type Labels, matches, selectorAt } from '../graph/labels.ts';
 import { podTemplatesOf } from '../graph/pod-template.ts';
-import { type Amounts, amountsAt, most, plus } from './capacity-quantity.ts';
+import { type Amounts, amountsAt, maxAmounts, plus } from '../quantity.ts';
 
 export interface Demand {
   /** refKey of the workload. */
@@ -25,7 +25,7 @@ export interface Demand {
   /** The pod spec, for its scheduling constraints. */
   readonly pod: unknown;
   /** No two of its pods may share a node. */
-  readonly isAlone: boolean;
+  readonly needsOwnNode: boolean;
 }
 
 /**
@@ -54,7 +54,7 @@ function demandOf(object: KubeObject, atLeast: number): Demand | undefined {
     requests: plus(podAmounts(template.spec, 'requests'), new Map([['pods', 1]])),
     limits: podAmounts(template.spec, 'limits'),
     pod: template.spec,
-    isAlone: isAlone(template.spec, labels),
+    needsOwnNode: isAlone(template.spec, labels),
   };
 }
 
@@ -110,9 +110,9 @@ export function podAmounts(spec: unknown, which: 'requests' | 'limits'): Amounts
   for (const container of arrayAt(spec, 'initContainers')) {
     const own = plus(containerAmounts(container, which), sidecars);
     if (textAt(container, 'restartPolicy') === 'Always') sidecars = own;
-    starting = most(starting, own);
+    starting = maxAmounts(starting, own);
   }
-  const containers = most(plus(running, sidecars), starting);
+  const containers = maxAmounts(plus(running, sidecars), starting);
   const whole = new Map([...containers, ...amountsAt(spec, 'resources', which)]);
   return plus(whole, amountsAt(spec, 'overhead'));
 }

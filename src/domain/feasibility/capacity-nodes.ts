@@ -7,11 +7,11 @@ import { arrayAt, at, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Labels, labelsAt, matches } from '../graph/labels.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
+import { type Amounts, amountsAt, plus } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';
 import { hasEnded, ownerAmong } from './capacity-owner.ts';
-import { type Amounts, amountsAt, plus } from './capacity-quantity.ts';
 
-export interface NodeRoom {
+export interface NodeCapacity {
   readonly name: string;
   readonly labels: Labels;
   /** The NoSchedule and NoExecute taints. */
@@ -26,13 +26,13 @@ export interface NodeRoom {
  * @param pods all pods in the cluster
  * @param demands workloads whose existing pods (from an earlier recovery) must not be counted twice
  */
-export function roomOf(
+export function nodeCapacities(
   nodes: readonly KubeObject[],
   pods: readonly KubeObject[],
   demands: readonly Demand[],
-): readonly NodeRoom[] {
+): readonly NodeCapacity[] {
   const requested = requestedByNode(pods, demands);
-  return nodes.filter(takesPods).map((node) => ({
+  return nodes.filter(isSchedulableNode).map((node) => ({
     name: node.metadata.name,
     labels: node.metadata.labels ?? {},
     taints: taintsOf(node),
@@ -42,7 +42,7 @@ export function roomOf(
 }
 
 /** True if the node is ready and not cordoned. Its taints may still exclude some pods. */
-export const takesPods = (node: KubeObject): boolean =>
+export const isSchedulableNode = (node: KubeObject): boolean =>
   conditionOf(node, 'Ready')?.status === 'True' && at(node, 'spec', 'unschedulable') !== true;
 
 /** Returns the taints that prevent scheduling. */
@@ -67,9 +67,9 @@ function requestedByNode(
 }
 
 /** Returns the constraint that excludes the workload from the node regardless of capacity, if any. */
-export function exclusion(
+export function nodeExclusion(
   { pod, pods }: Pick<Demand, 'pod' | 'pods'>,
-  node: Pick<NodeRoom, 'name' | 'labels' | 'taints'>,
+  node: Pick<NodeCapacity, 'name' | 'labels' | 'taints'>,
 ): string | undefined {
   if (!matches({ matchLabels: labelsAt(pod, 'nodeSelector') }, node.labels)) return 'its nodeSelector';
   if (!affinityAllows(pod, node)) return 'its node affinity';
@@ -98,7 +98,7 @@ export function nodeRequirements({ pod, pods }: Demand): string {
 }
 
 /** Terms are alternatives; an absent list allows all, an empty term nothing (k8s.io/component-helpers, nodeaffinity). */
-function affinityAllows(pod: unknown, node: Pick<NodeRoom, 'name' | 'labels'>): boolean {
+function affinityAllows(pod: unknown, node: Pick<NodeCapacity, 'name' | 'labels'>): boolean {
   const required = fieldsAt(
     pod,
     'affinity',

@@ -4,14 +4,14 @@
  */
 import { textAt } from '../../api/fields.ts';
 import { type KubeObject, objectKey, parseRefKey } from '../../api/object.ts';
-import { grouped } from '../graph/grouped.ts';
+import { groupBy } from '../graph/group-by.ts';
 import { matches } from '../graph/labels.ts';
 import type { Demand } from './capacity-demand.ts';
 
 /** @returns a function that finds a pod's workload; if several match, the one with the most labels wins */
 export function ownerAmong(demands: readonly Demand[]): (pod: KubeObject) => Demand | undefined {
   const byKey = new Map(demands.map((demand) => [demand.key, demand]));
-  const byNamespace = grouped(
+  const byNamespace = groupBy(
     demands.filter(matchesByLabels).toSorted((a, b) => labelCount(b) - labelCount(a)),
     ({ namespace }) => namespace,
   );

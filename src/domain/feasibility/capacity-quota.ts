@@ -5,12 +5,12 @@
  */
 import { arrayAt, fieldsAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, objectKey } from '../../api/object.ts';
-import { grouped } from '../graph/grouped.ts';
+import { groupBy } from '../graph/group-by.ts';
 import { kindOf } from '../graph/kinds.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
+import { type Amounts, amount, amountsAt, formatAmount, plus, subtractAmounts, times } from '../quantity.ts';
 import { type Demand, podAmounts } from './capacity-demand.ts';
 import { hasEnded, ownerAmong } from './capacity-owner.ts';
-import { type Amounts, amount, amountsAt, beyond, formatAmount, plus, times } from './capacity-quantity.ts';
 import type { Finding } from './feasibility-finding.ts';
 
 /** An object that the recovery cluster does not have yet. */
@@ -32,7 +32,7 @@ export function quotaFindings(
   pods: readonly KubeObject[],
 ): readonly Finding[] {
   if (quotas.length === 0) return [];
-  const running = grouped(
+  const running = groupBy(
     pods.filter((pod) => !hasEnded(pod)),
     ownerAmong(demands),
   );
@@ -46,7 +46,7 @@ export function quotaFindings(
       ...demands
         .filter((demand) => demand.namespace === namespace)
         // Count each workload separately: one workload's surplus pods may not be released for another.
-        .map((demand) => beyond(wantedUsage(demand), runningUsage(running.get(demand) ?? []))),
+        .map((demand) => subtractAmounts(wantedUsage(demand), runningUsage(running.get(demand) ?? []))),
     );
     return exceeded(quota, wanted);
   });

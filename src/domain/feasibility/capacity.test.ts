@@ -2,10 +2,10 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
+import { amount, formatAmounts, parseQuantity } from '../quantity.ts';
 import { capacityFindings } from './capacity.ts';
 import { demandsOf } from './capacity-demand.ts';
-import { roomOf } from './capacity-nodes.ts';
-import { amount, formatAmounts, parseQuantity } from './capacity-quantity.ts';
+import { nodeCapacities } from './capacity-nodes.ts';
 
 const requests = (cpu: string, memory = '1Mi') => ({
   containers: [{ name: 'main', resources: { requests: { cpu, memory } } }],
@@ -31,7 +31,7 @@ function findings(
   pods: readonly KubeObject[] = [],
 ) {
   const demands = demandsOf(workloads);
-  return capacityFindings(demands, roomOf(nodes, pods, demands));
+  return capacityFindings(demands, nodeCapacities(nodes, pods, demands));
 }
 
 const web = (replicas: number, pod: Readonly<Record<string, unknown>> = requests('1')) =>

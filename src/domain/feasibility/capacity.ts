@@ -5,14 +5,17 @@
  * fit, a second attempt starts with the most constrained pods, since any order that succeeds is enough. A finding
  * reports which pods did not fit and why.
  */
-import { grouped } from '../graph/grouped.ts';
+import { groupBy } from '../graph/group-by.ts';
+import { type Amounts, formatAmount, formatAmounts, times } from '../quantity.ts';
 import type { Demand } from './capacity-demand.ts';
-import { exclusion, type NodeRoom, nodeRequirements } from './capacity-nodes.ts';
-import { type Amounts, formatAmount, formatAmounts, times } from './capacity-quantity.ts';
+import { type NodeCapacity, nodeExclusion, nodeRequirements } from './capacity-nodes.ts';
 import type { Finding } from './feasibility-finding.ts';
 
 /** Returns one finding for each workload with unschedulable pods, in the order of `demands`. */
-export function capacityFindings(demands: readonly Demand[], nodes: readonly NodeRoom[]): readonly Finding[] {
+export function capacityFindings(
+  demands: readonly Demand[],
+  nodes: readonly NodeCapacity[],
+): readonly Finding[] {
   const wanted = demands.filter(({ pods }) => pods === 'each-node' || pods > 0);
   if (wanted.length === 0) return [];
   const choices = choicesOf(wanted, nodes);
@@ -26,17 +29,17 @@ export function capacityFindings(demands: readonly Demand[], nodes: readonly Nod
 /** A workload and its eligible nodes, ordered so that the nodes the fewest other workloads can use come first. */
 interface Choice {
   readonly demand: Demand;
-  readonly allowed: readonly NodeRoom[];
+  readonly allowed: readonly NodeCapacity[];
 }
 
 /** Thousands of workloads share a few sets of constraints, so each set is compared with every node only once. */
-function choicesOf(demands: readonly Demand[], nodes: readonly NodeRoom[]): readonly Choice[] {
-  const byRequirements = grouped(demands, nodeRequirements);
-  const users = new Map<NodeRoom, number>();
-  const allowedBy = new Map<string, readonly NodeRoom[]>();
+function choicesOf(demands: readonly Demand[], nodes: readonly NodeCapacity[]): readonly Choice[] {
+  const byRequirements = groupBy(demands, nodeRequirements);
+  const users = new Map<NodeCapacity, number>();
+  const allowedBy = new Map<string, readonly NodeCapacity[]>();
   for (const [requirements, group] of byRequirements) {
     const [first] = group;
-    const allowed = nodes.filter((node) => first !== undefined && exclusion(first, node) === undefined);
+    const allowed = nodes.filter((node) => first !== undefined && nodeExclusion(first, node) === undefined);
     allowedBy.set(requirements, allowed);
     for (const node of allowed) users.set(node, (users.get(node) ?? 0) + group.length);
   }
@@ -50,7 +53,7 @@ function choicesOf(demands: readonly Demand[], nodes: readonly NodeRoom[]): read
 }
 
 /** Returns a finding, by workload key, for each workload that could not be placed. */
-function placeAll(choices: readonly Choice[], nodes: readonly NodeRoom[]): ReadonlyMap<string, Finding> {
+function placeAll(choices: readonly Choice[], nodes: readonly NodeCapacity[]): ReadonlyMap<string, Finding> {
   const free = new Map(nodes.map((node) => [node.name, freeOn(node)]));
   const findings = new Map<string, Finding>();
   for (const choice of choices) {
@@ -63,13 +66,13 @@ function placeAll(choices: readonly Choice[], nodes: readonly NodeRoom[]): Reado
 
 type Free = Map<string, number>;
 
-function freeOn({ allocatable, requested }: NodeRoom): Free {
+function freeOn({ allocatable, requested }: NodeCapacity): Free {
   return new Map(
     [...allocatable].map(([resource, value]) => [resource, value - (requested.get(resource) ?? 0)]),
   );
 }
 
-function totalOf(nodes: readonly NodeRoom[]): Amounts {
+function totalOf(nodes: readonly NodeCapacity[]): Amounts {
   const total = new Map<string, number>();
   for (const { allocatable } of nodes)
     for (const [resource, value] of allocatable) total.set(resource, (total.get(resource) ?? 0) + value);
@@ -77,7 +80,7 @@ function totalOf(nodes: readonly NodeRoom[]): Amounts {
 }
 
 /** Sorts by the largest share of any cluster resource that one pod requests, largest first. */
-function bySize(choices: readonly Choice[], nodes: readonly NodeRoom[]): readonly Choice[] {
+function bySize(choices: readonly Choice[], nodes: readonly NodeCapacity[]): readonly Choice[] {
   const total = totalOf(nodes);
   const share = ({ requests }: Demand): number =>
     Math.max(...[...requests].map(([resource, value]) => value / Math.max(1, total.get(resource) ?? 0)));
@@ -107,8 +110,8 @@ function inOrder(choices: readonly Choice[], sortKey: (choice: Choice) => number
  * Returns how many more of the workload's pods fit on the node. It allocates nothing, because it is called for every
  * workload on many full nodes.
  */
-function roomFor({ requests, isAlone }: Demand, free: ReadonlyMap<string, number> | undefined): number {
-  let room = isAlone ? 1 : Number.POSITIVE_INFINITY;
+function roomFor({ requests, needsOwnNode }: Demand, free: ReadonlyMap<string, number> | undefined): number {
+  let room = needsOwnNode ? 1 : Number.POSITIVE_INFINITY;
   for (const [resource, value] of requests) {
     if (value > 0) room = Math.min(room, Math.floor((free?.get(resource) ?? 0) / value));
     if (room <= 0) return 0;
@@ -123,7 +126,7 @@ function take({ requests }: Demand, count: number, free: Free | undefined): void
 
 function place(
   { demand, allowed }: Choice,
-  nodes: readonly NodeRoom[],
+  nodes: readonly NodeCapacity[],
   free: ReadonlyMap<string, Free>,
 ): Finding | undefined {
   const wanted = demand.pods === 'each-node' ? 0 : demand.pods;
@@ -140,7 +143,7 @@ function place(
 
 function placeOnEach(
   { demand, allowed }: Choice,
-  nodes: readonly NodeRoom[],
+  nodes: readonly NodeCapacity[],
   free: ReadonlyMap<string, Free>,
 ): Finding | undefined {
   const full = allowed.filter((node) => roomFor(demand, free.get(node.name)) === 0);
@@ -153,8 +156,8 @@ function placeOnEach(
 function explain(
   demand: Demand,
   { wanted, left }: { readonly wanted: number; readonly left: number },
-  nodes: readonly NodeRoom[],
-  allowed: readonly NodeRoom[],
+  nodes: readonly NodeCapacity[],
+  allowed: readonly NodeCapacity[],
   free: ReadonlyMap<string, Free>,
 ): Finding {
   const finding = { object: demand.key, reason: 'RecoveryTooSmall' as const };
@@ -175,7 +178,7 @@ function explain(
       message: `${what} are too large for any node: ${describeLargest(demand, allowed)}`,
       remedy: 'add larger nodes to the recovery region, or lower the requests',
     };
-  const alone = demand.isAlone ? ', and no two of them may share a node' : '';
+  const alone = demand.needsOwnNode ? ', and no two of them may share a node' : '';
   return {
     ...finding,
     message: `${what} do not fit on the ${allowed.length} eligible nodes: ${describeMostFree(demand, allowed, free)}${alone}`,
@@ -183,17 +186,17 @@ function explain(
   };
 }
 
-function exclusions(demand: Demand, nodes: readonly NodeRoom[]): string {
+function exclusions(demand: Demand, nodes: readonly NodeCapacity[]): string {
   const counts = new Map<string, number>();
   for (const node of nodes) {
-    const why = exclusion(demand, node) ?? '';
+    const why = nodeExclusion(demand, node) ?? '';
     counts.set(why, (counts.get(why) ?? 0) + 1);
   }
   return [...counts].map(([why, count]) => `${why} excludes ${count}`).join(', ');
 }
 
 /** Reports the largest allocatable amount of each resource that no node has enough of. */
-function describeLargest({ requests }: Demand, nodes: readonly NodeRoom[]): string {
+function describeLargest({ requests }: Demand, nodes: readonly NodeCapacity[]): string {
   const short = [...requests].flatMap(([resource, value]) => {
     const best = Math.max(0, ...nodes.map(({ allocatable }) => allocatable.get(resource) ?? 0));
     return best < value ? [`the largest has ${formatAmount(resource, best)} ${resource}`] : [];
@@ -203,7 +206,7 @@ function describeLargest({ requests }: Demand, nodes: readonly NodeRoom[]): stri
 
 function describeMostFree(
   { requests }: Demand,
-  nodes: readonly NodeRoom[],
+  nodes: readonly NodeCapacity[],
   free: ReadonlyMap<string, Free>,
 ): string {
   const parts = [...requests].map(([resource]) => {

@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
 import { millis, seconds } from '../time.ts';
-import { measuredDurations, REMEMBERED } from './durations.ts';
+import { MAX_DURATION_SAMPLES, measuredDurations } from './durations.ts';
 
 const at = (second: number): string => new Date(Date.UTC(2026, 0, 1) + second * 1000).toISOString();
 
@@ -77,7 +77,7 @@ describe('measured durations', () => {
     );
 
     const samples = measuredDurations(many, 'eu-north').units.get(web)?.apply ?? [];
-    expect(samples).toHaveLength(REMEMBERED);
+    expect(samples).toHaveLength(MAX_DURATION_SAMPLES);
     expect(samples[0]).toBe(seconds(29));
   });
 

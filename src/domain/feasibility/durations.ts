@@ -6,8 +6,8 @@
  */
 import { parseRefKey, refKey } from '../../api/object.ts';
 import type { DRExecutionStatus, StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { type Drill, outsideOf } from '../dr-test/outside.ts';
-import { isPutBack } from '../execution/plan-kind.ts';
+import { type DrTest, sourceNamespaceOf } from '../dr-test/source-namespace.ts';
+import { isInPlaceRestore } from '../execution/plan-kind.ts';
 import { subjectOf } from '../execution/step-kinds.ts';
 import { elapsed, fromRfc3339, type Millis } from '../time.ts';
 
@@ -30,7 +30,7 @@ export interface Durations {
 }
 
 /** Older samples say little about the current application. */
-export const REMEMBERED = 20;
+export const MAX_DURATION_SAMPLES = 20;
 
 /**
  * @param executions one scenario's executions, in any order; only successful steps are measured
@@ -63,21 +63,21 @@ export function measuredDurations(
 interface Measured {
   readonly step: StepStatus;
   /** Set if the step belongs to a DR test. */
-  readonly drill: Drill | undefined;
+  readonly drill: DrTest | undefined;
 }
 
 function stepsNewestFirst(executions: readonly DRExecutionStatus[], region: string): readonly Measured[] {
   return executions
-    .filter(({ plan }) => plan?.recoveryRegion === region && !isPutBack(plan))
+    .filter(({ plan }) => plan?.recoveryRegion === region && !isInPlaceRestore(plan))
     .toSorted((a, b) => (b.startedAt ?? '').localeCompare(a.startedAt ?? ''))
     .flatMap(({ steps = [], plan }) => steps.map((step) => ({ step, drill: plan?.drill })))
     .filter(({ step }) => step.phase === 'Succeeded');
 }
 
 /** Maps a DR test's unit ID to the ID that a failover would use, unless transforms rename its namespace. */
-function unitOf(drTest: Drill, unit: string): string {
+function unitOf(drTest: DrTest, unit: string): string {
   const ref = parseRefKey(unit);
-  const namespace = outsideOf(drTest, ref?.namespace ?? '');
+  const namespace = sourceNamespaceOf(drTest, ref?.namespace ?? '');
   return ref === undefined || namespace === undefined ? unit : refKey({ ...ref, namespace });
 }
 
@@ -108,5 +108,5 @@ function entry<Value>(map: Map<string, Value>, key: string, empty: Value): Value
 }
 
 function addSample(samples: Millis[], sample: Millis): void {
-  if (samples.length < REMEMBERED) samples.push(sample);
+  if (samples.length < MAX_DURATION_SAMPLES) samples.push(sample);
 }

@@ -1,7 +1,7 @@
 /** Adds to each finding the units that it would block from being recovered, using the same rules as a failover. */
 import { type ConflictingPoint, conflictsOf } from '../execution/conflicts.ts';
 import { firstFew } from '../first-few.ts';
-import { grouped } from '../graph/grouped.ts';
+import { groupBy } from '../graph/group-by.ts';
 import type { PointManifest } from '../protection/point.ts';
 import type { Finding } from './feasibility-finding.ts';
 
@@ -15,7 +15,7 @@ const MAX_LISTED_UNITS = 5;
 
 /** @param region name of the recovery region */
 export function withUnits(findings: readonly Finding[], point: Point, region: string): readonly Finding[] {
-  const dependents = grouped(point.manifest.edges, ({ to }) => to);
+  const dependents = groupBy(point.manifest.edges, ({ to }) => to);
   return findings.map((finding, index) => {
     if (index >= MAX_DETAILED_FINDINGS) return finding;
     const { object: key, message, isForeign } = finding;

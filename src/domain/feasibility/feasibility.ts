@@ -13,10 +13,13 @@ import type { Finding } from './feasibility-finding.ts';
 import type { Estimate, Forecast, Leg } from './forecast.ts';
 import type { Basis } from './forecast-quantile.ts';
 import { nearestRank } from './forecast-quantile.ts';
-import { describeLack, type Lack } from './missing-dependencies/lack.ts';
+import {
+  describeMissingDependency,
+  type MissingDependency,
+} from './missing-dependencies/missing-dependency.ts';
 
 /** The result of the server-side dry run in the recovery cluster. */
-export type Rehearsed =
+export type RecoveryDryRun =
   | {
       readonly kind: 'rehearsed';
       /** The number of objects that the recovery cluster accepted. */
@@ -37,13 +40,13 @@ export interface FeasibilityFacts {
   readonly snapshotLimit?: SnapshotLimit | undefined;
   /** Undefined until there is a recovery point. */
   readonly forecast: Forecast | undefined;
-  readonly recovery: Rehearsed;
+  readonly recovery: RecoveryDryRun;
   /** Problems with the location of the recovery points. */
   readonly store: readonly Finding[];
   /** Problems that would prevent planning an execution. */
   readonly plan: readonly Finding[];
   /** Dependencies that will be missing in the recovery region. They are reported but do not make it infeasible. */
-  readonly lacks: readonly Lack[];
+  readonly lacks: readonly MissingDependency[];
 }
 
 export interface Feasibility {
@@ -82,7 +85,7 @@ export function decideFeasibility(facts: FeasibilityFacts): Feasibility {
   return { status: 'True', reason: 'Feasible', message: parts.join('; '), findings };
 }
 
-function describeFindings(findings: readonly Finding[], recovery: Rehearsed): string {
+function describeFindings(findings: readonly Finding[], recovery: RecoveryDryRun): string {
   const descriptions = findings.map(({ object, message, remedy }) => `${object}: ${message} (${remedy})`);
   const skipped = recovery.kind === 'not-rehearsed' ? [recovery.message] : [];
   return [...firstLines(descriptions, MAX_LISTED, ', see status.feasibility'), ...skipped].join('; ');
@@ -92,7 +95,7 @@ function dryRunParts({
   accepted,
   notRehearsed,
   unchecked,
-}: Extract<Rehearsed, { kind: 'rehearsed' }>): readonly string[] {
+}: Extract<RecoveryDryRun, { kind: 'rehearsed' }>): readonly string[] {
   const skipped = notRehearsed.map(({ why, objects }) => `${objects} skipped: ${why}`);
   return [
     `the recovery cluster accepted ${counted(accepted, 'object')} in a dry run`,
@@ -102,7 +105,7 @@ function dryRunParts({
 }
 
 /** Describes the first missing dependency in full and only names the rest, which are listed in the status. */
-function missingDependencyParts(lacks: readonly Lack[]): readonly string[] {
+function missingDependencyParts(lacks: readonly MissingDependency[]): readonly string[] {
   const [first, ...others] = lacks;
   if (first === undefined) return [];
   const more =
@@ -114,7 +117,7 @@ function missingDependencyParts(lacks: readonly Lack[]): readonly string[] {
             MAX_LISTED,
           )}`,
         ];
-  return [`missing dependency ${describeLack(first)}`, ...more];
+  return [`missing dependency ${describeMissingDependency(first)}`, ...more];
 }
 
 function rtoParts(forecast: Forecast | undefined): readonly string[] {
@@ -144,14 +147,14 @@ export function rtoFindings(rto: Millis, forecast: Forecast | undefined): readon
     {
       object: 'spec.objectives.rto',
       reason: 'RTOTooShort',
-      message: `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; slowest steps: ${whereTimeGoes(p95)}`,
+      message: `an RTO of ${formatDuration(rto)} is shorter than the predicted ${predicted(forecast)}; slowest steps: ${describeSlowestSteps(p95)}`,
       remedy: `allow ${formatDuration(roundedUp(p95.total))} or more, or speed up the slowest steps`,
     },
   ];
 }
 
 /** Names the three slowest legs of an estimate. */
-export function whereTimeGoes({ path, queueing }: Estimate): string {
+export function describeSlowestSteps({ path, queueing }: Estimate): string {
   const length = ({ apply, wait }: Leg): number => apply + wait;
   const legs = path
     .filter((leg) => length(leg) > 0)

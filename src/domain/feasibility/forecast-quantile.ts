@@ -18,7 +18,7 @@ export interface Prior {
 export type Basis = 'measured' | 'prior' | 'mixed';
 
 /** With this many samples, the prior is ignored. */
-export const ENOUGH = 5;
+export const MIN_MEASURED_SAMPLES = 5;
 
 /**
  * Returns the nearest-rank quantile (the smallest sample that at least this share of the samples does not exceed). With
@@ -29,7 +29,7 @@ export function expected(samples: Samples, prior: Prior, quantile: Quantile): Mi
   const guess = quantile === 0.5 ? prior.p50 : prior.p95;
   const measured = nearestRank(samples, quantile);
   if (measured === undefined) return guess;
-  const weight = Math.min(samples.length, ENOUGH) / ENOUGH;
+  const weight = Math.min(samples.length, MIN_MEASURED_SAMPLES) / MIN_MEASURED_SAMPLES;
   return millis(weight * measured + (1 - weight) * guess);
 }
 
@@ -41,7 +41,7 @@ export function nearestRank(samples: Samples, share: number): Millis | undefined
 
 export function basisOf(samples: Samples): Basis {
   if (samples.length === 0) return 'prior';
-  return samples.length < ENOUGH ? 'mixed' : 'measured';
+  return samples.length < MIN_MEASURED_SAMPLES ? 'mixed' : 'measured';
 }
 
 /** Combines the bases of several parts. An empty list counts as `prior`. */

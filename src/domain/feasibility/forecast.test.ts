@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { UNITS_AT_ONCE } from '../execution/concurrency.ts';
+import { MAX_CONCURRENT_UNITS } from '../execution/concurrency.ts';
 import { type Millis, millis, seconds } from '../time.ts';
 import type { Durations, Samples } from './durations.ts';
 import { type ForecastInput, forecast } from './forecast.ts';
@@ -81,7 +81,7 @@ describe('the forecast of a recovery', () => {
   });
 
   it('includes the time to apply many independent units', () => {
-    const units = Array.from({ length: 100 * UNITS_AT_ONCE }, (_, index) => ({
+    const units = Array.from({ length: 100 * MAX_CONCURRENT_UNITS }, (_, index) => ({
       id: `u${index}`,
       objects: [`u${index}`],
     }));

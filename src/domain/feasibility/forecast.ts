@@ -10,8 +10,8 @@
  * Units off the critical path add no time, unless there are so many that applying them dominates, because an execution
  * applies only a few at once. That bound is included so that a wide, shallow graph is not predicted to be fast.
  */
-import { UNITS_AT_ONCE } from '../execution/concurrency.ts';
-import { components, type Needs } from '../graph/topology.ts';
+import { MAX_CONCURRENT_UNITS } from '../execution/concurrency.ts';
+import { type Needs, stronglyConnectedComponents } from '../graph/topology.ts';
 import { type Millis, millis } from '../time.ts';
 import type { Durations, Samples } from './durations.ts';
 import { applyPrior, DNS_PRIOR, PREPARE_PRIOR, readyPrior } from './forecast-prior.ts';
@@ -107,7 +107,7 @@ const sum = (values: readonly number[]): number => values.reduce((total, value) 
 
 /** Uses the median for every unit, because slow and fast units average out over many of them. */
 function applyingAll({ units, durations }: ForecastInput): number {
-  return sum(units.map((unit) => unitLeg(unit, durations, 0.5).apply)) / UNITS_AT_ONCE;
+  return sum(units.map((unit) => unitLeg(unit, durations, 0.5).apply)) / MAX_CONCURRENT_UNITS;
 }
 
 /** DNS records are switched in parallel, so only the slowest counts. */
@@ -120,7 +120,7 @@ function slowestDnsRecord({ hostnames, durations }: ForecastInput, quantile: Qua
 
 function longestPath({ units, edges }: ForecastInput, legs: ReadonlyMap<string, Leg>): readonly Leg[] {
   const needs = needsOf(edges);
-  const order = components(
+  const order = stronglyConnectedComponents(
     units.map(({ id }) => id),
     needs,
   ).flat();

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { type End, executed, journalAt } from '../../../test/support/fencing/executed.ts';
 import type { MovePlan, Placement } from '../../api/v1alpha1/placement.ts';
-import { placementBy, placementSaid } from './placement.ts';
+import { placementBy, requestedPlacement } from './placement.ts';
 
 const failover: MovePlan = {
   epoch: 3,
@@ -57,5 +57,5 @@ test.each([
   ['moon@4', 'as before'],
   ['home', 'as before'],
 ])('when an administrator sets %s after a move of epoch 3, it is %s', (request, where) => {
-  expect(summarize(placementSaid(request, [placementBy(succeeded)]))).toBe(where);
+  expect(summarize(requestedPlacement(request, [placementBy(succeeded)]))).toBe(where);
 });

@@ -31,7 +31,7 @@ export function placementAfter(
 /** Returns undefined while the execution runs, or if it neither moved nor fenced the application. */
 export function placementBy(execution: Executed): Placement | undefined {
   const { plan, steps = [], phase } = execution.status;
-  const reached = aimOf(execution);
+  const reached = intendedPlacement(execution);
   if (plan?.move === undefined || reached === undefined || !hasEnded(execution)) return undefined;
   const { move } = plan;
   const direction = move.reversed === undefined ? {} : { reversed: move.reversed };
@@ -57,7 +57,7 @@ export function placementBy(execution: Executed): Placement | undefined {
 }
 
 /** Returns the placement that a move was meant to reach. */
-export function aimOf(execution: Executed): Placement | undefined {
+export function intendedPlacement(execution: Executed): Placement | undefined {
   const { plan, startedAt } = execution.status;
   if (plan?.move === undefined || startedAt === undefined) return undefined;
   const over = placementAt('over', { move: plan.move, execution: execution.name, startedAt });
@@ -83,7 +83,7 @@ function departureOf({ spec, status: { steps = [] } }: Executed, plan: Execution
  * region is not part of that move.
  * @param known the placements from the status, the fences and all executions, whatever their result
  */
-export function placementSaid(
+export function requestedPlacement(
   request: string | undefined,
   known: readonly (Placement | undefined)[],
 ): Placement | undefined {

@@ -6,7 +6,7 @@
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
 import type { Placement, Reversed } from '../../api/v1alpha1/placement.ts';
-import { renaming } from '../renaming.ts';
+import { namespaceMapper } from '../namespace-mapping.ts';
 
 type Direction = Pick<Placement, 'reversed'> | undefined;
 
@@ -22,13 +22,13 @@ export function oriented(spec: DRScenarioSpec, placement: Direction): DRScenario
 }
 
 /** Returns the accepted spec in the current direction of replication. */
-export const specInForce = ({ acceptedSpec, placement }: DRScenarioStatus): DRScenarioSpec | undefined =>
+export const effectiveSpec = ({ acceptedSpec, placement }: DRScenarioStatus): DRScenarioSpec | undefined =>
   acceptedSpec && oriented(acceptedSpec, placement);
 
 /** User-defined expressions are not rewritten. */
 export function reversedSpec(spec: DRScenarioSpec, strangers: readonly string[]): DRScenarioSpec {
   const { resources, dependencies, replication, dns, verification } = spec;
-  const mapNamespace = renaming(spec);
+  const mapNamespace = namespaceMapper(spec);
   const mapName = (text: string) => text.replace(/^[^/]+(?=\/)/, mapNamespace);
   const mapKey = (text: string) => text.replace(/(?<=^[^/]+\/)[^/]+(?=\/)/, mapNamespace);
   const exclude = [...(resources.exclude ?? []).map(mapKey), ...strangers];

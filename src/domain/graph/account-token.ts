@@ -13,7 +13,7 @@ export const isAccountToken = (object: KubeObject): boolean =>
   kindOf(object) === 'Secret' && at(object, 'type') === TOKEN_TYPE;
 
 /** Returns the ServiceAccount name (in the Secret's namespace), or undefined if this is not a token Secret. */
-export function accountOfToken(object: KubeObject): string | undefined {
+export function tokenServiceAccountOf(object: KubeObject): string | undefined {
   return isAccountToken(object) ? object.metadata.annotations?.[ACCOUNT_ANNOTATION] : undefined;
 }
 
@@ -27,7 +27,7 @@ const GENERATED_SUFFIX = /^[a-z0-9]{5}$/;
  */
 export function isGeneratedToken(secret: KubeObject, account: KubeObject | undefined): boolean {
   const { name } = secret.metadata;
-  const prefix = `${accountOfToken(secret) ?? ''}-token-`;
+  const prefix = `${tokenServiceAccountOf(secret) ?? ''}-token-`;
   if (!name.startsWith(prefix) || !GENERATED_SUFFIX.test(name.slice(prefix.length))) return false;
   return (
     account === undefined || arrayAt(account, 'secrets').some((listed) => textAt(listed, 'name') === name)

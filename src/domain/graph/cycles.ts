@@ -2,8 +2,8 @@
  * Drops likely edges that would create a cycle with certain edges or with other likely edges. If two services
  * refer to each other, neither is known to come first, so both start. Certain edges are never dropped here.
  */
-import { grouped } from './grouped.ts';
-import { components, type Needs, pathBetween } from './topology.ts';
+import { groupBy } from './group-by.ts';
+import { type Needs, pathBetween, stronglyConnectedComponents } from './topology.ts';
 import type { ObjectEdge } from './types.ts';
 import type { Grouping } from './units.ts';
 
@@ -33,14 +33,17 @@ export function withoutCycles(
   const nodeOf = (key: string) => unitOf?.get(key) ?? key;
   const needs = needsBetween([...certain, ...likely], nodeOf);
   const cycleOf = new Map<string, number>();
-  for (const [index, members] of components([...new Set(keys.map(nodeOf))], needs).entries()) {
+  for (const [index, members] of stronglyConnectedComponents(
+    [...new Set(keys.map(nodeOf))],
+    needs,
+  ).entries()) {
     for (const node of members) cycleOf.set(node, index);
   }
   const closesCycle = ({ from, to }: ObjectEdge) => {
     const [start, end] = [nodeOf(from), nodeOf(to)];
     return start !== end && cycleOf.get(start) === cycleOf.get(end);
   };
-  const dropped = grouped(likely.filter(closesCycle), evidenceOf);
+  const dropped = groupBy(likely.filter(closesCycle), evidenceOf);
   const kept = likely.filter((edge) => !dropped.has(evidenceOf(edge)));
   const warnings = [...dropped.values()].slice(0, MAX_CYCLE_WARNINGS).flatMap(([edge]) => {
     if (edge === undefined) return [];

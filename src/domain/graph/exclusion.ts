@@ -1,8 +1,8 @@
 /** Matches objects against the user's exclusions by kind or by name, such as `secret/shop/db`. Pure. */
 import type { ObjectRef } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { grouped } from './grouped.ts';
-import { namingKinds } from './kind-names.ts';
+import { groupBy } from './group-by.ts';
+import { kindMatcher } from './kind-names.ts';
 import { type KindLookup, NO_LOOKUP } from './kinds.ts';
 
 /**
@@ -11,13 +11,13 @@ import { type KindLookup, NO_LOOKUP } from './kinds.ts';
  * @param lookup the source cluster's kind names; if the source is lost, `definedKinds` of a recovery point's
  *   objects
  */
-export function exclusion(
+export function exclusionMatcher(
   { exclude = [], excludeKinds = [] }: Pick<DRScenarioSpec['resources'], 'exclude' | 'excludeKinds'>,
   lookup: KindLookup = NO_LOOKUP,
 ): (ref: ObjectRef) => boolean {
-  const matchesKind = namingKinds(excludeKinds, lookup);
-  const named = exclude.flatMap((text) => namedObject(text, lookup) ?? []);
-  const byName = grouped(named, ({ name }) => name);
+  const matchesKind = kindMatcher(excludeKinds, lookup);
+  const named = exclude.flatMap((text) => parseObjectName(text, lookup) ?? []);
+  const byName = groupBy(named, ({ name }) => name);
   return (ref) => matchesKind(ref) || (byName.get(ref.name) ?? []).some((entry) => entry.matches(ref));
 }
 
@@ -27,11 +27,11 @@ interface ObjectNameMatcher {
 }
 
 /** Parses an object name such as `secret/shop/db`. Returns undefined if the text is malformed. */
-export function namedObject(text: string, lookup: KindLookup = NO_LOOKUP): ObjectNameMatcher | undefined {
+export function parseObjectName(text: string, lookup: KindLookup = NO_LOOKUP): ObjectNameMatcher | undefined {
   const [kind = '', second = '', third, ...more] = text.split('/');
   if (kind === '' || second === '' || third === '' || more.length > 0) return undefined;
   const [namespace, name] = third === undefined ? [undefined, second] : [second, third];
-  const matchesKind = namingKinds([kind], lookup);
+  const matchesKind = kindMatcher([kind], lookup);
   return {
     name,
     matches: (ref) =>

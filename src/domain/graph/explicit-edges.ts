@@ -4,8 +4,8 @@
  */
 import { type ObjectRef, parseRefKey, refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { namedObject } from './exclusion.ts';
-import { grouped } from './grouped.ts';
+import { parseObjectName } from './exclusion.ts';
+import { groupBy } from './group-by.ts';
 import { type KindLookup, NO_LOOKUP } from './kinds.ts';
 import { compareText } from './sorting.ts';
 import type { GraphResult, LeftOut, ObjectEdge } from './types.ts';
@@ -61,7 +61,7 @@ function nameResolver(
   const objects = byName(keys);
   const absent = byName(leftOut.map(({ key }) => key));
   return (text) => {
-    const named = namedObject(text, lookup);
+    const named = parseObjectName(text, lookup);
     if (named === undefined) return { kind: 'unknown', candidates: [] };
     const matchesName = (ref: ObjectRef) => named.matches(ref);
     const candidates = (objects.get(named.name) ?? []).filter(matchesName);
@@ -78,7 +78,7 @@ function nameResolver(
 }
 
 const byName = (keys: Iterable<string>): ReadonlyMap<string, readonly ObjectRef[]> =>
-  grouped(
+  groupBy(
     [...keys].flatMap((key) => parseRefKey(key) ?? []),
     ({ name }) => name,
   );

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { inclusions } from './inclusions.ts';
-import { servingOf } from './serving.ts';
+import { findServingObjects } from './serving.ts';
 
 const keyOf = (object: KubeObject) => objectKey(object);
 const web = aWorkload('Deployment', 'shop/web', {
@@ -198,9 +198,9 @@ describe('objects that serve known objects without being referenced', () => {
     },
     { what: 'an object that is already known', known: [db, database], candidate: database, rule: undefined },
   ])('$what: $rule', ({ known, candidate, rule }) => {
-    expect(servingOf(known, [candidate], () => false).map((served) => served.rule)).toEqual(
+    expect(findServingObjects(known, [candidate], () => false).map((served) => served.rule)).toEqual(
       rule === undefined ? [] : [rule],
     );
-    expect(servingOf(known, [candidate], () => true)).toEqual([]);
+    expect(findServingObjects(known, [candidate], () => true)).toEqual([]);
   });
 });

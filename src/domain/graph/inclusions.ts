@@ -3,13 +3,13 @@
  * serves an included object. The reason given follows the shortest chain back to the selection.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { grouped } from './grouped.ts';
+import { groupBy } from './group-by.ts';
+import { cachedInventory } from './inventory.ts';
 import type { KindLookup } from './kinds.ts';
-import { leadsIn } from './references.ts';
-import { servingOf } from './serving.ts';
+import { linksIn } from './references.ts';
+import { findServingObjects } from './serving.ts';
 import { compareText } from './sorting.ts';
 import type { Inclusion, ObjectEdge } from './types.ts';
-import { indexed } from './world.ts';
 
 export interface InclusionOptions {
   readonly infer: boolean;
@@ -31,14 +31,14 @@ export function inclusions(
   for (const key of [...byKey.keys()].toSorted(compareText)) {
     if (chosen.has(key)) reasons.set(key, { kind: 'selected' });
   }
-  const from = grouped(leadsIn(indexed(objects, options.lookup), options.infer), (edge) => edge.from);
+  const from = groupBy(linksIn(cachedInventory(objects, options.lookup), options.infer), (edge) => edge.from);
   const isKnown = (object: KubeObject) => reasons.has(objectKey(object));
   for (let before = -1; before < reasons.size; ) {
     before = reasons.size;
     followReferences(reasons, from);
     if (!options.infer) continue;
     const rest = objects.filter((object) => !isKnown(object));
-    const served = servingOf(objects.filter(isKnown), rest, () => false);
+    const served = findServingObjects(objects.filter(isKnown), rest, () => false);
     for (const { object, by, rule, field, certainty } of served) {
       reasons.set(objectKey(object), { kind: 'supports', by, rule, field, certainty });
     }

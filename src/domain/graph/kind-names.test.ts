@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { definedKinds, namingKinds } from './kind-names.ts';
+import { definedKinds, kindMatcher } from './kind-names.ts';
 
 const kindOf = (text: string) => {
   const [kind = '', ...group] = text.split('.');
@@ -41,7 +41,7 @@ describe('a kind is named by', () => {
     ['cert.cert-manager', 'Certificate.cert-manager.io'],
     ['Service', 'Service.serving.knative.dev'],
   ])('%s: %s', (text, kind) => {
-    expect(namingKinds([text], definedKinds([definition]))(kindOf(kind))).toBe(true);
+    expect(kindMatcher([text], definedKinds([definition]))(kindOf(kind))).toBe(true);
   });
 
   it.each([
@@ -52,10 +52,10 @@ describe('a kind is named by', () => {
     ['cert', 'CertificateRequest.cert-manager.io'],
     ['', 'Secret'],
   ])('%s is not %s', (text, kind) => {
-    expect(namingKinds([text], definedKinds([definition]))(kindOf(kind))).toBe(false);
+    expect(kindMatcher([text], definedKinds([definition]))(kindOf(kind))).toBe(false);
   });
 
   it('its plural, even without a CRD', () => {
-    expect(namingKinds(['certificates'])(kindOf('Certificate.cert-manager.io'))).toBe(true);
+    expect(kindMatcher(['certificates'])(kindOf('Certificate.cert-manager.io'))).toBe(true);
   });
 });

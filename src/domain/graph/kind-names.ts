@@ -41,7 +41,7 @@ const SHORT_NAMES: ReadonlyMap<string, readonly string[]> = new Map([
 export type Kind = Pick<ObjectRef, 'group' | 'kind'>;
 
 /** Returns every name of a kind in lower case and without its group, starting with the kind itself. */
-export function callingsOf({ group, kind }: Kind, lookup: KindLookup = NO_LOOKUP): ReadonlySet<string> {
+export function kindAliases({ group, kind }: Kind, lookup: KindLookup = NO_LOOKUP): ReadonlySet<string> {
   const served = lookup(group, kind);
   const own = kind.toLowerCase();
   const others = [served?.resource ?? pluralOf(own), ...(served?.names ?? [])];
@@ -53,7 +53,7 @@ export function callingsOf({ group, kind }: Kind, lookup: KindLookup = NO_LOOKUP
  * Returns a predicate for the kinds that any of the texts names. A text without a group matches in every group.
  * The predicate caches its results, because it is called for every object.
  */
-export function namingKinds(
+export function kindMatcher(
   texts: readonly string[],
   lookup: KindLookup = NO_LOOKUP,
 ): (kind: Kind) => boolean {
@@ -66,7 +66,7 @@ export function namingKinds(
     const key = kindName(kind.group, kind.kind);
     const cached = cache.get(key);
     if (cached !== undefined) return cached;
-    const aliases = callingsOf(kind, lookup);
+    const aliases = kindAliases(kind, lookup);
     const isNamed = written.some(({ name, group }) => aliases.has(name) && isGroup(group, kind.group));
     cache.set(key, isNamed);
     return isNamed;

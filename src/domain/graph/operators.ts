@@ -5,11 +5,11 @@
  */
 import { dataReferences } from './operators/data.ts';
 import { deliveryReferences } from './operators/delivery.ts';
+import { monitoringReferences } from './operators/monitoring.ts';
 import type { OperatorProduct, OperatorReference } from './operators/reference.ts';
 import { secretReferences } from './operators/secrets.ts';
 import { traefikReferences } from './operators/traefik.ts';
 import { trafficReferences } from './operators/traffic.ts';
-import { watchingReferences } from './operators/watching.ts';
 
 /** Fields that every Crossplane managed resource has, regardless of its provider and kind. */
 const ANY_CUSTOM_KIND: readonly OperatorReference[] = [
@@ -51,7 +51,7 @@ export const operatorReferences: readonly OperatorReference[] = [
   ...trafficReferences,
   ...traefikReferences,
   ...secretReferences,
-  ...watchingReferences,
+  ...monitoringReferences,
   ...dataReferences,
   ...ANY_CUSTOM_KIND,
 ];

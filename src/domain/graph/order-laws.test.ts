@@ -12,12 +12,12 @@ import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { ExplicitEdge } from './explicit-edges.ts';
 import { OWNER_RULE } from './infer/structure.ts';
-import { buildGraph, graphOfEdges, startable } from './order.ts';
+import { buildInventory } from './inventory.ts';
+import { buildGraph, graphOfEdges, startableUnits } from './order.ts';
 import { edgesIn, references } from './references.ts';
 import { compareEdges } from './sorting.ts';
 import type { Graph, GraphResult, ObjectEdge } from './types.ts';
 import { type CompiledRule, compileRules } from './user-rules/compile.ts';
-import { worldOf } from './world.ts';
 
 const keyOf = (object: KubeObject) => objectKey(object);
 const name = fc.constantFrom('a', 'b', 'c');
@@ -260,7 +260,7 @@ describe('properties of the graph', () => {
 
   it('the result does not depend on the order of inferred edges, explicit edges (apart from indexes) or user rules', () => {
     const withOrders = someInput.chain((input) => {
-      const inventory = worldOf(input.objects);
+      const inventory = buildInventory(input.objects);
       const edges = edgesIn(inventory, true);
       return fc.record({
         input: fc.constant(input),
@@ -325,7 +325,7 @@ function replay(plan: Graph): readonly (readonly string[])[] {
   const done = new Set<string>();
   const waves: string[][] = [];
   for (;;) {
-    const wave = startable(plan, done, new Set());
+    const wave = startableUnits(plan, done, new Set());
     if (wave.length === 0) return waves;
     waves.push(wave.flatMap(({ objects }) => objects));
     for (const { id } of wave) done.add(id);

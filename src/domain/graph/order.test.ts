@@ -17,7 +17,7 @@ import {
   web,
 } from '../../../test/support/graph/shop-objects.ts';
 import { anObject, aWorkload, ownedBy } from '../../../test/support/objects.ts';
-import { buildGraph, startable } from './order.ts';
+import { buildGraph, startableUnits } from './order.ts';
 
 describe('units', () => {
   it('put a token Secret after its ServiceAccount, even if that lists it, and before the workload that uses it', () => {
@@ -219,10 +219,10 @@ describe('startable', () => {
   const shop = graph([web(using('pw')), api(using('pw')), secret('pw'), config('idle')]);
   const none: ReadonlySet<string> = new Set();
   const ids = (done: readonly string[], running: readonly string[] = []) =>
-    startable(shop, new Set(done), new Set(running)).map(({ id }) => id);
+    startableUnits(shop, new Set(done), new Set(running)).map(({ id }) => id);
 
   it('starts units without dependencies in parallel', () => {
-    expect(startable(shop, none, none).map(({ id }) => id)).toEqual([
+    expect(startableUnits(shop, none, none).map(({ id }) => id)).toEqual([
       'Secret/shop/pw',
       'ConfigMap/shop/idle',
     ]);

@@ -4,22 +4,22 @@
  * causes one.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { membersOf, takeApart, unitNeeds } from './apart.ts';
+import { needsOf, orderByCertainEdges } from './certain-order.ts';
 import { withoutCycles } from './cycles.ts';
 import { type ExplicitEdge, explicitEdges } from './explicit-edges.ts';
-import { firmOrder, needsOf } from './firm-order.ts';
+import { buildInventory, type Inventory } from './inventory.ts';
 import { definedKinds } from './kind-names.ts';
 import { applyRank, kindOf } from './kinds.ts';
-import { withLooseTogether } from './loose.ts';
 import { edgesIn } from './references.ts';
 import { compareEdges, compareText } from './sorting.ts';
-import { components, longestChain, type Needs } from './topology.ts';
+import { membersOf, splitCyclicUnits, unitNeeds } from './split-units.ts';
+import { batchStandaloneObjects } from './standalone-objects.ts';
+import { longestChain, type Needs, stronglyConnectedComponents } from './topology.ts';
 import type { Graph, GraphResult, LeftOut, ObjectEdge, Unit, UnitEdge } from './types.ts';
 import { type Grouping, groupObjects } from './units.ts';
 import { applyRules } from './user-rules/apply.ts';
 import { NO_RULES, type UserRules } from './user-rules/compiled.ts';
-import { keysWithReadinessRule, tryReadiness } from './user-rules/readiness.ts';
-import { type World, worldOf } from './world.ts';
+import { dryRunReadinessRules, keysWithReadinessRule } from './user-rules/readiness.ts';
 
 /**
  * @param infer if false, only namespaces, CRDs, owners and `explicit` edges count
@@ -35,11 +35,11 @@ export function buildGraph(
   leftOut: readonly LeftOut[],
   rules: UserRules = NO_RULES,
 ): GraphResult {
-  const inventory = worldOf(objects);
+  const inventory = buildInventory(objects);
   const specified = explicitEdges(explicit, inventory.objects.keys(), leftOut, definedKinds(objects));
   if (specified.kind !== 'edges') return specified;
   const userRuleResult = applyRules(rules.needs, objects);
-  const findings = [...userRuleResult.findings, ...tryReadiness(rules.readiness, objects)];
+  const findings = [...userRuleResult.findings, ...dryRunReadinessRules(rules.readiness, objects)];
   const refused = findings.filter(({ severity }) => severity === 'refused');
   if (refused.length > 0) return { kind: 'refused-rules', messages: refused.map(({ message }) => message) };
   const inferred = edgesIn(inventory, infer);
@@ -55,14 +55,14 @@ export function buildGraph(
  * @param readiness the user's readiness rules
  */
 export function graphOfEdges(
-  inventory: World,
+  inventory: Inventory,
   all: readonly ObjectEdge[],
   infer: boolean,
   readiness: UserRules['readiness'] = [],
 ): GraphResult {
   const sorted = all.toSorted(compareEdges);
   const keys = inApplyOrder(inventory);
-  const certain = firmOrder(
+  const certain = orderByCertainEdges(
     keys,
     sorted.filter(({ certainty }) => certainty === 'certain'),
   );
@@ -70,13 +70,13 @@ export function graphOfEdges(
   const likely = sorted.filter(({ certainty }) => certainty === 'likely');
   const amongObjects = withoutCycles(keys, certain.edges, likely);
   const withRule = keysWithReadinessRule(readiness, inventory.objects);
-  const units = takeApart(
+  const units = splitCyclicUnits(
     groupObjects(inventory, certain.order, certain.edges, infer, withRule),
     certain.edges,
   );
   const amongUnits = withoutCycles(keys, certain.edges, amongObjects.kept, units);
   const followed = [...certain.edges, ...amongObjects.kept];
-  const grouping = withLooseTogether(inventory, keys, units, followed, withRule);
+  const grouping = batchStandaloneObjects(inventory, keys, units, followed, withRule);
   const edges = [...certain.edges, ...amongUnits.kept].toSorted(compareEdges);
   const warnings = [...certain.warnings, ...amongObjects.warnings, ...amongUnits.warnings].toSorted(
     compareText,
@@ -85,7 +85,7 @@ export function graphOfEdges(
 }
 
 /** Returns the units that have not started and whose dependencies are all done, in graph order. */
-export function startable(
+export function startableUnits(
   graph: Graph,
   done: ReadonlySet<string>,
   running: ReadonlySet<string>,
@@ -95,7 +95,7 @@ export function startable(
 }
 
 /** Returns all keys, sorted by the apply rank of their kind and then by key. */
-function inApplyOrder(inventory: World): readonly string[] {
+function inApplyOrder(inventory: Inventory): readonly string[] {
   return [...inventory.objects]
     .map(([key, object]) => ({ key, rank: applyRank(kindOf(object)) }))
     .toSorted((a, b) => a.rank - b.rank || compareText(a.key, b.key))
@@ -109,10 +109,10 @@ function graphOf(keys: readonly string[], grouping: Grouping, edges: readonly Ob
   const needs = sortedNeeds(unitNeeds(grouping, edges), byRank);
   const isInside = ({ from, to }: ObjectEdge) => grouping.get(from) === grouping.get(to);
   const inside = sortedNeeds(needsOf(edges.filter(isInside)), byRank);
-  const order = components([...members.keys()].toSorted(byRank), needs).flat();
+  const order = stronglyConnectedComponents([...members.keys()].toSorted(byRank), needs).flat();
   const units = order.map((id) => ({
     id,
-    objects: components((members.get(id) ?? []).toSorted(byRank), inside).flat(),
+    objects: stronglyConnectedComponents((members.get(id) ?? []).toSorted(byRank), inside).flat(),
   }));
   return { units, edges: unitEdges(grouping, edges), longestPath: longestChain(order, needs) };
 }

@@ -3,14 +3,14 @@ import {
   condition,
   context,
   custom,
-  inWords,
+  formatVerdict,
   live,
+  NOT_OBSERVED,
   type ReadinessRow,
-  UNSEEN,
 } from '../../../test/support/graph/readiness.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { shownBy } from './readiness/signs.ts';
+import { readinessSignalsOf } from './readiness/signals.ts';
 import { readinessOf } from './readiness.ts';
 import { compiledReadiness } from './user-rules/compiled.ts';
 
@@ -19,7 +19,7 @@ const rows: readonly ReadinessRow[] = [
   [
     'custom, status of an older spec',
     custom({ observedGeneration: 1, conditions: [condition('Ready', 'True')] }),
-    UNSEEN,
+    NOT_OBSERVED,
   ],
   ['custom, ready', custom({ conditions: [condition('Ready', 'True')] }), 'ready'],
   [
@@ -38,7 +38,7 @@ const rows: readonly ReadinessRow[] = [
       observedGeneration: undefined,
       conditions: [condition('Ready', 'True', { observedGeneration: 1 })],
     }),
-    UNSEEN,
+    NOT_OBSERVED,
   ],
   [
     'custom, ready by a condition of this spec',
@@ -65,7 +65,7 @@ const rows: readonly ReadinessRow[] = [
 
 describe('readinessOf', () => {
   it.each(rows)('%s', (_, object, expected) => {
-    expect(inWords(readinessOf(object, context))).toBe(expected);
+    expect(formatVerdict(readinessOf(object, context))).toBe(expected);
   });
 });
 
@@ -136,7 +136,7 @@ describe('a custom resource that showed readiness signals in the source', () => 
         conditions(condition('Synced', 'True', { observedGeneration: 2 })),
         5,
       ),
-      UNSEEN,
+      NOT_OBSERVED,
     ],
     [
       'a queue with all of its zero pods ready',
@@ -170,14 +170,14 @@ describe('a custom resource that showed readiness signals in the source', () => 
       'a resource whose controller reports observedGeneration',
       of('x.example/v1', 'Thing', { observedGeneration: 1 }),
       of('x.example/v1', 'Thing', undefined),
-      UNSEEN,
+      NOT_OBSERVED,
     ],
   ];
 
   it.each(restored)('%s', (_, source, here, expected) => {
-    const readiness = readinessOf(here, { ...context, shown: () => shownBy(source) });
+    const readiness = readinessOf(here, { ...context, shown: () => readinessSignalsOf(source) });
 
-    expect(inWords(readiness)).toBe(expected);
+    expect(formatVerdict(readiness)).toBe(expected);
   });
 
   it('waits only for the signals that the same object showed', () => {
@@ -203,8 +203,10 @@ describe('a custom resource that showed readiness signals in the source', () => 
 describe('readiness signals', () => {
   it('are those that currently hold, and built-in kinds have none', () => {
     expect(
-      shownBy(custom({ conditions: [condition('Ready', 'True'), condition('Synced', 'False')] })),
+      readinessSignalsOf(custom({ conditions: [condition('Ready', 'True'), condition('Synced', 'False')] })),
     ).toEqual(['status.observedGeneration', 'Ready']);
-    expect(shownBy(live('Deployment', {}, { conditions: [condition('Available', 'True')] }))).toEqual([]);
+    expect(
+      readinessSignalsOf(live('Deployment', {}, { conditions: [condition('Available', 'True')] })),
+    ).toEqual([]);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   condition,
   context,
-  inWords,
+  formatVerdict,
   plain,
   type ReadinessRow,
 } from '../../../test/support/graph/readiness.ts';
@@ -67,6 +67,6 @@ const rows: readonly ReadinessRow[] = [
 
 describe('readinessOf', () => {
   it.each(rows)('%s', (_, object, expected) => {
-    expect(inWords(readinessOf(object, context))).toBe(expected);
+    expect(formatVerdict(readinessOf(object, context))).toBe(expected);
   });
 });

@@ -1,5 +1,5 @@
 import { describe, expect, it } from 'vitest';
-import { context, inWords, plain, type ReadinessRow } from '../../../test/support/graph/readiness.ts';
+import { context, formatVerdict, plain, type ReadinessRow } from '../../../test/support/graph/readiness.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { readinessOf } from './readiness.ts';
 
@@ -39,6 +39,6 @@ const rows: readonly ReadinessRow[] = [
 
 describe('readinessOf', () => {
   it.each(rows)('%s', (_, object, expected) => {
-    expect(inWords(readinessOf(object, context))).toBe(expected);
+    expect(formatVerdict(readinessOf(object, context))).toBe(expected);
   });
 });

@@ -3,11 +3,11 @@ import {
   all3,
   condition,
   context,
-  inWords,
+  formatVerdict,
   live,
+  NOT_OBSERVED,
   plain,
   type ReadinessRow,
-  UNSEEN,
 } from '../../../test/support/graph/readiness.ts';
 import { readinessOf } from './readiness.ts';
 
@@ -16,12 +16,12 @@ const rows: readonly ReadinessRow[] = [
   [
     'Deployment, just created',
     live('Deployment', { replicas: 3 }, { observedGeneration: undefined }),
-    UNSEEN,
+    NOT_OBSERVED,
   ],
   [
     'Deployment, status of an older spec',
     live('Deployment', { replicas: 3 }, { ...all3, observedGeneration: 1 }),
-    UNSEEN,
+    NOT_OBSERVED,
   ],
   [
     'Deployment, some available',
@@ -113,7 +113,7 @@ const rows: readonly ReadinessRow[] = [
   [
     'StatefulSet, just created',
     live('StatefulSet', { replicas: 3 }, { observedGeneration: undefined }),
-    UNSEEN,
+    NOT_OBSERVED,
   ],
   [
     'StatefulSet, second one starting',
@@ -169,7 +169,7 @@ const rows: readonly ReadinessRow[] = [
     'progressing: 1 of 2 replicas available',
   ],
   ['DaemonSet, no node for it', live('DaemonSet', {}, { desiredNumberScheduled: 0 }), 'ready'],
-  ['DaemonSet, just created', live('DaemonSet', {}, { observedGeneration: undefined }), UNSEEN],
+  ['DaemonSet, just created', live('DaemonSet', {}, { observedGeneration: undefined }), NOT_OBSERVED],
   [
     'DaemonSet, updated on delete only',
     live(
@@ -229,6 +229,6 @@ const rows: readonly ReadinessRow[] = [
 
 describe('readinessOf', () => {
   it.each(rows)('%s', (_, object, expected) => {
-    expect(inWords(readinessOf(object, context))).toBe(expected);
+    expect(formatVerdict(readinessOf(object, context))).toBe(expected);
   });
 });

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import {
   all3,
   context,
-  inWords,
+  formatVerdict,
   live,
   plain,
   type ReadinessRow,
@@ -57,7 +57,7 @@ const rows: readonly ReadinessRow[] = [
 
 describe('readinessOf', () => {
   it.each(rows)('%s', (_, object, expected) => {
-    expect(inWords(readinessOf(object, context))).toBe(expected);
+    expect(formatVerdict(readinessOf(object, context))).toBe(expected);
   });
 
   it('prefers a matching user rule, except for an object that is being deleted', () => {

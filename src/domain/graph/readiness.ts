@@ -15,12 +15,12 @@ import { isCustom, kindOf } from './kinds.ts';
 import { daemonSet, deployment, replicaSet, statefulSet } from './readiness/replicas.ts';
 import {
   apiService,
-  claim,
+  crd,
   customResource,
-  definition,
   job,
   namespace,
   pod,
+  pvc,
   quota,
   secret,
   service,
@@ -36,7 +36,7 @@ export interface KindReadiness {
   readonly kinds: readonly string[];
   readonly rule: ReadinessRule;
   /** Describes when such an object is ready, for the reference page. */
-  readonly sentence: string;
+  readonly description: string;
 }
 
 /** Built-in kinds that are not listed here are ready as soon as they exist. */
@@ -44,68 +44,69 @@ export const kindReadiness: readonly KindReadiness[] = [
   {
     kinds: ['Deployment.apps'],
     rule: deployment,
-    sentence:
+    description:
       'All desired replicas are available and updated, and no extra replicas remain. If the progress deadline has passed, Antipode reports it and keeps waiting. A paused Deployment without pods has failed.',
   },
   {
     kinds: ['StatefulSet.apps'],
     rule: statefulSet,
-    sentence:
+    description:
       'All desired replicas are available and no extra replicas remain. Replicas at or above the partition must be updated, unless the update strategy is `OnDelete`.',
   },
   {
     kinds: ['DaemonSet.apps'],
     rule: daemonSet,
-    sentence:
+    description:
       'A pod is available on every eligible node. The pods must be updated, unless the update strategy is `OnDelete`.',
   },
   {
     kinds: ['ReplicaSet.apps', 'ReplicationController'],
     rule: replicaSet,
-    sentence: 'All desired replicas are available and no extra replicas remain.',
+    description: 'All desired replicas are available and no extra replicas remain.',
   },
   {
     kinds: ['Job.batch'],
     rule: job,
-    sentence: 'It is complete or suspended. A Job with the `Failed` condition has failed.',
+    description: 'It is complete or suspended. A Job with the `Failed` condition has failed.',
   },
   {
     kinds: ['Pod'],
     rule: pod,
-    sentence: 'It is `Ready` or has succeeded. A Pod in phase `Failed` has failed.',
+    description: 'It is `Ready` or has succeeded. A Pod in phase `Failed` has failed.',
   },
   {
     kinds: ['PersistentVolumeClaim'],
-    rule: claim,
-    sentence:
+    rule: pvc,
+    description:
       'It is bound, or its StorageClass uses `WaitForFirstConsumer`. If the recovery point has data for it, that data must be restored too. A PVC in phase `Lost` has failed.',
   },
   {
     kinds: ['CustomResourceDefinition.apiextensions.k8s.io'],
-    rule: definition,
-    sentence: 'It is `Established`. A CRD whose names conflict with those of another has failed.',
+    rule: crd,
+    description: 'It is `Established`. A CRD whose names conflict with those of another has failed.',
   },
   {
     kinds: ['Service'],
     rule: service,
-    sentence: 'It exists. A Service of type `LoadBalancer` must also have an address.',
+    description: 'It exists. A Service of type `LoadBalancer` must also have an address.',
   },
   {
     kinds: ['Secret'],
     rule: secret,
-    sentence: 'It exists. A ServiceAccount token Secret must also have been populated with a token.',
+    description: 'It exists. A ServiceAccount token Secret must also have been populated with a token.',
   },
-  { kinds: ['Namespace'], rule: namespace, sentence: 'It is in phase `Active`.' },
+  { kinds: ['Namespace'], rule: namespace, description: 'It is in phase `Active`.' },
   {
     kinds: ['ResourceQuota'],
     rule: quota,
-    sentence: 'The quota controller has calculated its status. Until then, the API server rejects every pod.',
+    description:
+      'The quota controller has calculated its status. Until then, the API server rejects every pod.',
   },
-  { kinds: ['APIService.apiregistration.k8s.io'], rule: apiService, sentence: 'It is `Available`.' },
+  { kinds: ['APIService.apiregistration.k8s.io'], rule: apiService, description: 'It is `Available`.' },
   {
     kinds: WEBHOOK_KINDS,
     rule: webhooks,
-    sentence:
+    description:
       'The Service of each webhook has a ready endpoint. Webhooks with `failurePolicy: Ignore` and Services that do not exist are not waited for.',
   },
 ];

@@ -4,14 +4,14 @@
  */
 import { type KubeObject, refKey } from '../../api/object.ts';
 import { admissionEdges } from './infer/admission.ts';
-import { makerOf } from './infer/operators.ts';
-import type { Found, Rule } from './infer/rule.ts';
+import { producerOf } from './infer/operators.ts';
+import type { FoundReference, Rule } from './infer/rule.ts';
 import { inferenceTable, type RuleTable, structureTable } from './infer/rules.ts';
 import { stateEdges } from './infer/state-first.ts';
+import { cachedInventory, type Inventory, perInventory } from './inventory.ts';
 import type { KindLookup } from './kinds.ts';
 import { compareEdges, compareText } from './sorting.ts';
 import type { ObjectEdge, Reference } from './types.ts';
-import { indexed, perWorld, type World } from './world.ts';
 
 export interface References {
   /** Edges whose target is among the objects. They are sorted and never lead from an object to itself. */
@@ -28,13 +28,13 @@ export function references(
   objects: readonly KubeObject[],
   { infer, lookup }: { readonly infer: boolean; readonly lookup?: KindLookup },
 ): References {
-  const inventory = indexed(objects, lookup);
-  const unproduced = missingIn(inventory, infer).filter(({ isMade }) => !isMade);
+  const inventory = cachedInventory(objects, lookup);
+  const unproduced = missingIn(inventory, infer).filter(({ isProduced }) => !isProduced);
   return { edges: edgesIn(inventory, infer), missing: unproduced.map(referenceOf) };
 }
 
 /** Returns the edges of {@link references} for objects that are already indexed. */
-export function edgesIn(inventory: World, infer: boolean): readonly ObjectEdge[] {
+export function edgesIn(inventory: Inventory, infer: boolean): readonly ObjectEdge[] {
   const matched = matchedEdges(inventory, infer, (match) => !isOnlySearched(match));
   const state = stateEdges(inventory, matched);
   const inferred = [...matched, ...state];
@@ -43,61 +43,61 @@ export function edgesIn(inventory: World, infer: boolean): readonly ObjectEdge[]
 }
 
 /** Returns the edges, followed by the search-only links: objects that are captured but not waited for. */
-export function leadsIn(inventory: World, infer: boolean): readonly ObjectEdge[] {
+export function linksIn(inventory: Inventory, infer: boolean): readonly ObjectEdge[] {
   return [...edgesIn(inventory, infer), ...matchedEdges(inventory, infer, isOnlySearched)];
 }
 
 function matchedEdges(
-  inventory: World,
+  inventory: Inventory,
   infer: boolean,
-  include: (match: Answer) => boolean,
+  include: (match: RuleMatch) => boolean,
 ): readonly ObjectEdge[] {
   return eachSorted(inventory, (from, object) =>
-    answersOf(object, inventory, infer)
+    ruleMatchesOf(object, inventory, infer)
       .flatMap((match) => (include(match) ? (edgeOf(from, match, inventory) ?? []) : []))
       .toSorted(compareEdges),
   );
 }
 
-const isOnlySearched = ({ rule, found }: Answer): boolean => (rule.only ?? found.only) === 'search';
+const isOnlySearched = ({ rule, found }: RuleMatch): boolean => (rule.only ?? found.only) === 'search';
 
 /** A reference to an object that is not among the objects. */
 export interface Missing {
   readonly from: string;
-  readonly answer: Answer;
+  readonly match: RuleMatch;
   /**
    * Whether one of the objects produces the target. It is still looked up, because the original is better than a
    * recreated one, but its absence is not reported.
    */
-  readonly isMade: boolean;
+  readonly isProduced: boolean;
 }
 
 /** Cached, because both the references to follow and the out-of-scope ones are derived from this list. */
-const missing = perWorld(() => new Map<boolean, readonly Missing[]>());
+const missing = perInventory(() => new Map<boolean, readonly Missing[]>());
 
 /**
  * Returns the missing targets of {@link references} for objects that are already indexed. Converting every one
  * with {@link referenceOf} is much more expensive, so that is left to the caller.
  */
-export function missingIn(inventory: World, infer: boolean): readonly Missing[] {
+export function missingIn(inventory: Inventory, infer: boolean): readonly Missing[] {
   const known = missing(inventory).get(infer) ?? findMissing(inventory, infer);
   missing(inventory).set(infer, known);
   return known;
 }
 
-function findMissing(inventory: World, infer: boolean): readonly Missing[] {
+function findMissing(inventory: Inventory, infer: boolean): readonly Missing[] {
   return eachSorted(inventory, (from, object) =>
-    answersOf(object, inventory, infer).flatMap((match) =>
+    ruleMatchesOf(object, inventory, infer).flatMap((match) =>
       inventory.objects.has(match.key)
         ? []
-        : { from, answer: match, isMade: makerOf(match.key, inventory) !== undefined },
+        : { from, match, isProduced: producerOf(match.key, inventory) !== undefined },
     ),
   );
 }
 
 /** Sorting objects first, and then the few references of each, is much cheaper than sorting all references. */
 function eachSorted<T>(
-  inventory: World,
+  inventory: Inventory,
   read: (key: string, object: KubeObject) => readonly T[],
 ): readonly T[] {
   const keys = [...inventory.objects.keys()].toSorted(compareText);
@@ -108,9 +108,9 @@ function eachSorted<T>(
 }
 
 /** A reference that a rule found in an object. */
-export interface Answer {
+export interface RuleMatch {
   readonly rule: Rule;
-  readonly found: Found;
+  readonly found: FoundReference;
   /** The refKey of the target. */
   readonly key: string;
 }
@@ -119,12 +119,16 @@ export interface Answer {
  * Caches the matches of the rules that read only the object itself. Objects are immutable, and each is examined in
  * every round of dependency discovery.
  */
-const objectRuleMatches = new WeakMap<RuleTable, WeakMap<KubeObject, readonly Answer[]>>();
+const objectRuleMatches = new WeakMap<RuleTable, WeakMap<KubeObject, readonly RuleMatch[]>>();
 
 /** Returns everything that the rules find in an object, which need not be indexed, in {@link compareEdges} order. */
-export function answersOf(object: KubeObject, inventory: World, infer: boolean): readonly Answer[] {
+export function ruleMatchesOf(
+  object: KubeObject,
+  inventory: Inventory,
+  infer: boolean,
+): readonly RuleMatch[] {
   const table = infer ? inferenceTable : structureTable;
-  const known = objectRuleMatches.get(table) ?? new WeakMap<KubeObject, readonly Answer[]>();
+  const known = objectRuleMatches.get(table) ?? new WeakMap<KubeObject, readonly RuleMatch[]>();
   objectRuleMatches.set(table, known);
   const rules = table(object);
   const own =
@@ -137,17 +141,17 @@ export function answersOf(object: KubeObject, inventory: World, infer: boolean):
 
 const toMatch =
   (rule: Rule) =>
-  (found: Found): Answer => ({ rule, found, key: refKey(found.to) });
+  (found: FoundReference): RuleMatch => ({ rule, found, key: refKey(found.to) });
 
-const compareMatches = (a: Answer, b: Answer): number =>
+const compareMatches = (a: RuleMatch, b: RuleMatch): number =>
   compareText(a.key, b.key) ||
   compareText(a.rule.name, b.rule.name) ||
   compareText(a.found.field, b.found.field);
 
 /** @returns undefined if the target is neither present nor produced by an operator, or is the referrer itself */
-function edgeOf(from: string, { key, rule, found }: Answer, inventory: World): ObjectEdge | undefined {
+function edgeOf(from: string, { key, rule, found }: RuleMatch, inventory: Inventory): ObjectEdge | undefined {
   // If an operator will create the missing target, wait for the custom resource that produces it.
-  const producer = inventory.objects.has(key) ? undefined : makerOf(key, inventory);
+  const producer = inventory.objects.has(key) ? undefined : producerOf(key, inventory);
   if (producer === undefined && !inventory.objects.has(key)) return undefined;
   const to = producer === undefined ? key : refKey(producer);
   if (to === from) return undefined;
@@ -157,7 +161,7 @@ function edgeOf(from: string, { key, rule, found }: Answer, inventory: World): O
 
 /** Returns the reference with its evidence, for display and for dependency discovery. */
 export function referenceOf(missed: Missing): Reference {
-  const { from, answer: match } = missed;
+  const { from, match } = missed;
   const { rule, found } = match;
   const { to, field, matched } = found;
   const optional = isOptional(missed);
@@ -166,5 +170,5 @@ export function referenceOf(missed: Missing): Reference {
 }
 
 /** Whether the referrer works without the target, or the target is created without being copied. */
-export const isOptional = ({ answer: match, isMade }: Missing): boolean =>
-  isMade || match.found.optional === true;
+export const isOptional = ({ match, isProduced }: Missing): boolean =>
+  isProduced || match.found.optional === true;

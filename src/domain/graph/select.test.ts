@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { anObject, aWorkload, controlledBy, ownedBy } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { exclusion } from './exclusion.ts';
+import { exclusionMatcher } from './exclusion.ts';
 import { type Resources, select } from './select.ts';
 import type { LeftOutReason } from './types.ts';
 
@@ -401,7 +401,11 @@ describe('select with user filters', () => {
   });
 
   it('applies exclusions to cluster-scoped objects too', () => {
-    const excluded = exclusion({ ...all, exclude: ['StorageClass/fast'], excludeKinds: ['PriorityClass'] });
+    const excluded = exclusionMatcher({
+      ...all,
+      exclude: ['StorageClass/fast'],
+      excludeKinds: ['PriorityClass'],
+    });
 
     expect(excluded({ group: 'storage.k8s.io', kind: 'StorageClass', name: 'fast' })).toBe(true);
     expect(excluded({ group: 'storage.k8s.io', kind: 'StorageClass', name: 'slow' })).toBe(false);

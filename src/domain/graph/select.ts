@@ -5,11 +5,11 @@
  */
 import { type KubeObject, objectKey, refOf } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { exclusion } from './exclusion.ts';
-import { type Kind, namingKinds } from './kind-names.ts';
+import { exclusionMatcher } from './exclusion.ts';
+import { type Kind, kindMatcher } from './kind-names.ts';
 import { type KindLookup, NO_LOOKUP } from './kinds.ts';
 import { matches } from './labels.ts';
-import { leavingOut } from './left-out.ts';
+import { omissionChecker } from './omitted-objects.ts';
 import { compareText } from './sorting.ts';
 import type { LeftOut } from './types.ts';
 
@@ -33,10 +33,10 @@ export function select(
   lookup: KindLookup = NO_LOOKUP,
 ): Selection {
   const byKey = new Map(objects.map((object) => [objectKey(object), object]));
-  const excluded = exclusion(resources, lookup);
-  const matchesKind = chosenKinds(resources, lookup);
+  const excluded = exclusionMatcher(resources, lookup);
+  const matchesKind = selectedKindMatcher(resources, lookup);
   const isChosen = (object: KubeObject) => matchesKind(refOf(object)) && hasLabels(object, resources);
-  const reasonOf = leavingOut(byKey);
+  const reasonOf = omissionChecker(byKey);
   const included: KubeObject[] = [];
   const notChosen: KubeObject[] = [];
   const leftOut: LeftOut[] = [];
@@ -53,9 +53,9 @@ const hasLabels = ({ metadata }: KubeObject, { labelSelector }: Resources): bool
   labelSelector === undefined || matches(labelSelector, metadata.labels ?? {});
 
 /** Returns a predicate for the selected kinds. Without `includeKinds`, every kind is selected. */
-export function chosenKinds(
+export function selectedKindMatcher(
   { includeKinds }: Pick<Resources, 'includeKinds'>,
   lookup: KindLookup = NO_LOOKUP,
 ): (kind: Kind) => boolean {
-  return includeKinds === undefined ? () => true : namingKinds(includeKinds, lookup);
+  return includeKinds === undefined ? () => true : kindMatcher(includeKinds, lookup);
 }

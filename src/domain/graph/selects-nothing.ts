@@ -4,7 +4,7 @@
  */
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { kindOf } from './kinds.ts';
-import { describesOneCluster } from './operators/running-state.ts';
+import { isClusterSpecificKind } from './operators/cluster-specific.ts';
 import type { LeftOut } from './types.ts';
 
 export function selectsNothing(objects: readonly KubeObject[], leftOut: readonly LeftOut[]): boolean {
@@ -12,7 +12,7 @@ export function selectsNothing(objects: readonly KubeObject[], leftOut: readonly
     objects.every((object) => kindOf(object) === 'Namespace') &&
     !leftOut.some(({ key }) => {
       const { group = '', kind = '' } = parseRefKey(key) ?? {};
-      return describesOneCluster(group, kind);
+      return isClusterSpecificKind(group, kind);
     })
   );
 }

@@ -32,12 +32,12 @@ const SERVING_RULES: ReadonlySet<string> = new Set([
 export const servesByRule = (rule: string): boolean => SERVING_RULES.has(rule);
 
 /** The kinds that the serving rules apply to. */
-export const RULED_KINDS: ReadonlySet<string> = new Set(
+export const SERVING_RULE_KINDS: ReadonlySet<string> = new Set(
   inferenceRules.flatMap(({ name, kinds }) => (servesByRule(name) && kinds !== 'all' ? kinds : [])),
 );
 
 /** Kinds that back a Service that is called from another namespace. Without them, the Service has no backends. */
-export const ANSWERING_KINDS: ReadonlySet<string> = new Set([
+export const BACKEND_KINDS: ReadonlySet<string> = new Set([
   // Pods and ReplicaSets are numerous, and nearly all of them are created by one of the other kinds.
   ...WORKLOAD_KINDS.filter((kind) => kind !== 'Pod' && kind !== 'ReplicaSet.apps'),
   'EndpointSlice.discovery.k8s.io',
@@ -47,8 +47,8 @@ export const ANSWERING_KINDS: ReadonlySet<string> = new Set([
 
 /** All namespaced serving kinds. They are listed even if the selection includes only other kinds. */
 export const NAMESPACED_SERVING_KINDS: ReadonlySet<string> = new Set([
-  ...ANSWERING_KINDS,
-  ...RULED_KINDS,
+  ...BACKEND_KINDS,
+  ...SERVING_RULE_KINDS,
   'Service',
   'NetworkPolicy.networking.k8s.io',
   'PersistentVolumeClaim',

@@ -9,19 +9,19 @@
  */
 import { arrayAt, textAt } from '../../api/fields.ts';
 import { type KubeObject, type ObjectRef, objectKey, refKey, refOf } from '../../api/object.ts';
-import { grouped } from './grouped.ts';
+import { isSuppliedByCluster } from './cluster-supplied.ts';
+import { groupBy } from './group-by.ts';
 import { aggregationSelectors } from './infer/access.ts';
 import { backendsOf, WEBHOOK_KINDS } from './infer/extension.ts';
 import { sliceOwner } from './infer/network.ts';
-import { claimPlace, claimPrefixes, hasOrdinal } from './infer/storage.ts';
+import { hasOrdinal, parsePvcName, pvcPrefixes } from './infer/storage.ts';
+import { aggregatedVersionOf, cachedInventory, granteesOf, type Inventory } from './inventory.ts';
 import { type KindLookup, kindName, kindOf } from './kinds.ts';
 import { type LabelSelector, labelsAt, matches, selectorAt } from './labels.ts';
 import { podTemplatesOf, serviceAccountOf } from './pod-template.ts';
-import { answersOf } from './references.ts';
-import { RULED_KINDS, servesByRule } from './serving-kinds.ts';
-import { isSuppliedByCluster } from './supplied.ts';
+import { ruleMatchesOf } from './references.ts';
+import { SERVING_RULE_KINDS, servesByRule } from './serving-kinds.ts';
 import type { Certainty } from './types.ts';
-import { aggregatedVersionOf, granteesOf, indexed, type World } from './world.ts';
 
 /** A candidate that belongs with the known objects, and the known object that it serves. */
 export interface Served {
@@ -40,7 +40,7 @@ export interface Served {
  * @param lookup the same lookup as in other calls for these objects, so that the cached index is reused
  * @returns the serving objects that are not yet known, in the order of the candidates
  */
-export function servingOf(
+export function findServingObjects(
   known: readonly KubeObject[],
   candidates: readonly KubeObject[],
   excluded: (ref: ObjectRef) => boolean,
@@ -56,7 +56,7 @@ export function servingOf(
 }
 
 interface KnownIndex {
-  readonly inventory: World;
+  readonly inventory: Inventory;
   readonly keys: ReadonlySet<string>;
   /** Known objects by the ServiceAccount that they are or run as, in the notation of `granteesOf`. */
   readonly accounts: ReadonlyMap<string, string>;
@@ -83,13 +83,13 @@ function indexKnown(known: readonly KubeObject[], lookup: KindLookup | undefined
     if (!places.has(kindInNamespace)) places.set(kindInNamespace, key);
   }
   return {
-    inventory: indexed(known, lookup),
+    inventory: cachedInventory(known, lookup),
     places,
-    claimants: new Map(known.flatMap((set) => claimPrefixes(set).map((prefix) => [prefix, set]))),
+    claimants: new Map(known.flatMap((set) => pvcPrefixes(set).map((prefix) => [prefix, set]))),
     keys: new Set(known.map((object) => objectKey(object))),
     accounts,
     versions,
-    services: grouped(known.filter(hasSelector), selectorKey),
+    services: groupBy(known.filter(hasSelector), selectorKey),
     aggregating: known.filter((object) => aggregationSelectors(object).length > 0),
   };
 }
@@ -121,7 +121,7 @@ function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefine
     case 'ReferenceGrant.gateway.networking.k8s.io':
       return grantForKnownReference(object, index);
     default:
-      return RULED_KINDS.has(kind)
+      return SERVING_RULE_KINDS.has(kind)
         ? byRule(object, index)
         : (bindingOfKnownAccount(object, index) ?? backendOfKnownService(object, index));
   }
@@ -129,7 +129,7 @@ function reasonToServe(object: KubeObject, index: KnownIndex): Reason | undefine
 
 /** Matches an object that refers to a known object through one of the serving rules. */
 function byRule(object: KubeObject, { inventory }: KnownIndex): Reason | undefined {
-  const match = answersOf(object, inventory, true).find(
+  const match = ruleMatchesOf(object, inventory, true).find(
     ({ rule, key }) => servesByRule(rule.name) && inventory.objects.has(key),
   );
   if (match === undefined) return undefined;
@@ -158,7 +158,7 @@ function selecting(
 
 /** Matches a PVC that a known StatefulSet adopts, however many replicas it has. */
 function adoptablePvc(pvc: KubeObject, { claimants }: KnownIndex): Reason | undefined {
-  const { place: kindInNamespace, ordinal } = claimPlace(pvc);
+  const { place: kindInNamespace, ordinal } = parsePvcName(pvc);
   const set = claimants.get(kindInNamespace);
   if (set === undefined || !hasOrdinal(set, ordinal)) return undefined;
   return { by: objectKey(set), rule: 'claim-of-template', field: 'metadata.name', certainty: 'certain' };

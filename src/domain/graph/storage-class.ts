@@ -5,7 +5,7 @@
 import { fieldsAt, textAt } from '../../api/fields.ts';
 
 /** The name of the class (`''` for no class) and the field of the PVC that specifies it. */
-export interface AskedClass {
+export interface RequestedClass {
   readonly name: string;
   readonly field: string;
 }
@@ -13,7 +13,7 @@ export interface AskedClass {
 const ANNOTATION = 'volume.beta.kubernetes.io/storage-class';
 
 /** @returns undefined if the PVC specifies no class, in which case the cluster assigns its default */
-export function storageClassOf(pvc: unknown): AskedClass | undefined {
+export function storageClassOf(pvc: unknown): RequestedClass | undefined {
   const annotated = fieldsAt(pvc, 'metadata', 'annotations')?.[ANNOTATION];
   if (typeof annotated === 'string')
     return { name: annotated, field: `metadata.annotations["${ANNOTATION}"]` };

@@ -1,6 +1,6 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { components, cycleIn, isCycle, longestChain, type Needs } from './topology.ts';
+import { cycleIn, isCycle, longestChain, type Needs, stronglyConnectedComponents } from './topology.ts';
 
 const needsOf = (pairs: readonly (readonly [string, string])[]): Needs => {
   const needs = new Map<string, string[]>();
@@ -10,7 +10,7 @@ const needsOf = (pairs: readonly (readonly [string, string])[]): Needs => {
 
 describe('components', () => {
   it('puts every node after what it needs, and otherwise keeps the given order', () => {
-    const order = components(
+    const order = stronglyConnectedComponents(
       ['web', 'db', 'secret', 'other'],
       needsOf([
         ['web', 'secret'],
@@ -29,7 +29,9 @@ describe('components', () => {
       ['c', 'd'],
     ]);
 
-    const found = components(['a', 'b', 'c', 'd'], needs).map((component) => component.toSorted());
+    const found = stronglyConnectedComponents(['a', 'b', 'c', 'd'], needs).map((component) =>
+      component.toSorted(),
+    );
 
     expect(found).toEqual([['d'], ['a', 'b', 'c']]);
   });
@@ -38,7 +40,7 @@ describe('components', () => {
     const nodes = Array.from({ length: 30_000 }, (_, index) => String(index));
     const needs = new Map(nodes.map((node, index) => [node, nodes.slice(index + 1, index + 2)]));
 
-    expect(components(nodes, needs)).toHaveLength(30_000);
+    expect(stronglyConnectedComponents(nodes, needs)).toHaveLength(30_000);
   });
 });
 
@@ -98,7 +100,7 @@ describe('properties of components', () => {
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);
 
-        const found = components(nodes, needs);
+        const found = stronglyConnectedComponents(nodes, needs);
 
         expect(found.flat().toSorted()).toEqual(nodes);
         const place = new Map(
@@ -119,7 +121,9 @@ describe('properties of components', () => {
     fc.assert(
       fc.property(somePairs, (pairs) => {
         const needs = needsOf(pairs);
-        for (const component of components(nodes, needs).filter((candidate) => isCycle(candidate, needs))) {
+        for (const component of stronglyConnectedComponents(nodes, needs).filter((candidate) =>
+          isCycle(candidate, needs),
+        )) {
           const path = cycleIn(component, needs);
           expect(path.length).toBeGreaterThan(1);
           expect(path.at(-1)).toBe(path[0]);

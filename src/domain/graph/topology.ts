@@ -11,7 +11,10 @@ export type Needs = ReadonlyMap<string, readonly string[]>;
  * single node without a self-edge is not a cycle. Nodes come as early as the input order and their dependencies
  * allow, so the result is as stable as the order of `nodes` and of each dependency list.
  */
-export function components(nodes: readonly string[], needs: Needs): readonly (readonly string[])[] {
+export function stronglyConnectedComponents(
+  nodes: readonly string[],
+  needs: Needs,
+): readonly (readonly string[])[] {
   const index = new Map<string, number>();
   const low = new Map<string, number>();
   const open: string[] = [];

@@ -129,7 +129,7 @@ export interface ReadinessContext {
   /** Returns the volume binding mode of a StorageClass, or undefined if the class is unknown. */
   bindingMode(storageClass: string): 'Immediate' | 'WaitForFirstConsumer' | undefined;
   /** Whether a Service has a ready endpoint. Returns undefined if the Service does not exist. */
-  isAnswered(namespace: string, service: string): boolean | undefined;
+  hasReadyEndpoint(namespace: string, service: string): boolean | undefined;
   /** Returns the readiness signals that an object showed in the source. See readiness/signals.ts. */
   shown(key: string): readonly string[];
   /** The user's readiness rules, which take precedence over all others. */

@@ -5,12 +5,12 @@
  */
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { EXPLICIT_RULE } from './explicit-edges.ts';
+import type { Inventory } from './inventory.ts';
 import { isCustom, kindOf } from './kinds.ts';
 import { labelsAt } from './labels.ts';
 import { WORKLOAD_KINDS } from './pod-template.ts';
 import type { ObjectEdge } from './types.ts';
 import { isByUserRule } from './user-rules/apply.ts';
-import type { World } from './world.ts';
 
 /** Maps each object key to its unit ID, which is the key of the unit's main object. */
 export type Grouping = ReadonlyMap<string, string>;
@@ -23,7 +23,7 @@ export type Grouping = ReadonlyMap<string, string>;
  * @param withRule keys of the objects that the user's readiness rules match
  */
 export function groupObjects(
-  inventory: World,
+  inventory: Inventory,
   order: readonly string[],
   edges: readonly ObjectEdge[],
   infer: boolean,
@@ -31,7 +31,7 @@ export function groupObjects(
 ): Grouping {
   const unitOf = new Map<string, string>();
   for (const [key, object] of inventory.objects) {
-    if (withRule.has(key) || standsAlone(object)) unitOf.set(key, key);
+    if (withRule.has(key) || needsOwnUnit(object)) unitOf.set(key, key);
   }
   const neighbours = neighboursOf(edges, withRule);
   const unitsOf = (keys: readonly string[] = []) => keys.map((key) => unitOf.get(key));
@@ -59,7 +59,7 @@ const WORKLOADS: ReadonlySet<string> = new Set(WORKLOAD_KINDS);
  * that belongs to the cluster rather than to an application. Cluster-scoped RBAC objects count as part of an
  * application.
  */
-export function standsAlone(object: KubeObject): boolean {
+export function needsOwnUnit(object: KubeObject): boolean {
   const group = groupOf(object.apiVersion);
   const isClusterWide = object.metadata.namespace === undefined && group !== 'rbac.authorization.k8s.io';
   return WORKLOADS.has(kindOf(object)) || isCustom(group) || isClusterWide;
@@ -76,7 +76,7 @@ interface Serving {
 const SERVING_RULES: ReadonlySet<string> = new Set(['scale-target', 'disruption-budget', 'ingress-backend']);
 
 /** @returns undefined when the object is not of a kind that serves another */
-function servingOf(key: string, inventory: World, neighbours: Neighbours): Serving | undefined {
+function servingOf(key: string, inventory: Inventory, neighbours: Neighbours): Serving | undefined {
   const object = inventory.objects.get(key);
   if (object !== undefined && kindOf(object) === 'Service') {
     const matchLabels = labelsAt(object, 'spec', 'selector');

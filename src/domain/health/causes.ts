@@ -1,6 +1,6 @@
 /** Groups zones or probes by the cause of their failure, so that a message states each cause once. */
 import { firstFew } from '../first-few.ts';
-import { grouped } from '../graph/grouped.ts';
+import { groupBy } from '../graph/group-by.ts';
 
 export interface NamedCause {
   readonly name: string;
@@ -18,7 +18,7 @@ export function summarizeGroups<Item extends { readonly name: string }>(
   items: readonly Item[],
   describe: (names: string, item: Item, count: number) => string,
 ): string {
-  const groups = [...grouped(items, (item) => describe('', item, 1)).values()].flatMap((group) => {
+  const groups = [...groupBy(items, (item) => describe('', item, 1)).values()].flatMap((group) => {
     const [first] = group;
     const names = group.map(({ name }) => name);
     return first === undefined ? [] : describe(firstFew(names, MAX_LISTED), first, group.length);

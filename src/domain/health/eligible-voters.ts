@@ -1,12 +1,12 @@
 /** Decides which observers may vote: the view must be fresh, for this region, and from a distinct, connected cluster. */
-import { cut } from '../../api/fitted.ts';
-import type { SharedView, ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
+import { truncate } from '../../api/truncate.ts';
+import type { SharedView, VoterState } from '../../api/v1alpha1/region-health-quorum.ts';
 import { between, formatDuration, type Millis, type Tick } from '../time.ts';
-import type { Heard } from './hearing.ts';
+import type { ReceivedObservation } from './received-observation.ts';
 
-export interface Voice {
+export interface Voter {
   readonly name: string;
-  readonly standing: ViewStanding;
+  readonly standing: VoterState;
   /** Undefined if the view does not count. A `Blind` observer's view counts, since what it does detect is valid. */
   readonly view: SharedView | undefined;
   /** True if this process has not polled long enough to know whether the observer is running. */
@@ -25,12 +25,12 @@ const MAX_MESSAGE_LENGTH = 400;
  * @param own this cluster's current view
  * @param heard received observations by observer name
  */
-export function voicesOf(
+export function votersOf(
   own: SharedView,
-  heard: ReadonlyMap<string, Heard>,
+  heard: ReadonlyMap<string, ReceivedObservation>,
   staleAfter: Millis,
   now: Tick,
-): readonly Voice[] {
+): readonly Voter[] {
   const voters = [freshVoter(THIS_CLUSTER, own)];
   const voterByCluster = new Map([[own.cluster, THIS_CLUSTER]]);
   for (const [name, received] of heard) {
@@ -48,14 +48,14 @@ export function voicesOf(
   return voters;
 }
 
-function freshVoter(name: string, view: SharedView): Voice {
+function freshVoter(name: string, view: SharedView): Voter {
   if (view.cutOff) return uncounted(name, 'CutOff', 'it cannot reach any region: check its network');
   const standing = view.withheld === undefined ? 'Counts' : 'Blind';
-  const message = cut(view.withheld ?? view.message, MAX_MESSAGE_LENGTH);
+  const message = truncate(view.withheld ?? view.message, MAX_MESSAGE_LENGTH);
   return { name, standing, view, isAwaited: false, message };
 }
 
-function staleVoter(name: string, heard: Heard, staleAfter: Millis, now: Tick): Voice {
+function staleVoter(name: string, heard: ReceivedObservation, staleAfter: Millis, now: Tick): Voter {
   const isAwaited = between(heard.firstPolledAt, now) <= staleAfter;
   if (heard.problem !== undefined) return { ...uncounted(name, 'Unreadable', heard.problem), isAwaited };
   if (isAwaited) return { ...uncounted(name, 'Waiting', 'its view counts after its next update'), isAwaited };
@@ -69,7 +69,7 @@ function misconfiguredVoter(
   view: SharedView,
   own: SharedView,
   duplicateOf: string | undefined,
-): Voice | undefined {
+): Voter | undefined {
   if (view.region !== own.region)
     return uncounted(name, 'Unreadable', `it watches ${view.region}: set spec.region to ${own.region} there`);
   if (view.cluster === undefined)
@@ -86,10 +86,10 @@ function misconfiguredVoter(
   );
 }
 
-const uncounted = (name: string, standing: ViewStanding, message: string): Voice => ({
+const uncounted = (name: string, standing: VoterState, message: string): Voter => ({
   name,
   standing,
   view: undefined,
   isAwaited: false,
-  message: cut(message, MAX_MESSAGE_LENGTH),
+  message: truncate(message, MAX_MESSAGE_LENGTH),
 });

@@ -1,14 +1,14 @@
 /** Builds the quorum messages: how each observer voted, and whether enough observers could detect an outage. */
-import type { ViewStanding } from '../../api/v1alpha1/region-health-quorum.ts';
+import type { VoterState } from '../../api/v1alpha1/region-health-quorum.ts';
 import { firstFew } from '../first-few.ts';
 import { formatDuration, seconds } from '../time.ts';
-import type { Voice } from './eligible-voters.ts';
+import type { Voter } from './eligible-voters.ts';
 import type { Ballot, Count } from './quorum.ts';
 
 const MAX_LISTED_ZONES = 4;
 
 /** Each phrase follows an observer's name. */
-export const STANDING_WORDS: Readonly<Record<ViewStanding, string>> = {
+export const VOTER_STATE_PHRASES: Readonly<Record<VoterState, string>> = {
   Counts: 'counts',
   Blind: 'cannot detect an outage',
   Waiting: 'is pending',
@@ -47,19 +47,19 @@ export function explainCount(
 
 const joined = (parts: readonly string[]): string => parts.filter((part) => part !== '').join('; ');
 
-function describeFailedVote({ name, view }: Voice): string {
+function describeFailedVote({ name, view }: Voter): string {
   if (view?.loss === undefined) return `${name} (not yet recovered)`;
   const { zones } = view.loss;
   const named = `${zones.length === 1 ? 'zone' : 'zones'} ${firstFew(zones, MAX_LISTED_ZONES)}`;
   return `${name} (${named} failed for ${formatDuration(seconds(view.loss.seconds))})`;
 }
 
-function describeOtherVote({ name, standing, view }: Voice): string {
-  if (view === undefined) return `${name} ${STANDING_WORDS[standing]}`;
+function describeOtherVote({ name, standing, view }: Voter): string {
+  if (view === undefined) return `${name} ${VOTER_STATE_PHRASES[standing]}`;
   return view.verdict === 'Failed' ? `${name} reported Failed earlier` : `${name} reports ${view.verdict}`;
 }
 
-export interface Attendance {
+export interface QuorumAvailability {
   /** `awaited`: too few observers so far, but enough if the pending ones turn out to be running. */
   readonly kind: 'all' | 'enough' | 'awaited' | 'few';
   readonly available: number;
@@ -67,12 +67,12 @@ export interface Attendance {
 }
 
 /** Reports whether enough observers would detect a region outage right now. */
-export function attendance({ voters, required }: Ballot): Attendance {
+export function quorumAvailability({ voters, required }: Ballot): QuorumAvailability {
   const missing = voters.filter(({ standing }) => standing !== 'Counts');
   const available = voters.length - missing.length;
   const count = `${available} of ${voters.length} observers can detect a region outage (${required} required)`;
   const why = missing.map(
-    ({ name, standing, message }) => `${name} ${STANDING_WORDS[standing]} (${message})`,
+    ({ name, standing, message }) => `${name} ${VOTER_STATE_PHRASES[standing]} (${message})`,
   );
   if (available >= required)
     return { kind: missing.length === 0 ? 'all' : 'enough', available, message: joined([count, ...why]) };

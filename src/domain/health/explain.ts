@@ -3,18 +3,18 @@ import { counted } from '../counted.ts';
 import { summarizeCauses, summarizeGroups } from './causes.ts';
 import type { RegionEvidence, RegionRules, RegionView } from './evidence.ts';
 import { describeUnproven } from './probe-history.ts';
-import { pastLimits, type ZoneVerdict } from './zone.ts';
+import { exceededLimits, type ZoneVerdict } from './zone.ts';
 
 /** Returns a sentence without a full stop. It contains no values that change with every observation. */
 export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view: RegionView): string {
   const parts =
     view.verdict === 'Failed'
-      ? [describeOutage(evidence, view), describeThreshold(view), unproven(view)]
+      ? [describeOutage(evidence, view), describeThreshold(view), describeNeverPassed(view)]
       : [
           describeApiServer(evidence),
           explainMissingNodes(evidence, view),
           remedy(evidence, view),
-          unproven(view),
+          describeNeverPassed(view),
           describeZones(view),
         ];
   const probes = regionProbes(evidence, rules, view);
@@ -22,7 +22,7 @@ export function explainRegion(evidence: RegionEvidence, rules: RegionRules, view
 }
 
 /** Describes the probes that have never passed, with their current errors. */
-export const unproven = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): string =>
+export const describeNeverPassed = ({ zones, probes }: Pick<RegionView, 'zones' | 'probes'>): string =>
   describeUnproven([probes, ...zones.map((zone) => zone.probes)].flatMap((tally) => tally.unproven));
 
 /** Suggests the likely cause when probes fail although the region itself is healthy. */
@@ -32,7 +32,7 @@ function suggestCause(
 ): string {
   const all = [probes, ...zones.map((zone) => zone.probes)];
   const failing = all.reduce((sum, tally) => sum + tally.failing, 0);
-  const unexpected = all.reduce((sum, tally) => sum + tally.strange, 0);
+  const unexpected = all.reduce((sum, tally) => sum + tally.unexpected, 0);
   if (controlPlane.kind === 'silent' || verdict !== 'Degraded' || failing === 0 || zonesLost > 0) return '';
   const looksLike =
     unexpected < failing
@@ -115,7 +115,7 @@ function regionProbes(evidence: RegionEvidence, rules: RegionRules, view: Region
   const { total, passing, failing, failures } = view.probes;
   if (evidence.probes.length === 0) return '';
   if (failing > 0) return `${failing} of ${total} region-level probes failing (${summarizeCauses(failures)})`;
-  const exceeded = pastLimits(view.probes, rules);
+  const exceeded = exceededLimits(view.probes, rules);
   if (exceeded !== undefined) return `region-level ${exceeded}`;
   if (passing > 0 && view.zonesFailed >= view.zonesNeeded)
     return `${passing} of ${total} region-level probes passing, so traffic is being served`;

@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { seconds, tick } from '../time.ts';
-import { isolationSuspected, lookElsewhere, type RegionObservation } from './isolation.ts';
+import { checkOtherRegions, isolationSuspected, type RegionObservation } from './isolation.ts';
 
 const observation = (region: string, second: number, contact: boolean): RegionObservation => ({
   region,
@@ -14,7 +14,7 @@ const own = observation('west', 100, false);
 
 describe('before a region is declared failed', () => {
   test('contact with another region since the incident began rules out isolation', () => {
-    const elsewhere = lookElsewhere(
+    const elsewhere = checkOtherRegions(
       [own, observation('north', 95, true), observation('south', 95, false)],
       'west',
       since,
@@ -25,18 +25,18 @@ describe('before a region is declared failed', () => {
   });
 
   test('contact from before the incident is ignored', () => {
-    const elsewhere = lookElsewhere([own, observation('north', 89, true)], 'west', since, now);
+    const elsewhere = checkOtherRegions([own, observation('north', 89, true)], 'west', since, now);
     expect(elsewhere).toEqual({ kind: 'waiting', regions: ['north'] });
     expect(isolationSuspected(own, elsewhere)).toBe(false);
   });
 
   test('stale contact is ignored', () => {
-    const elsewhere = lookElsewhere([own, observation('north', 84, true)], 'west', undefined, now);
+    const elsewhere = checkOtherRegions([own, observation('north', 84, true)], 'west', undefined, now);
     expect(elsewhere.kind).toBe('waiting');
   });
 
   test('the observer is suspected of being isolated when no region responds', () => {
-    const elsewhere = lookElsewhere(
+    const elsewhere = checkOtherRegions(
       [own, observation('north', 95, false), observation('south', 98, false)],
       'west',
       since,
@@ -48,6 +48,6 @@ describe('before a region is declared failed', () => {
   });
 
   test('isolation cannot be detected with a single region', () => {
-    expect(lookElsewhere([own], 'west', since, now)).toEqual({ kind: 'alone' });
+    expect(checkOtherRegions([own], 'west', since, now)).toEqual({ kind: 'alone' });
   });
 });

@@ -14,7 +14,7 @@ export interface RegionObservation {
   readonly freshFor: Millis;
 }
 
-export type Elsewhere =
+export type OtherRegions =
   /** No other region is monitored, so an outage cannot be distinguished from isolation. */
   | { readonly kind: 'alone' }
   | { readonly kind: 'contact'; readonly region: string }
@@ -23,12 +23,12 @@ export type Elsewhere =
   | { readonly kind: 'nothing'; readonly regions: readonly string[] };
 
 /** @param since when the incident in `region` began; older observations of other regions are ignored */
-export function lookElsewhere(
+export function checkOtherRegions(
   observations: Iterable<RegionObservation>,
   region: string,
   since: Tick | undefined,
   now: Tick,
-): Elsewhere {
+): OtherRegions {
   const others = [...observations].filter((observation) => observation.region !== region);
   if (others.length === 0) return { kind: 'alone' };
   const current = others.filter(
@@ -42,6 +42,6 @@ export function lookElsewhere(
 }
 
 /** True if the observer is probably isolated: it monitors at least two regions and none of them responds. */
-export function isolationSuspected(own: RegionObservation, elsewhere: Elsewhere): boolean {
+export function isolationSuspected(own: RegionObservation, elsewhere: OtherRegions): boolean {
   return !own.contact && elsewhere.kind === 'nothing';
 }

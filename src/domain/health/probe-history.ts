@@ -30,7 +30,7 @@ const UNEXPECTED_RESPONSE_REASONS: ReadonlySet<ProbeFailureReason> = new Set(['s
  * Whether a probe has ever passed with its current target. If not, the probe may be misconfigured or its target may
  * not exist yet, so its failures are not evidence of an outage. `changed`: it passed only before its last edit.
  */
-export type ProbeProof = 'none' | 'changed' | 'passed';
+export type ProbePassRecord = 'none' | 'changed' | 'passed';
 
 export type ProbeOutcome =
   | { readonly kind: 'passed'; readonly latency: Millis }
@@ -45,7 +45,7 @@ export type ProbeOutcome =
 
 export interface ProbeHistory {
   readonly name: string;
-  readonly proof: ProbeProof;
+  readonly proof: ProbePassRecord;
   /** Failures since it last passed. */
   readonly failures: number;
   readonly last: ProbeOutcome;
@@ -63,17 +63,17 @@ export const LATENCY_WINDOW = 20;
 const ERROR_WINDOW = 20;
 
 /** `unsettled`: the latest result is inconclusive. `unproven`: the probe is failing and has never passed. */
-export type ProbeStanding = 'passing' | 'failing' | 'unsettled' | 'unproven';
+export type ProbeState = 'passing' | 'failing' | 'unsettled' | 'unproven';
 
 /**
  * Returns the history with one more outcome added.
  * @param proof the probe's pass record, used if there is no history yet
  */
-export function remember(
+export function recordProbeOutcome(
   name: string,
   before: ProbeHistory | undefined,
   outcome: ProbeOutcome,
-  proof: ProbeProof = 'none',
+  proof: ProbePassRecord = 'none',
 ): ProbeHistory {
   const latencies = before?.latencies ?? [];
   const errors = errorsAfter(before, outcome);
@@ -96,7 +96,7 @@ function errorsAfter(before: ProbeHistory | undefined, outcome: ProbeOutcome): r
  * @param confirmAfter consecutive failures that count as failing; 1 gives the result that would apply if the latest
  *   failures were confirmed
  */
-export function standing(history: ProbeHistory, confirmAfter: number): ProbeStanding {
+export function probeState(history: ProbeHistory, confirmAfter: number): ProbeState {
   if (history.last.kind === 'passed') return 'passing';
   if (history.proof !== 'passed') return 'unproven';
   if (INCONCLUSIVE_REASONS.has(history.last.reason)) return 'unsettled';
@@ -104,7 +104,7 @@ export function standing(history: ProbeHistory, confirmAfter: number): ProbeStan
 }
 
 /** True if the probe has unconfirmed failures, so it should be repeated soon. */
-export function isFaltering(history: ProbeHistory): boolean {
+export function hasUnconfirmedFailures(history: ProbeHistory): boolean {
   return history.failures > 0 && history.failures < CONFIRM_FAILURES;
 }
 
@@ -123,15 +123,15 @@ export interface ProbeTally {
   /** The failing probes and their errors. */
   readonly failures: readonly NamedCause[];
   /** The number of failing probes that get an unexpected response. */
-  readonly strange: number;
+  readonly unexpected: number;
   /** The probes that have never passed with their current target. */
   readonly unproven: readonly UnprovenProbe[];
 }
 
 export function tally(probes: readonly ProbeHistory[], confirmAfter: number): ProbeTally {
-  const passing = probes.filter((probe) => standing(probe, confirmAfter) === 'passing');
-  const failing = probes.filter((probe) => standing(probe, confirmAfter) === 'failing');
-  const unproven = probes.filter((probe) => standing(probe, confirmAfter) === 'unproven');
+  const passing = probes.filter((probe) => probeState(probe, confirmAfter) === 'passing');
+  const failing = probes.filter((probe) => probeState(probe, confirmAfter) === 'failing');
+  const unproven = probes.filter((probe) => probeState(probe, confirmAfter) === 'unproven');
   const errors = passing.flatMap((probe) => probe.errors).filter(Boolean).length;
   return {
     total: probes.length,
@@ -140,7 +140,7 @@ export function tally(probes: readonly ProbeHistory[], confirmAfter: number): Pr
     latency: percentile95(passing.flatMap((probe) => probe.latencies)),
     errorPercent: errors === 0 ? 0 : (100 * errors) / (ERROR_WINDOW * passing.length),
     failures: failing.map(({ name, last }) => ({ name, cause: reasonOf(last) })),
-    strange: failing.filter(
+    unexpected: failing.filter(
       ({ last }) => last.kind === 'failed' && UNEXPECTED_RESPONSE_REASONS.has(last.reason),
     ).length,
     unproven: unproven.map(({ name, last, proof }) => ({

@@ -6,15 +6,19 @@
 import { beforeAll, describe, expect, test } from 'vitest';
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../time.ts';
-import { voicesOf } from './eligible-voters.ts';
-import { type Heard, hear, type Reading } from './hearing.ts';
+import { votersOf } from './eligible-voters.ts';
 import { type Ballot, countVotes } from './quorum.ts';
+import {
+  type ObserverReading,
+  type ReceivedObservation,
+  receiveObservation,
+} from './received-observation.ts';
 
 const HISTORIES = 100_000;
 const ROUNDS = 10;
 const STALE_AFTER = seconds(21);
 const LOSS = { zones: ['a'], seconds: 60 };
-const NO_ANSWER: Reading = { kind: 'none', problem: 'no answer' };
+const NO_ANSWER: ObserverReading = { kind: 'none', problem: 'no answer' };
 
 /** Returns random integers below a bound. fast-check's arbitraries would take minutes for this many histories. */
 type Random = (bound: number) => number;
@@ -93,7 +97,7 @@ function play(seed: number, check: (round: Round) => void): void {
   const links = linksOf(here, siteOf, random);
   const all = links.length + 1;
   const required = Math.floor(all / 2) + 1 + random(Math.ceil(all / 2));
-  const heard = new Map<string, Heard>();
+  const heard = new Map<string, ReceivedObservation>();
   let [now, startedAt, wasFailed] = [1_000_000, 0, false];
   for (let round = 0; round < ROUNDS; round += 1) {
     const step = 1 + random(random(8) === 0 ? 60_000 : 12_000);
@@ -105,10 +109,10 @@ function play(seed: number, check: (round: Round) => void): void {
     for (const link of links) {
       if (random(link.isParted ? 3 : 8) === 0) link.isParted = !link.isParted;
       if (!link.isParted) link.delivered = link.site.view;
-      const reading: Reading = link.isParted ? NO_ANSWER : { kind: 'view', view: link.site.view };
-      heard.set(link.name, hear(heard.get(link.name), reading, tick(now)));
+      const reading: ObserverReading = link.isParted ? NO_ANSWER : { kind: 'view', view: link.site.view };
+      heard.set(link.name, receiveObservation(heard.get(link.name), reading, tick(now)));
     }
-    const voters = voicesOf(here.view, heard, STALE_AFTER, tick(now));
+    const voters = votersOf(here.view, heard, STALE_AFTER, tick(now));
     const ballot: Ballot = { voters, required, wasFailed, localVerdict: 'Unreachable' };
     wasFailed = countVotes(ballot).verdict === 'Failed';
     check({

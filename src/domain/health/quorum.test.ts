@@ -1,10 +1,10 @@
 import { describe, expect, test } from 'vitest';
 import type { SharedView } from '../../api/v1alpha1/region-health-quorum.ts';
 import { seconds, tick } from '../time.ts';
-import { voicesOf } from './eligible-voters.ts';
-import { attendance, explainCount } from './explain-quorum.ts';
-import { type Heard, hear } from './hearing.ts';
+import { votersOf } from './eligible-voters.ts';
+import { explainCount, quorumAvailability } from './explain-quorum.ts';
 import { type Ballot, countVotes } from './quorum.ts';
+import { type ReceivedObservation, receiveObservation } from './received-observation.ts';
 
 type ViewFields = Partial<SharedView>;
 const NOW = 100;
@@ -23,17 +23,26 @@ const lost = (lasted: number, zones = ['a', 'b']): ViewFields => ({
 });
 
 /** The state after two reads: one of sequence 1 at the second `first`, and one now. */
-function heard(cluster: string, fields: ViewFields, first = NOW - 5): Heard {
-  const before = hear(
+function heard(cluster: string, fields: ViewFields, first = NOW - 5): ReceivedObservation {
+  const before = receiveObservation(
     undefined,
     { kind: 'view', view: view(cluster, { ...fields, sequence: 1 }) },
     tick(first * 1000),
   );
-  return hear(before, { kind: 'view', view: view(cluster, { sequence: 2, ...fields }) }, tick(NOW * 1000));
+  return receiveObservation(
+    before,
+    { kind: 'view', view: view(cluster, { sequence: 2, ...fields }) },
+    tick(NOW * 1000),
+  );
 }
 
-function ballot(own: ViewFields, east: Heard, south: Heard, more: Partial<Ballot> = {}): Ballot {
-  const voters = voicesOf(
+function ballot(
+  own: ViewFields,
+  east: ReceivedObservation,
+  south: ReceivedObservation,
+  more: Partial<Ballot> = {},
+): Ballot {
+  const voters = votersOf(
     view('own', own),
     new Map(Object.entries({ east, south })),
     seconds(21),
@@ -74,7 +83,7 @@ describe('the verdict of several clusters', () => {
     expect([verdictWith(slow), verdictWith({})]).toEqual(['Degraded', 'Healthy']);
   });
 
-  test.each<[string, Heard, string]>([
+  test.each<[string, ReceivedObservation, string]>([
     ['has not been updated yet', heard('e', { ...lost(40), sequence: 1 }), 'is pending'],
     ['has a lower sequence', heard('e', { ...lost(40), sequence: 0 }), 'is pending'],
     ['was updated at an unknown time during a long partition', heard('e', lost(40), 0), 'is stale'],
@@ -85,6 +94,10 @@ describe('the verdict of several clusters', () => {
   ])('ignores a view that %s', (_what, east, why) => {
     const cast = ballot(lost(40), east, heard('s', {}));
     expect(countVotes(cast).verdict).toBe('Unreachable');
-    expect(attendance(cast)).toEqual({ kind: 'enough', available: 2, message: expect.stringContaining(why) });
+    expect(quorumAvailability(cast)).toEqual({
+      kind: 'enough',
+      available: 2,
+      message: expect.stringContaining(why),
+    });
   });
 });

@@ -13,10 +13,10 @@
  */
 import type { Verdict } from '../../api/v1alpha1/region-health.ts';
 import { type Millis, seconds } from '../time.ts';
-import type { Voice } from './eligible-voters.ts';
+import type { Voter } from './eligible-voters.ts';
 
 export interface Ballot {
-  readonly voters: readonly Voice[];
+  readonly voters: readonly Voter[];
   readonly required: number;
   /** True if the previous verdict was Failed and came from a quorum. */
   readonly wasFailed: boolean;
@@ -27,7 +27,7 @@ export interface Ballot {
 export interface Count {
   readonly verdict: Verdict;
   /** The voters whose views count towards Failed. */
-  readonly failedVotes: readonly Voice[];
+  readonly failedVotes: readonly Voter[];
   /** How long a quorum has observed the outage. Undefined without a quorum. */
   readonly lostFor: Millis | undefined;
 }
@@ -46,7 +46,7 @@ export function countVotes({ voters, required, wasFailed, localVerdict }: Ballot
 }
 
 /** Uses the duration that a quorum agrees on, not the longest: dating an outage too early understates the data loss. */
-function lostFor(failedVotes: readonly Voice[], required: number): Millis | undefined {
+function lostFor(failedVotes: readonly Voter[], required: number): Millis | undefined {
   const reported = failedVotes.flatMap(({ view }) => view?.loss?.seconds ?? []).toSorted((a, b) => b - a);
   const agreed = reported[required - 1];
   return agreed === undefined ? undefined : seconds(agreed);

@@ -2,11 +2,11 @@ import * as fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { millis } from '../time.ts';
 import type { RegionEvidence, RegionRules } from './evidence.ts';
-import type { ProbeHistory, ProbeProof } from './probe-history.ts';
+import type { ProbeHistory, ProbePassRecord } from './probe-history.ts';
 import { regionVerdict, zonesNeeded } from './region.ts';
 import type { NodeEvidence, ZoneEvidence } from './zone.ts';
 
-const probe = (name: string, failures: number, proof: ProbeProof = 'passed'): ProbeHistory => ({
+const probe = (name: string, failures: number, proof: ProbePassRecord = 'passed'): ProbeHistory => ({
   name,
   proof,
   failures,
@@ -268,7 +268,7 @@ test.each([
 });
 
 const anyProbe = fc
-  .record({ failures: fc.nat(4), proof: fc.constantFrom<ProbeProof>('none', 'changed', 'passed') })
+  .record({ failures: fc.nat(4), proof: fc.constantFrom<ProbePassRecord>('none', 'changed', 'passed') })
   .map(({ failures, proof }) => probe('p', failures, failures === 0 ? 'passed' : proof));
 const anyCount: fc.Arbitrary<NodeEvidence> = fc
   .tuple(fc.nat(4), fc.nat(4))

@@ -17,7 +17,7 @@ import type { RegionEvidence, RegionRules, RegionView, ZoneThreshold } from './e
 import { explainRegion } from './explain.ts';
 import type { Suspicion } from './hysteresis.ts';
 import { allFail, CONFIRM_FAILURES, type ProbeTally, tally } from './probe-history.ts';
-import { hasLostNodes, pastLimits, type ZoneVerdict, zoneVerdict } from './zone.ts';
+import { exceededLimits, hasLostNodes, type ZoneVerdict, zoneVerdict } from './zone.ts';
 
 export interface RawVerdict extends RegionView {
   /** The reason for the verdict, as a sentence without a full stop. */
@@ -114,7 +114,7 @@ function verdictBelowThreshold(evidence: RegionEvidence, rules: RegionRules, cou
   if (evidence.controlPlane.another) return 'Unknown';
   if (zones.every((zone) => zone.state === 'Unknown')) return 'Unknown';
   const impaired = zones.some((zone) => zone.state === 'Failed' || zone.state === 'Degraded');
-  if (impaired || probes.failing > 0 || pastLimits(probes, rules) !== undefined) return 'Degraded';
+  if (impaired || probes.failing > 0 || exceededLimits(probes, rules) !== undefined) return 'Degraded';
   return isUnproven(counts) ? 'Unknown' : 'Healthy';
 }
 

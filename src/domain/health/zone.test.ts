@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { millis } from '../time.ts';
-import { type ProbeFailureReason, type ProbeHistory, remember } from './probe-history.ts';
+import { type ProbeFailureReason, type ProbeHistory, recordProbeOutcome } from './probe-history.ts';
 import { type NodeEvidence, type ZoneRules, zoneVerdict } from './zone.ts';
 
 /** `++xxx`: two passes, then three failures. */
@@ -14,7 +14,7 @@ function history(
   for (const mark of pattern) {
     const time = { latency: millis(latency) };
     const message = 'connection refused';
-    probe = remember(
+    probe = recordProbeOutcome(
       name,
       probe,
       mark === '+' ? { kind: 'passed', ...time } : { kind: 'failed', ...time, reason, message },
@@ -136,7 +136,7 @@ describe('the verdict on a zone is', () => {
   test('one slow answer in twenty is within the 95th percentile', () => {
     let probe = history('a', '+', 9_000);
     for (let passes = 0; passes < 19; passes += 1)
-      probe = remember('a', probe, { kind: 'passed', latency: millis(10) });
+      probe = recordProbeOutcome('a', probe, { kind: 'passed', latency: millis(10) });
     const verdict = zoneVerdict({ name: 'z', nodes: none, probes: [probe] }, rules);
     expect(verdict).toMatchObject({ state: 'Healthy', probes: { latency: 10 } });
   });
@@ -144,9 +144,9 @@ describe('the verdict on a zone is', () => {
   test('failures of the local resolver neither count nor reset the count', () => {
     let probe = history('a', '+');
     for (const reason of ['refused', 'resolver', 'resolver', 'refused'] as const)
-      probe = remember('a', probe, failed(reason));
+      probe = recordProbeOutcome('a', probe, failed(reason));
     expect(stateWith(probe)).toBe('Healthy');
-    expect(stateWith(remember('a', probe, failed('refused')))).toBe('Failed');
+    expect(stateWith(recordProbeOutcome('a', probe, failed('refused')))).toBe('Failed');
   });
 });
 

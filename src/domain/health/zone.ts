@@ -121,7 +121,7 @@ function probeFinding(probes: ProbeTally, rules: ZoneRules): Finding {
       : { state: 'Degraded', message, cause: `${count}, ${cause}` };
   }
   if (probes.passing === 0) return { state: 'Unknown', message: '' };
-  const exceeded = pastLimits(probes, rules);
+  const exceeded = exceededLimits(probes, rules);
   if (exceeded !== undefined) return { state: 'Degraded', message: exceeded };
   return { state: 'Healthy', message: `${probes.passing} of ${probes.total} probes passing` };
 }
@@ -130,7 +130,7 @@ function probeFinding(probes: ProbeTally, rules: ZoneRules): Finding {
  * Describes the latency and error limits that the probes exceed, or returns undefined. Measured values are omitted
  * because they change with every observation.
  */
-export function pastLimits(
+export function exceededLimits(
   probes: ProbeTally,
   { maxLatency, maxErrorPercent = 100 }: ZoneRules,
 ): string | undefined {

@@ -1,6 +1,6 @@
 /** Each PVC has one restic repository in the store, used in both directions. This file names it. Pure. */
 import { createHmac } from 'node:crypto';
-import { bounded } from '../../api/ownership.ts';
+import { boundedName } from '../../api/ownership.ts';
 import type { S3StoreSpec } from '../../api/v1alpha1/dr-scenario-store.ts';
 
 export const REPOSITORIES = 'antipode/volumes/';
@@ -12,7 +12,7 @@ interface Named {
   readonly name: string;
 }
 
-const folderOf = ({ namespace = '', name }: Named): string => bounded(`${namespace}.${name}`, 200);
+const folderOf = ({ namespace = '', name }: Named): string => boundedName(`${namespace}.${name}`, 200);
 
 /** What the repositories of a scenario begin with. */
 export const repositoryPrefix = (scenario: Named): string => `${folderOf(scenario)}/`;

@@ -4,7 +4,7 @@
  */
 import { arrayAt, type Fields, fieldsAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { exclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
+import { nodeExclusion, taintsOf } from '../feasibility/capacity-nodes.ts';
 import { matches, selectorAt } from '../graph/labels.ts';
 import { type PodTemplate, podTemplatesOf } from '../graph/pod-template.ts';
 
@@ -85,7 +85,7 @@ export function nodeConstraints(podSpec: unknown): Fields {
 
 function allows(pod: Fields, node: KubeObject, taints: readonly unknown[]): boolean {
   const { name, labels = {} } = node.metadata;
-  return exclusion({ pod, pods: 1 }, { name, labels, taints }) === undefined;
+  return nodeExclusion({ pod, pods: 1 }, { name, labels, taints }) === undefined;
 }
 
 /** Taints that Kubernetes sets for a node's condition come and go, and say nothing about where a workload belongs. */

@@ -1,7 +1,7 @@
 /** The mover settings of one region. The chart writes them to a ConfigMap there. Pure. */
 import { textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { parseQuantity } from '../feasibility/capacity-quantity.ts';
+import { parseQuantity } from '../quantity.ts';
 
 /** Mover Pods, their credentials and pre-filled volumes are here, out of the reach of tenants. */
 export const MOVER_NAMESPACE = 'antipode-data';

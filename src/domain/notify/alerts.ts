@@ -1,7 +1,7 @@
 /** Converts the current notifications to Alertmanager alerts, which must be resent while they are firing. Pure. */
 import { elapsed, fromRfc3339, type Instant, instant, minutes, toRfc3339 } from '../time.ts';
 import { NOTIFY_EVENTS } from './catalogue.ts';
-import type { News } from './news.ts';
+import type { StatusNotification } from './notification.ts';
 
 export interface Alert {
   readonly labels: Readonly<Record<string, string>>;
@@ -13,13 +13,13 @@ export interface Alert {
 }
 
 /** How often firing alerts are resent. */
-export const TELL_AGAIN = minutes(1);
+export const ALERT_RESEND_INTERVAL = minutes(1);
 /** As in Prometheus, a firing alert is resolved after this many missed resends. */
 const MAX_MISSED_RESENDS = 4;
 /** How long the alert for a one-time event, such as the end of a failover, fires. */
 const ONE_TIME_ALERT_DURATION = minutes(60);
 
-export function alertsOf(notifications: readonly News[], now: Instant): readonly Alert[] {
+export function alertsOf(notifications: readonly StatusNotification[], now: Instant): readonly Alert[] {
   const alerts = notifications
     .filter(({ event }) => event !== 'RegionRecovered')
     .toSorted((a, b) => a.since.localeCompare(b.since))
@@ -42,7 +42,10 @@ export function withResolved(
 
 const identityOf = ({ labels }: Alert): string => JSON.stringify(labels);
 
-function alertOf({ event, since, until, region, scenario, summary, action }: News, now: Instant): Alert {
+function alertOf(
+  { event, since, until, region, scenario, summary, action }: StatusNotification,
+  now: Instant,
+): Alert {
   const [namespace, name] = scenario?.split('/') ?? [];
   return {
     labels: {
@@ -59,6 +62,6 @@ function alertOf({ event, since, until, region, scenario, summary, action }: New
 
 function endOf(since: string, until: string | undefined, now: Instant): Instant {
   const end = fromRfc3339(until ?? '');
-  if (end === undefined) return instant(now + MAX_MISSED_RESENDS * TELL_AGAIN);
+  if (end === undefined) return instant(now + MAX_MISSED_RESENDS * ALERT_RESEND_INTERVAL);
   return until === since ? instant(end + ONE_TIME_ALERT_DURATION) : end;
 }

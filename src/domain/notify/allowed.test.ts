@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { mayBeToldAt } from './allowed.ts';
+import { isReceiverUrlAllowed } from './allowed.ts';
 
 it.each([
   ['https://hooks.example.com/team-shop', true],
@@ -13,10 +13,10 @@ it.each([
   ['https://hooks.example.com:8443/team-shop', false],
   ['no address', false],
 ])('receiver URL %s is allowed: %s', (url, isAllowed) => {
-  expect(mayBeToldAt(url, ['https://hooks.example.com/team-shop'])).toBe(isAllowed);
+  expect(isReceiverUrlAllowed(url, ['https://hooks.example.com/team-shop'])).toBe(isAllowed);
 });
 
 it('allows any receiver without an allowlist, and none with an empty one', () => {
-  expect(mayBeToldAt('https://anywhere.example.com', undefined)).toBe(true);
-  expect(mayBeToldAt('https://anywhere.example.com', [])).toBe(false);
+  expect(isReceiverUrlAllowed('https://anywhere.example.com', undefined)).toBe(true);
+  expect(isReceiverUrlAllowed('https://anywhere.example.com', [])).toBe(false);
 });

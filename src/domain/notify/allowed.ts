@@ -4,7 +4,7 @@
  * @param url a valid URL
  * @param allowed the allowed URL prefixes; undefined allows any URL
  */
-export function mayBeToldAt(url: string, allowed: readonly string[] | undefined): boolean {
+export function isReceiverUrlAllowed(url: string, allowed: readonly string[] | undefined): boolean {
   if (allowed === undefined) return true;
   const normalized = normalize(url);
   const prefixes = allowed.flatMap((entry) => normalize(entry) ?? []);

@@ -1,8 +1,17 @@
 /** Formats a notification for webhooks as CloudEvents 1.0 in structured JSON mode. Pure. */
 import { NOTIFY_EVENTS } from './catalogue.ts';
-import type { News } from './news.ts';
+import type { StatusNotification } from './notification.ts';
 
-export function cloudEventOf({ id, source, event, since, region, scenario, summary, action }: News) {
+export function cloudEventOf({
+  id,
+  source,
+  event,
+  since,
+  region,
+  scenario,
+  summary,
+  action,
+}: StatusNotification) {
   const { type, severity } = NOTIFY_EVENTS[event];
   return {
     specversion: '1.0',

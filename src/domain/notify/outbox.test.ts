@@ -2,26 +2,26 @@ import { describe, expect, it } from 'vitest';
 import { anExecution, aRegion, aScenario, minute } from '../../../test/support/notify/statuses.ts';
 import { notify } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { instant } from '../time.ts';
-import { dueTo, type Letter, lettersOf, withinSize, withoutAddressee } from './outbox.ts';
-import { saidBy } from './said.ts';
+import { notificationsOf } from './from-status.ts';
+import { dueTo, type OutboxEntry, outboxEntries, withinSize, withoutReceiver } from './outbox.ts';
 import { subscriptionsOf } from './subscriptions.ts';
 
 const webhook = { url: 'https://hooks.example.com/dr' };
 const receivers = (...given: readonly object[]) => notify.parse(given);
-const lost = saidBy(aRegion('Failed', 1, 3));
-const back = saidBy(aRegion('Healthy', 30));
-const failover = saidBy(anExecution({ started: 2, names: [4], phase: 'Succeeded', finished: 5 }));
-const letter = (news: Letter['news'], to: readonly string[] = ['page']): Letter => ({
+const lost = notificationsOf(aRegion('Failed', 1, 3));
+const back = notificationsOf(aRegion('Healthy', 30));
+const failover = notificationsOf(anExecution({ started: 2, names: [4], phase: 'Succeeded', finished: 5 }));
+const letter = (news: OutboxEntry['news'], to: readonly string[] = ['page']): OutboxEntry => ({
   news,
   at: minute(0),
   to,
 });
-const eventsOf = (letters: readonly Letter[]) => letters.map(({ news }) => news.event);
+const eventsOf = (letters: readonly OutboxEntry[]) => letters.map(({ news }) => news.event);
 
 describe('routing', () => {
   const heardWith = (scenario: ReturnType<typeof aScenario>) => {
     const all = subscriptionsOf([scenario], receivers({ name: 'pager', webhook }));
-    return lettersOf([...lost, ...failover], all, instant(0)).map(({ news, to }) => [news.event, to]);
+    return outboxEntries([...lost, ...failover], all, instant(0)).map(({ news, to }) => [news.event, to]);
   };
 
   it('uses the default receivers for a scenario that defines none', () => {
@@ -73,9 +73,9 @@ describe('order AfterNames', () => {
 describe('the outbox', () => {
   it('keeps an entry until every receiver has accepted it', () => {
     const [news = never()] = lost;
-    const one = withoutAddressee([letter(news, ['a', 'b'])], 'a', new Set([news.id]));
+    const one = withoutReceiver([letter(news, ['a', 'b'])], 'a', new Set([news.id]));
     expect(one).toEqual([letter(news, ['b'])]);
-    expect(withoutAddressee(one, 'b', new Set([news.id]))).toEqual([]);
+    expect(withoutReceiver(one, 'b', new Set([news.id]))).toEqual([]);
   });
 
   it('keeps the newest entries when it is full', () => {

@@ -1,12 +1,12 @@
 /** The outbox of undelivered webhook notifications, and the rules for when each may be sent. Pure. */
 import type { NotifyEvent, Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { type Instant, toRfc3339 } from '../time.ts';
-import type { News } from './news.ts';
+import type { StatusNotification } from './notification.ts';
 import type { Subscription } from './subscriptions.ts';
 
 /** An outbox entry. It is stored in the ledger ConfigMap, so the member names must not change. */
-export interface Letter {
-  readonly news: News;
+export interface OutboxEntry {
+  readonly news: StatusNotification;
   /** RFC 3339: when the entry was queued. */
   readonly at: string;
   /** The keys of the subscriptions that have not accepted it yet. */
@@ -17,17 +17,17 @@ export interface Letter {
 const MAX_OUTBOX_BYTES = 600_000;
 
 /** Creates entries for webhooks only. Alertmanager repeatedly receives the current state instead. */
-export function lettersOf(
-  news: readonly News[],
+export function outboxEntries(
+  news: readonly StatusNotification[],
   subscriptions: readonly Subscription[],
   now: Instant,
-): readonly Letter[] {
+): readonly OutboxEntry[] {
   const webhooks = subscriptions.filter(({ receiver }) => receiver.webhook !== undefined);
   return news
     .map((notification) => ({
       news: notification,
       at: toRfc3339(now),
-      to: webhooks.filter(({ hears }) => hears(notification)).map(({ key }) => key),
+      to: webhooks.filter(({ accepts }) => accepts(notification)).map(({ key }) => key),
     }))
     .filter(({ to }) => to.length > 0);
 }
@@ -36,13 +36,17 @@ export function lettersOf(
 const RELEASING_EVENTS: readonly NotifyEvent[] = ['NamesMoved', 'FailoverEnded', 'RegionRecovered'];
 
 /** Returns the entries that may be sent to a receiver now, oldest first. */
-export function dueTo(entries: readonly Letter[], key: string, order: Receiver['order']): readonly Letter[] {
+export function dueTo(
+  entries: readonly OutboxEntry[],
+  key: string,
+  order: Receiver['order'],
+): readonly OutboxEntry[] {
   const own = entries.filter(({ to }) => to.includes(key));
   if (order === 'AtOnce') return own;
   return own.filter((held, index) => own.slice(index).some((later) => releases(later.news, held.news)));
 }
 
-function releases(later: News, held: News): boolean {
+function releases(later: StatusNotification, held: StatusNotification): boolean {
   if (!RELEASING_EVENTS.includes(later.event)) return false;
   return later.scenario === undefined || held.scenario === undefined
     ? later.region === held.region
@@ -50,11 +54,11 @@ function releases(later: News, held: News): boolean {
 }
 
 /** Removes a receiver from the given entries, and drops entries that have no receiver left. */
-export function withoutAddressee(
-  entries: readonly Letter[],
+export function withoutReceiver(
+  entries: readonly OutboxEntry[],
   key: string,
   ids: ReadonlySet<string>,
-): readonly Letter[] {
+): readonly OutboxEntry[] {
   return entries
     .map((entry) =>
       ids.has(entry.news.id)
@@ -65,7 +69,7 @@ export function withoutAddressee(
 }
 
 /** Keeps the newest entries that fit in the size limit. */
-export function withinSize(entries: readonly Letter[]): readonly Letter[] {
+export function withinSize(entries: readonly OutboxEntry[]): readonly OutboxEntry[] {
   let left = MAX_OUTBOX_BYTES;
   const first = entries.findLastIndex((entry) => {
     left -= Buffer.byteLength(JSON.stringify(entry)) + 1;

@@ -3,7 +3,7 @@
 import type { KubeObject } from '../../api/object.ts';
 import { notify, type Receiver } from '../../api/v1alpha1/dr-scenario-notify.ts';
 import { storedScenario } from '../../api/v1alpha1/stored.ts';
-import type { News } from './news.ts';
+import type { StatusNotification } from './notification.ts';
 
 export interface Subscription {
   /** `pager` for a default receiver, `dr/shop/pager` for a scenario's. Stored in the ledger. */
@@ -11,7 +11,7 @@ export interface Subscription {
   readonly receiver: Receiver;
   /** Undefined for a default receiver. */
   readonly scenario: KubeObject | undefined;
-  readonly hears: (news: News) => boolean;
+  readonly accepts: (news: StatusNotification) => boolean;
 }
 
 export function subscriptionsOf(
@@ -27,13 +27,13 @@ export function subscriptionsOf(
     const text = `${namespace}/${name}`;
     own.add(text);
     const regions = [spec?.source?.region, spec?.recovery?.region];
-    const concerns = (news: News): boolean =>
+    const concerns = (news: StatusNotification): boolean =>
       news.scenario === undefined ? regions.includes(news.region) : news.scenario === text;
     return parsed.data.map((receiver) => ({
       key: `${text}/${receiver.name}`,
       receiver,
       scenario,
-      hears: (news) => wants(receiver, news) && concerns(news),
+      accepts: (news) => wants(receiver, news) && concerns(news),
     }));
   });
   const defaultSubscriptions = defaultReceivers.map(
@@ -41,10 +41,11 @@ export function subscriptionsOf(
       key: receiver.name,
       receiver,
       scenario: undefined,
-      hears: (news) => wants(receiver, news) && !own.has(news.scenario ?? ''),
+      accepts: (news) => wants(receiver, news) && !own.has(news.scenario ?? ''),
     }),
   );
   return [...defaultSubscriptions, ...scenarioSubscriptions];
 }
 
-const wants = ({ events }: Receiver, { event }: News): boolean => events?.includes(event) ?? true;
+const wants = ({ events }: Receiver, { event }: StatusNotification): boolean =>
+  events?.includes(event) ?? true;

@@ -1,9 +1,9 @@
 import { expect, it } from 'vitest';
-import { turnedRound } from '../../../test/support/moves.ts';
+import { reversedStatus } from '../../../test/support/moves.ts';
 import { anExecution, aScenario } from '../../../test/support/overview/fixtures.ts';
 import { activationConsequences, previewActivation } from './activation-preview.ts';
 
-const moved = turnedRound('west', 'north');
+const moved = reversedStatus('west', 'north');
 
 it('offers both regions of the last move, with an epoch above every known one', () => {
   expect(previewActivation(aScenario(moved), [])).toEqual({

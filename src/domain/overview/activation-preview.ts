@@ -3,7 +3,7 @@ import { findCondition } from '../conditions.ts';
 import { hasEnded } from '../execution/ended.ts';
 import { moves } from '../execution/move-kinds.ts';
 import { nextEpoch } from '../fencing/epochs.ts';
-import { aimOf, newestOf } from '../fencing/placement.ts';
+import { intendedPlacement, newestOf } from '../fencing/placement.ts';
 import type { ExecutionObject, ScenarioObject } from './facts.ts';
 
 export interface ActivationPreview {
@@ -50,7 +50,9 @@ export function activationConsequences(
 /** After the objective cluster was replaced, only the fences record the last move. */
 function regionsOfLastMove({ uid, status }: Scenario, executions: readonly Execution[]): readonly string[] {
   const { placement, gates = [] } = status;
-  const targets = executions.filter((execution) => execution.status.plan?.scenarioUid === uid).map(aimOf);
+  const targets = executions
+    .filter((execution) => execution.status.plan?.scenarioUid === uid)
+    .map(intendedPlacement);
   const last = newestOf([placement, ...targets].filter((candidate) => candidate?.left !== undefined));
   if (last?.left !== undefined) return [last.active.region, last.left.region];
   return gates.some(({ state }) => state !== undefined) ? gates.map(({ region }) => region) : [];

@@ -3,15 +3,15 @@ import {
   ago,
   anExecution,
   aScenario,
+  type ConditionShorthand,
   NOW,
   proven,
   regions,
-  type Told,
 } from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import { assess } from './assess.ts';
 import type { Assessment } from './assessment.ts';
-import { type ExecutionObject, survey } from './facts.ts';
+import { type ExecutionObject, gatherScenarioFacts } from './facts.ts';
 
 const DAY = 86_400;
 const none = { recoveryPoint: undefined };
@@ -19,10 +19,10 @@ const moved = { activeRegion: 'north' };
 const failed = { phase: 'Failed', message: 'db did not start' } as const;
 const stuck = { id: 'dns/a', kind: 'DNS', phase: 'Failed' } as const;
 
-const tooOld: Told = ['Protected', 'RecoveryPointTooOld'];
-const notCopied: Told = ['Replicated', 'CaptureFailed'];
-const proofFailed: Told = ['Proven', 'ProofFailed'];
-const automatic = (reason: string): Told => ['AutomaticFailover', reason, 'True'];
+const tooOld: ConditionShorthand = ['Protected', 'RecoveryPointTooOld'];
+const notCopied: ConditionShorthand = ['Replicated', 'CaptureFailed'];
+const proofFailed: ConditionShorthand = ['Proven', 'ProofFailed'];
+const automatic = (reason: string): ConditionShorthand => ['AutomaticFailover', reason, 'True'];
 
 interface Row {
   readonly when: string;
@@ -31,7 +31,7 @@ interface Row {
   readonly and?: Partial<Assessment>;
   readonly spec?: Partial<DRScenarioSpec>;
   readonly status?: DRScenarioStatus;
-  readonly conditions?: readonly Told[];
+  readonly conditions?: readonly ConditionShorthand[];
   /** The failed region. */
   readonly lost?: 'west' | 'north';
   readonly last?: ExecutionObject;
@@ -232,7 +232,7 @@ it.each(rows)('when $when: $is', ({ spec, status, conditions, lost, last, is, an
   const executions = last === undefined ? [] : [last];
   const scenario = aScenario(status, conditions);
   const assessment = assess(
-    survey(
+    gatherScenarioFacts(
       { ...scenario, spec: { ...scenario.spec, ...spec } },
       { now: NOW, regions: regions(lost), executions, scenarios: [] },
     ),

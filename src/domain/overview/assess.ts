@@ -4,9 +4,9 @@
  */
 import { elapsed, formatDuration, fromRfc3339, millis, minutes } from '../time.ts';
 import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
-import { down, failingOver, underWay } from './down.ts';
-import { directionOf, isLost, type Surveyed } from './facts.ts';
-import { moved, movedInPart, moving, placeInDoubt, stayed } from './moves.ts';
+import { directionOf, isLost, type ScenarioFacts } from './facts.ts';
+import { activeRegionUnclear, moved, moveRolledBack, moving, plannedMoveFailed } from './moves.ts';
+import { assessRunningExecution, failingOver, regionDown } from './outage-rules.ts';
 
 const MAX_DR_TEST_AGE = minutes(30 * 24 * 60);
 
@@ -105,7 +105,7 @@ const drTestFailed: Rule = (facts) => {
 };
 
 const testOrRestoreRunning: Rule = ({ running }) =>
-  running && underWay(running, running.spec.kind === 'Test' ? 'Testing' : 'Restoring');
+  running && assessRunningExecution(running, running.spec.kind === 'Test' ? 'Testing' : 'Restoring');
 
 const volumeDataUnprotected: Rule = (facts) => {
   const volumes = conditionOf(facts, 'VolumeDataProtected');
@@ -146,10 +146,10 @@ const formatAge = (age: number): string =>
 const RULES: readonly Rule[] = [
   failingOver,
   moving,
-  placeInDoubt,
+  activeRegionUnclear,
   suspended,
-  down,
-  movedInPart,
+  regionDown,
+  plannedMoveFailed,
   moved,
   confirmationRequired,
   notAccepted,
@@ -163,10 +163,10 @@ const RULES: readonly Rule[] = [
   drTestFailed,
   volumeDataUnprotected,
   notTested,
-  stayed,
+  moveRolledBack,
 ];
 
-export function assess(facts: Surveyed): Assessment {
+export function assess(facts: ScenarioFacts): Assessment {
   for (const rule of RULES) {
     const assessment = rule(facts);
     if (assessment !== undefined) return assessment;

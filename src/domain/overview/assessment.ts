@@ -2,7 +2,7 @@
 import type { Condition } from '../../api/v1alpha1/common.ts';
 import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
 import { findCondition } from '../conditions.ts';
-import type { Surveyed } from './facts.ts';
+import type { ScenarioFacts } from './facts.ts';
 
 /** Most urgent first. `Act`: the user must act now. `Broken`: a recovery would miss its objectives. */
 export const URGENCIES = ['Act', 'Broken', 'Busy', 'Moved', 'Look', 'Fine'] as const;
@@ -21,9 +21,9 @@ export interface Assessment {
   readonly execution?: string;
 }
 
-export type Rule = (facts: Surveyed) => Assessment | undefined;
+export type Rule = (facts: ScenarioFacts) => Assessment | undefined;
 
-export const conditionOf = ({ scenario }: Surveyed, type: string): Condition | undefined =>
+export const conditionOf = ({ scenario }: ScenarioFacts, type: string): Condition | undefined =>
   findCondition(scenario.status.conditions ?? [], type);
 
 export const hasReason = (

@@ -39,7 +39,7 @@ export interface OverviewFacts {
 }
 
 /** One scenario together with its regions and its last execution. */
-export interface Surveyed {
+export interface ScenarioFacts {
   readonly now: Instant;
   readonly scenario: ScenarioObject;
   /** The region where it runs; undefined when there is no RegionHealth of that name. */
@@ -71,7 +71,10 @@ export const isMoved = (scenario: ScenarioObject): boolean =>
 
 export const isLost = (region: RegionObject | undefined): boolean => region?.status.verdict === 'Failed';
 
-export function survey(scenario: ScenarioObject, { now, regions, executions }: OverviewFacts): Surveyed {
+export function gatherScenarioFacts(
+  scenario: ScenarioObject,
+  { now, regions, executions }: OverviewFacts,
+): ScenarioFacts {
   const region = (name: string) => regions.find((candidate) => candidate.name === name);
   // Use only the execution named in the status. Not every caller lists all executions, and all must get the same result.
   const { lastExecution } = scenario.status;

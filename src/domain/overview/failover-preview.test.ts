@@ -1,7 +1,7 @@
 import { expect, it } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../time.ts';
-import type { Surveyed } from './facts.ts';
+import type { ScenarioFacts } from './facts.ts';
 import { previewFailover } from './failover-preview.ts';
 
 const now = instant(Date.parse('2026-06-01T12:00:00Z'));
@@ -20,7 +20,7 @@ const empty = { claim: 'PersistentVolumeClaim/shop/db', strategy: 'Exclude', rea
 const surveyed = (
   status: object = {},
   verdict: 'Healthy' | 'Failed' | 'Unreachable' = 'Healthy',
-): Surveyed => ({
+): ScenarioFacts => ({
   now,
   scenario: {
     namespace: 'dr',
@@ -39,7 +39,7 @@ const surveyed = (
   failed: undefined,
 });
 
-it.each<[string, Surveyed, string, object]>([
+it.each<[string, ScenarioFacts, string, object]>([
   [
     'the newest verified point, and names the PVCs without data',
     surveyed(),

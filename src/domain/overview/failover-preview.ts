@@ -1,10 +1,10 @@
 /** Predicts the effect of a failover, for the confirmation that precedes it. Pure. */
 import { choosePoint } from '../execution/choose-point.ts';
 import { oriented } from '../fencing/reverse.ts';
-import { claimsOf } from '../protection/data-at-risk.ts';
+import { summarizePvcData } from '../protection/data-at-risk.ts';
 import type { Millis } from '../time.ts';
 import { conditionOf } from './assessment.ts';
-import { activeRegionOf, directionOf, type Surveyed } from './facts.ts';
+import { activeRegionOf, directionOf, type ScenarioFacts } from './facts.ts';
 import { lossWith } from './figures.ts';
 
 export interface FailoverPreview {
@@ -29,7 +29,7 @@ export interface FailoverPreview {
 }
 
 /** @param recoveryPoint the name of a recovery point, or `latest` */
-export function previewFailover(facts: Surveyed, recoveryPoint: string): FailoverPreview {
+export function previewFailover(facts: ScenarioFacts, recoveryPoint: string): FailoverPreview {
   const { scenario } = facts;
   const { recoveryPoints = [] } = scenario.status;
   const { from, to } = directionOf(scenario);
@@ -49,7 +49,7 @@ export function previewFailover(facts: Surveyed, recoveryPoint: string): Failove
   };
 }
 
-function sourceOf({ active, scenario }: Surveyed): FailoverPreview['source'] {
+function sourceOf({ active, scenario }: ScenarioFacts): FailoverPreview['source'] {
   if (activeRegionOf(scenario) === directionOf(scenario).to) return 'Left';
   const verdict = active?.status.verdict;
   if (verdict === 'Failed') return 'Lost';
@@ -59,10 +59,10 @@ function sourceOf({ active, scenario }: Surveyed): FailoverPreview['source'] {
 /** The status lists PVC names only for the newest recovery point. For older points it has only counts. */
 function emptyPvcsOf(
   name: string,
-  { scenario: { spec, status } }: Surveyed,
+  { scenario: { spec, status } }: ScenarioFacts,
 ): Pick<FailoverPreview, 'emptyClaims' | 'emptyClaimNames'> {
   if (name === status.recoveryPoint?.name) {
-    const { atRisk } = claimsOf(status, oriented(spec, status.placement));
+    const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
     return { emptyClaims: atRisk.length, emptyClaimNames: atRisk };
   }
   const { claims = 0, claimsWithData = claims } =

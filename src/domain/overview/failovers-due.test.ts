@@ -3,21 +3,21 @@ import {
   ago,
   anExecution,
   aScenario,
+  type ConditionShorthand,
   NOW,
   point,
   regions,
-  type Told,
 } from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ExecutionObject, RegionObject, ScenarioObject } from './facts.ts';
 import { failoversDue } from './failovers-due.ts';
-import { judgeAll } from './overview.ts';
+import { assessAll } from './overview.ts';
 
 const verified = { ...point, verifiedAt: ago(290) };
 const usable: DRScenarioStatus = { recoveryPoint: verified, recoveryPoints: [verified] };
 const shop = (
   status: DRScenarioStatus = {},
-  conditions: readonly Told[] = [],
+  conditions: readonly ConditionShorthand[] = [],
   name = 'shop',
 ): ScenarioObject => aScenario({ ...usable, ...status }, conditions, name);
 const due = (
@@ -26,7 +26,7 @@ const due = (
   seen: readonly RegionObject[] = regions('west'),
 ) => {
   const facts = { now: NOW, regions: seen, scenarios, executions };
-  return failoversDue(judgeAll(facts), facts);
+  return failoversDue(assessAll(facts), facts);
 };
 
 it('lists scenarios that need a manual failover, with the least time left first', () => {
@@ -55,7 +55,7 @@ interface Row {
   readonly when: string;
   readonly against: string | undefined;
   readonly status?: DRScenarioStatus;
-  readonly conditions?: readonly Told[];
+  readonly conditions?: readonly ConditionShorthand[];
   readonly executions?: readonly ExecutionObject[];
   readonly seen?: readonly RegionObject[];
 }

@@ -1,7 +1,7 @@
 /** The data loss and recovery time if a scenario's region failed now, and the objectives for both. Pure. */
 import { currentAsOf, type DatedPoint, isAhead } from '../protection/point-age.ts';
 import { elapsed, fromRfc3339, type Instant, type Millis, millis, parseDuration } from '../time.ts';
-import { isLost, isMoved, type Surveyed } from './facts.ts';
+import { isLost, isMoved, type ScenarioFacts } from './facts.ts';
 
 export interface Figures {
   /**
@@ -27,7 +27,7 @@ export interface FailoverResult {
   readonly recoveryMillis: Millis;
 }
 
-export function figuresOf(facts: Surveyed): Figures {
+export function figuresOf(facts: ScenarioFacts): Figures {
   const { spec, status } = facts.scenario;
   const objectives = {
     rpoMillis: parseDuration(spec.objectives.rpo) ?? millis(0),
@@ -44,7 +44,9 @@ export function figuresOf(facts: Surveyed): Figures {
 }
 
 /** Every write since the move exists only in the active region. */
-function unreplicatedFigures(facts: Surveyed): Pick<Figures, 'lossMillis' | 'unreplicated' | 'lastFailover'> {
+function unreplicatedFigures(
+  facts: ScenarioFacts,
+): Pick<Figures, 'lossMillis' | 'unreplicated' | 'lastFailover'> {
   const movedAt = fromRfc3339(facts.scenario.status.placement?.startedAt ?? '');
   const lastFailover = lastFailoverResult(facts);
   return {
@@ -55,14 +57,14 @@ function unreplicatedFigures(facts: Surveyed): Pick<Figures, 'lossMillis' | 'unr
 }
 
 /** Undefined after a planned move, which leaves the results of an earlier failover in the status. */
-export function lastFailoverResult({ scenario: { status } }: Surveyed): FailoverResult | undefined {
+export function lastFailoverResult({ scenario: { status } }: ScenarioFacts): FailoverResult | undefined {
   const [loss, recovery] = [status.rpo?.achievedMillis, status.rto?.achievedMillis];
   if (status.placement?.departure?.lossless === true || loss === undefined || recovery === undefined)
     return undefined;
   return { lossMillis: millis(loss), recoveryMillis: millis(recovery) };
 }
 
-function recoveryOf({ now, scenario, running }: Surveyed): number | undefined {
+function recoveryOf({ now, scenario, running }: ScenarioFacts): number | undefined {
   const predicted = scenario.status.rto?.predictedP95Millis;
   if (running?.spec.kind !== 'Failover') return predicted;
   const { plan, startedAt = '' } = running.status;
@@ -71,20 +73,20 @@ function recoveryOf({ now, scenario, running }: Surveyed): number | undefined {
 }
 
 /** @returns undefined if the point's timestamp is in the future because of clock skew */
-export function lossWith(point: DatedPoint, facts: Surveyed): Millis | undefined {
+export function lossWith(point: DatedPoint, facts: ScenarioFacts): Millis | undefined {
   const current = currentAsOf(point);
   if (current === undefined || isAhead(elapsed(current, facts.now))) return undefined;
   return millis(Math.max(0, elapsed(current, lossEnds(facts))));
 }
 
 /** The end of the data loss window. A failed region accepts no more writes, so the window ends at the failure. */
-export function lossEnds({ now, active }: Surveyed): Instant {
+export function lossEnds({ now, active }: ScenarioFacts): Instant {
   const { failingSince, verdictSince = '' } = active?.status ?? {};
   return (isLost(active) ? fromRfc3339(failingSince ?? verdictSince) : undefined) ?? now;
 }
 
 /** The time left to start a failover that still meets the RTO. Negative once it is too late. */
-export function timeToDecide({ now, active, scenario: { spec, status } }: Surveyed): Millis {
+export function timeToDecide({ now, active, scenario: { spec, status } }: ScenarioFacts): Millis {
   const rto = parseDuration(spec.objectives.rto) ?? 0;
   const since = fromRfc3339(active?.status.verdictSince ?? '') ?? now;
   return millis(since + rto - (status.rto?.predictedP95Millis ?? 0) - now);

@@ -1,8 +1,8 @@
 /** Predicts the effect of a planned move, for its confirmation. The operator makes the final admission decision. Pure. */
 import { oriented } from '../fencing/reverse.ts';
-import { claimsOf, describeAtRisk, emptyVolumes } from '../protection/data-at-risk.ts';
+import { describeAtRisk, emptyVolumes, summarizePvcData } from '../protection/data-at-risk.ts';
 import { conditionOf } from './assessment.ts';
-import { activeRegionOf, isLost, isMoved, type Surveyed } from './facts.ts';
+import { activeRegionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
 
 export type PlannedKind = 'Switchover' | 'Failback';
 
@@ -12,18 +12,18 @@ export interface MovePreview {
   readonly from: string;
   readonly to: string;
   /** Why the operator would refuse the move. Undefined if no reason is known. */
-  readonly against: string | undefined;
+  readonly blocker: string | undefined;
   /** The consequences, one sentence each. */
-  readonly course: readonly string[];
+  readonly consequences: readonly string[];
 }
 
-export function previewMove(facts: Surveyed): MovePreview {
+export function previewMove(facts: ScenarioFacts): MovePreview {
   const { spec, status } = facts.scenario;
   const from = activeRegionOf(facts.scenario);
   const isInPrimary = from === spec.source.region;
   const to = (isInPrimary ? spec.recovery : spec.source).region;
-  const { atRisk } = claimsOf(status, oriented(spec, status.placement));
-  const course = [
+  const { atRisk } = summarizePvcData(status, oriented(spec, status.placement));
+  const consequences = [
     `${from} is fenced and a final capture is taken; then the application starts in ${to} and DNS is switched`,
     atRisk.length === 0 ? 'no replicated data is lost' : describeAtRisk(atRisk),
     ...(status.placement?.left?.region === to
@@ -31,11 +31,11 @@ export function previewMove(facts: Surveyed): MovePreview {
       : []),
     `if a step fails before DNS is switched, the application is rolled back to ${from}`,
   ];
-  const against = findBlocker(facts) ?? emptyVolumes(atRisk, spec);
-  return { kind: isInPrimary ? 'Switchover' : 'Failback', from, to, against, course };
+  const blocker = findBlocker(facts) ?? emptyVolumes(atRisk, spec);
+  return { kind: isInPrimary ? 'Switchover' : 'Failback', from, to, blocker, consequences };
 }
 
-function findBlocker(facts: Surveyed): string | undefined {
+function findBlocker(facts: ScenarioFacts): string | undefined {
   const { scenario, running, active } = facts;
   const [closable, fenced] = [conditionOf(facts, 'Closable'), conditionOf(facts, 'Fenced')];
   // A running DR test does not count, because a move preempts it.

@@ -1,15 +1,21 @@
 import { expect, it } from 'vitest';
-import { givenUp, turnedRound } from '../../../test/support/moves.ts';
-import { anExecution, aScenario, NOW, regions, type Told } from '../../../test/support/overview/fixtures.ts';
-import { type ExecutionObject, type ScenarioObject, survey } from './facts.ts';
+import { abortedMoveStatus, reversedStatus } from '../../../test/support/moves.ts';
+import {
+  anExecution,
+  aScenario,
+  type ConditionShorthand,
+  NOW,
+  regions,
+} from '../../../test/support/overview/fixtures.ts';
+import { type ExecutionObject, gatherScenarioFacts, type ScenarioObject } from './facts.ts';
 import { previewMove } from './move-preview.ts';
 import { lineOf } from './overview.ts';
 
-const closable: Told = ['Closable', 'MayClose', 'True'];
-const turned = turnedRound('west', 'north');
+const closable: ConditionShorthand = ['Closable', 'MayClose', 'True'];
+const turned = reversedStatus('west', 'north');
 const moved = { ...turned, placement: { ...turned.placement, reversed: undefined } };
 const factsOf = (scenario: ScenarioObject, lost?: string, ...executions: readonly ExecutionObject[]) =>
-  survey(scenario, { now: NOW, regions: regions(lost), scenarios: [scenario], executions });
+  gatherScenarioFacts(scenario, { now: NOW, regions: regions(lost), scenarios: [scenario], executions });
 
 it('a scenario with reversed replication is protected, and would fail over to its primary region', () => {
   expect(lineOf(factsOf(aScenario(turned)))).toMatchObject({
@@ -36,8 +42,8 @@ it.each([
 
 it.each([
   ['runs', 'Busy', 'Switching over', { phase: 'Running' }],
-  ['is rolling back', 'Busy', 'Switchover rolling back', { ...givenUp(), phase: 'Running' }],
-  ['was rolled back', 'Fine', 'Protected', givenUp()],
+  ['is rolling back', 'Busy', 'Switchover rolling back', { ...abortedMoveStatus(), phase: 'Running' }],
+  ['was rolled back', 'Fine', 'Protected', abortedMoveStatus()],
   ['failed after DNS was switched', 'Act', 'Switchover failed', { phase: 'Failed' }],
 ] as const)('a switchover that %s makes its scenario %s: %s', (_, urgency, state, status) => {
   const line = lineOf(factsOf(aScenario(), undefined, anExecution('Switchover', status)));
@@ -59,5 +65,5 @@ it.each([
     factsOf(aScenario({}, [closable]), undefined, anExecution('Restore', { phase: 'Running' })),
   ],
 ])('the preview reports why a planned move would be refused: %s', (words, facts) => {
-  expect(previewMove(facts).against).toContain(words);
+  expect(previewMove(facts).blocker).toContain(words);
 });

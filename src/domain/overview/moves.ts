@@ -1,22 +1,23 @@
 /** Assessment rules for a planned move in progress, and for the state that any move leaves behind. Pure. */
 import { findCondition } from '../conditions.ts';
 import { isPlannedMove } from '../execution/move-kinds.ts';
-import { isGoingBack, wasGivenUp, wentBack } from '../execution/went-back.ts';
+import { isRollingBack, wasAborted, wasRolledBack } from '../execution/rollback-status.ts';
 import { formatDuration } from '../time.ts';
 import { conditionOf, hasReason, type Rule } from './assessment.ts';
-import { onItsWay, underWay } from './down.ts';
 import { activeRegionOf, isLost, isMoved, type ScenarioObject } from './facts.ts';
 import { lastFailoverResult } from './figures.ts';
+import { assessRunningExecution, assessRunningMove } from './outage-rules.ts';
 
 export const moving: Rule = ({ running, active }) => {
   if (running === undefined || !isPlannedMove(running.spec.kind)) return undefined;
   // The operator will refuse this move, and it must not hide that a failover is needed.
   if (running.status.phase !== 'Running' && isLost(active)) return undefined;
-  if (isGoingBack(running.status)) return underWay(running, `${running.spec.kind} rolling back`);
-  return onItsWay(running, running.spec.kind === 'Failback' ? 'Failing back' : 'Switching over');
+  if (isRollingBack(running.status))
+    return assessRunningExecution(running, `${running.spec.kind} rolling back`);
+  return assessRunningMove(running, running.spec.kind === 'Failback' ? 'Failing back' : 'Switching over');
 };
 
-export const placeInDoubt: Rule = (facts) => {
+export const activeRegionUnclear: Rule = (facts) => {
   const { scenario, active } = facts;
   const fenced = conditionOf(facts, 'Fenced');
   if (fenced === undefined || !hasReason(fenced, 'PersonDecides', 'GateClosed')) return undefined;
@@ -26,12 +27,12 @@ export const placeInDoubt: Rule = (facts) => {
     urgency: 'Act',
     state: hasReason(fenced, 'GateClosed') ? 'Down, active region fenced' : 'Active region unclear',
     why: fenced.message,
-    next: towardsFence(scenario),
+    next: fencingAdvice(scenario),
   };
 };
 
-export const movedInPart: Rule = ({ failed }) =>
-  failed?.status.phase === 'Failed' && isPlannedMove(failed.spec.kind) && !wasGivenUp(failed.status)
+export const plannedMoveFailed: Rule = ({ failed }) =>
+  failed?.status.phase === 'Failed' && isPlannedMove(failed.spec.kind) && !wasAborted(failed.status)
     ? {
         urgency: 'Act',
         state: `${failed.spec.kind} failed`,
@@ -53,13 +54,13 @@ export const moved: Rule = (facts) => {
     urgency: 'Moved',
     state: `${scenario.status.placement?.departure?.lossless === true ? 'Moved' : 'Failed over'}, not protected`,
     why: `nothing is replicated from ${activeRegionOf(scenario)}: if it fails, all changes made there are lost${lastFailover}`,
-    next: towardsProtection(scenario),
+    next: reprotectionAdvice(scenario),
   };
 };
 
 /** The scenario is healthy, but the user who started the move may assume that it runs in the other region. */
-export const stayed: Rule = ({ failed }) =>
-  failed !== undefined && wentBack(failed.status)
+export const moveRolledBack: Rule = ({ failed }) =>
+  failed !== undefined && wasRolledBack(failed.status)
     ? {
         urgency: 'Fine',
         state: 'Protected',
@@ -69,7 +70,7 @@ export const stayed: Rule = ({ failed }) =>
     : undefined;
 
 /** The next action when the Fenced condition is False. */
-export function towardsFence({ namespace, name, status }: ScenarioObject): string {
+export function fencingAdvice({ namespace, name, status }: ScenarioObject): string {
   const fenced = findCondition(status.conditions ?? [], 'Fenced');
   const open = `choose the active region: kubectl dr open ${name} REGION -n ${namespace}`;
   if (hasReason(fenced, 'PersonDecides')) return open;
@@ -81,7 +82,7 @@ export function towardsFence({ namespace, name, status }: ScenarioObject): strin
 }
 
 /** The next action for a scenario that is not protected in the region it moved to. */
-export function towardsProtection(scenario: ScenarioObject): string {
+export function reprotectionAdvice(scenario: ScenarioObject): string {
   const { conditions = [] } = scenario.status;
   const [closable, fenced] = ['Closable', 'Fenced'].map((type) => findCondition(conditions, type));
   if (fenced === undefined || closable?.status === 'False' || hasReason(fenced, 'NotFenced'))
@@ -90,5 +91,5 @@ export function towardsProtection(scenario: ScenarioObject): string {
     return 'set failover.reprotect to Automatic to protect the application again';
   return fenced.status === 'True'
     ? 'complete the failover if any workload did not start; replication is then reversed automatically'
-    : `${towardsFence(scenario)}; replication is then reversed automatically`;
+    : `${fencingAdvice(scenario)}; replication is then reversed automatically`;
 }

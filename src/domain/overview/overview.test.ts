@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { turnedRound } from '../../../test/support/moves.ts';
+import { reversedStatus } from '../../../test/support/moves.ts';
 import { ago, anExecution, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
 import type { DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
 import type { ExecutionObject } from './facts.ts';
@@ -33,7 +33,7 @@ it('reports the elapsed time of a running failover once it exceeds the predictio
 
 const failedOver = {
   activeRegion: 'north',
-  placement: { ...turnedRound('west', 'north').placement, reversed: undefined, startedAt: ago(900) },
+  placement: { ...reversedStatus('west', 'north').placement, reversed: undefined, startedAt: ago(900) },
   rpo: { achievedMillis: 7000 },
   rto: { achievedMillis: 61_000, predictedP95Millis: 1 },
 };

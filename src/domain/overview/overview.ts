@@ -6,10 +6,10 @@ import { type Assessment, URGENCIES } from './assessment.ts';
 import {
   activeRegionOf,
   directionOf,
+  gatherScenarioFacts,
   type OverviewFacts,
+  type ScenarioFacts,
   type ScenarioObject,
-  type Surveyed,
-  survey,
 } from './facts.ts';
 import { type Figures, figuresOf, timeToDecide } from './figures.ts';
 
@@ -49,23 +49,23 @@ export function overviewOf(facts: OverviewFacts): Overview {
         ...(status.message === undefined ? {} : { message: status.message }),
       }))
       .toSorted((a, b) => a.name.localeCompare(b.name)),
-    scenarios: judgeAll(facts).map(({ line }) => line),
+    scenarios: assessAll(facts).map(({ line }) => line),
   };
 }
 
-export interface Judged {
+export interface AssessedScenario {
   readonly scenario: ScenarioObject;
   readonly line: ScenarioLine;
 }
 
-interface Ranked extends Judged {
+interface Ranked extends AssessedScenario {
   readonly left: Millis;
 }
 
 /** Most urgent first. A scenario whose inputs have not changed returns the same object as in the previous call. */
-export function judgeAll(facts: OverviewFacts): readonly Judged[] {
+export function assessAll(facts: OverviewFacts): readonly AssessedScenario[] {
   return facts.scenarios
-    .map((scenario) => assessCached(survey(scenario, facts)))
+    .map((scenario) => assessCached(gatherScenarioFacts(scenario, facts)))
     .toSorted(
       (a, b) =>
         rank(a.line) - rank(b.line) ||
@@ -76,10 +76,10 @@ export function judgeAll(facts: OverviewFacts): readonly Judged[] {
     );
 }
 
-const cache = new WeakMap<ScenarioObject, { readonly by: Surveyed; readonly as: Ranked }>();
+const cache = new WeakMap<ScenarioObject, { readonly by: ScenarioFacts; readonly as: Ranked }>();
 
 /** Cached, because the console assesses all scenarios every second and whenever one of them changes. */
-function assessCached(facts: Surveyed): Ranked {
+function assessCached(facts: ScenarioFacts): Ranked {
   const { scenario } = facts;
   const before = cache.get(scenario);
   if (before !== undefined && isSame(before.by, facts)) return before.as;
@@ -88,7 +88,7 @@ function assessCached(facts: Surveyed): Ranked {
   return as;
 }
 
-const isSame = (a: Surveyed, b: Surveyed): boolean =>
+const isSame = (a: ScenarioFacts, b: ScenarioFacts): boolean =>
   a.now === b.now &&
   a.active === b.active &&
   a.recovery === b.recovery &&
@@ -102,7 +102,7 @@ const keyOf = ({ namespace, name }: ScenarioLine): string => `${namespace}/${nam
 const rpoUsage = ({ lossMillis, rpoMillis }: ScenarioLine): number =>
   lossMillis === undefined || rpoMillis === 0 ? 0 : Math.floor((10 * lossMillis) / rpoMillis);
 
-export function lineOf(surveyed: Surveyed): ScenarioLine {
+export function lineOf(surveyed: ScenarioFacts): ScenarioLine {
   const { scenario } = surveyed;
   const { proven } = scenario.status;
   return {

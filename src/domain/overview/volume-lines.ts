@@ -2,7 +2,7 @@
 import type { Transfer, VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { oriented } from '../fencing/reverse.ts';
 import { firstFew } from '../first-few.ts';
-import { claimName, type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
+import { pvcNameFromKey, type Unprotected, whyUnprotected } from '../volumes/unprotected.ts';
 import type { ScenarioObject } from './facts.ts';
 
 export interface VolumeLine extends Partial<VolumeStatus> {
@@ -32,7 +32,7 @@ export function volumeLines({ spec, status }: ScenarioObject): readonly VolumeLi
 /** A warning for the confirmation of a failover, if some copies are not protected. */
 export function unverifiedData(scenario: ScenarioObject): string | undefined {
   const names = volumeLines(scenario).flatMap(({ claim, unprotected }) =>
-    unprotected ? [claimName(claim)] : [],
+    unprotected ? [pvcNameFromKey(claim)] : [],
   );
   return names.length === 0 ? undefined : `replicated, but not known to be restorable: ${firstFew(names, 5)}`;
 }

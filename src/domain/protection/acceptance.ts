@@ -72,7 +72,7 @@ export function needsTrial(before: DRScenarioSpec, after: DRScenarioSpec): boole
 }
 
 /** The capture failure reasons that reject a spec. They can only be fixed by changing the spec or the source. */
-export const REFUSALS: ReadonlySet<DRScenarioReason> = new Set([
+export const SPEC_REJECTION_REASONS: ReadonlySet<DRScenarioReason> = new Set([
   'DependencyCycle',
   'UnknownDependency',
   'InvalidRule',

@@ -6,7 +6,12 @@
  */
 import type { DRExecutionSpec, DRExecutionStatus } from '../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { admit, type RegionFacts, type ScenarioFacts, unanswered } from '../execution/admit.ts';
+import {
+  admit,
+  describeUnconfirmedDeletion,
+  type RegionFacts,
+  type ScenarioFacts,
+} from '../execution/admit.ts';
 import type { PointFacts } from '../execution/choose-point.ts';
 import { tooSoonAfter } from '../execution/wait-period.ts';
 import type { Instant } from '../time.ts';
@@ -62,7 +67,7 @@ export function decideFailover(facts: FailoverFacts): FailoverDecision {
     source.verdict !== 'Failed' ||
     source.since === undefined
   ) {
-    const vanished = facts.vanished && unanswered(facts.vanished);
+    const vanished = facts.vanished && describeUnconfirmedDeletion(facts.vanished);
     const tooSoon = tooSoonAfter(facts.moved, spec, facts.now);
     const why = [source.withheld, vanished, tooSoon, emptyVolumes(facts.atRisk, spec)].filter(
       (text) => text !== undefined,

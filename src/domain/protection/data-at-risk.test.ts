@@ -1,6 +1,6 @@
 import { describe, expect, it } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { claimsOf, emptyVolumes } from './data-at-risk.ts';
+import { emptyVolumes, summarizePvcData } from './data-at-risk.ts';
 
 const specWith = (fields: object) =>
   drScenarioSpec.parse({
@@ -25,7 +25,7 @@ const volumes = [
 
 describe('PVCs at risk', () => {
   it('are those whose data is in no point, unless they have no data', () => {
-    expect(claimsOf({ volumes }, spec)).toEqual({
+    expect(summarizePvcData({ volumes }, spec)).toEqual({
       atRisk: ['shop/db', 'shop/cache'],
       copied: 1,
       unprotected: [expect.objectContaining({ claim: 'shop/files', reason: 'RestoreNotVerified' })],
@@ -35,7 +35,7 @@ describe('PVCs at risk', () => {
   it('omit PVCs as soon as the spec excludes them', () => {
     const claims = [{ claim: 'shop/c*', strategy: 'Exclude' }];
     const excluding = specWith({ replication: { volumes: { claims } } });
-    expect(claimsOf({ volumes }, excluding).atRisk).toEqual(['shop/db']);
+    expect(summarizePvcData({ volumes }, excluding).atRisk).toEqual(['shop/db']);
   });
 
   it('block an automatic failover and name the relevant fields, unless empty volumes are allowed', () => {

@@ -7,10 +7,10 @@ import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { counted } from '../counted.ts';
 import { firstFew } from '../first-few.ts';
 import { requestedStrategy } from '../volumes/requested-strategy.ts';
-import { claimName, type Unprotected, unprotectedOf } from '../volumes/unprotected.ts';
+import { pvcNameFromKey, type Unprotected, unprotectedOf } from '../volumes/unprotected.ts';
 
 /** The PVCs in `status.volumes`, classified by whether their data is replicated. */
-export interface ClaimsOfPoint {
+export interface PvcDataSummary {
   /** The names are written as `namespace/name`. */
   readonly atRisk: readonly string[];
   /** The number of PVCs whose data is in the point. */
@@ -19,16 +19,16 @@ export interface ClaimsOfPoint {
   readonly unprotected: readonly Unprotected[];
 }
 
-export function claimsOf(
+export function summarizePvcData(
   { volumes = [] }: Pick<DRScenarioStatus, 'volumes'>,
   spec: Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>,
-): ClaimsOfPoint {
+): PvcDataSummary {
   const { replication } = spec;
   const missing = volumes.filter(({ strategy, hasData }) => strategy === 'Exclude' && hasData !== false);
   return {
     atRisk: missing
       .filter(({ claim }) => isDataRequested(claim, replication.volumes))
-      .map(({ claim }) => claimName(claim)),
+      .map(({ claim }) => pvcNameFromKey(claim)),
     copied: volumes.filter(({ strategy }) => strategy !== 'Exclude').length,
     unprotected: unprotectedOf(volumes, spec),
   };
@@ -36,7 +36,7 @@ export function claimsOf(
 
 /** True if the spec asks for the PVC's data to be replicated. @param claim the PVC's refKey */
 export const isDataRequested = (claim: string, spec: VolumesSpec): boolean =>
-  requestedStrategy(claimName(claim), spec) !== 'Exclude';
+  requestedStrategy(pvcNameFromKey(claim), spec) !== 'Exclude';
 
 /** Returns why PVCs at risk block an automatic failover, with the remedy, or undefined if they do not. */
 export function emptyVolumes(atRisk: readonly string[] = [], spec: DRScenarioSpec): string | undefined {

@@ -3,13 +3,13 @@ import { describe, expect, it } from 'vitest';
 import { type Millis, millis, minutes, seconds, tick } from '../time.ts';
 import {
   type CaptureRequest,
+  captureDeadline,
   chooseCaptures,
-  claimOf,
   type Length,
   lengthOf,
   type RunningCapture,
 } from './earliest-deadline.ts';
-import { nothingRemembered } from './past-captures.ts';
+import { NO_PAST_CAPTURES } from './past-captures.ts';
 
 const request = (
   key: string,
@@ -116,7 +116,7 @@ describe('the length of a capture', () => {
 describe('the deadline of a capture', () => {
   const last = { startedAt: tick(0), endedAt: tick(minutes(5)), took: minutes(5) };
   const claim = (consecutiveFailures: number, expires = minutes(-30)) =>
-    claimOf({ ...nothingRemembered, last, consecutiveFailures }, minutes(1), tick(expires));
+    captureDeadline({ ...NO_PAST_CAPTURES, last, consecutiveFailures }, minutes(1), tick(expires));
 
   it('is the end of the RPO, also for the planned retry', () => {
     expect(claim(0)).toBe(minutes(-30));

@@ -54,7 +54,11 @@ export function lengthOf(lastTook: Millis | undefined, durations: readonly Milli
  * while the capture waits, so it eventually gets a slot.
  * @param expires when the newest verified point becomes older than the RPO
  */
-export function claimOf({ last, consecutiveFailures }: PastCaptures, rpo: Millis, expires: Tick): Tick {
+export function captureDeadline(
+  { last, consecutiveFailures }: PastCaptures,
+  rpo: Millis,
+  expires: Tick,
+): Tick {
   if (last === undefined || consecutiveFailures === 0) return expires;
   const doublings = Math.min(consecutiveFailures - 1, MAX_DOUBLINGS);
   return tick(Math.max(expires, last.endedAt + rpo * (2 ** doublings - 1)));

@@ -2,7 +2,7 @@
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, millis, minutes, seconds, type Tick, tick } from '../time.ts';
-import { afterAttempt, type Ended, nothingRemembered, type PastCaptures } from './past-captures.ts';
+import { afterAttempt, type Ended, NO_PAST_CAPTURES, type PastCaptures } from './past-captures.ts';
 import { nextCapture } from './schedule.ts';
 
 interface Run {
@@ -15,7 +15,7 @@ const quiet = (took: Millis): Run => ({ kind: 'unchanged', took });
 
 /** Returns the start and end time of each run. */
 function follow(rpo: Millis, runs: readonly Run[]): readonly { readonly start: Tick; readonly end: Tick }[] {
-  let past: PastCaptures = nothingRemembered;
+  let past: PastCaptures = NO_PAST_CAPTURES;
   let now = tick(0);
   return runs.map(({ kind, took }) => {
     const start = tick(now + nextCapture({ ...past, rpo, spread: 0, now }).delay);

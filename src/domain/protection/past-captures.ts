@@ -29,10 +29,10 @@ export interface PastCaptures {
   readonly isExpected?: boolean;
 }
 
-export const nothingRemembered: PastCaptures = { last: undefined, durations: [], consecutiveFailures: 0 };
+export const NO_PAST_CAPTURES: PastCaptures = { last: undefined, durations: [], consecutiveFailures: 0 };
 
 /** Records the state of the source between attempts. @param present the namespaces that exist in the source */
-export function afterLook(
+export function afterSourceCheck(
   past: PastCaptures,
   { isUnreachable, present }: { readonly isUnreachable: boolean; readonly present: readonly string[] },
 ): PastCaptures {

@@ -3,7 +3,7 @@
  * where it is available, so a point created for one recovery region is not verified for another. Pure.
  */
 import { traitsOf } from '../volumes/methods.ts';
-import { isCopied } from '../volumes/shared.ts';
+import { isCopied } from '../volumes/shared-storage.ts';
 import type { PointManifest } from './point.ts';
 
 export interface PointData {

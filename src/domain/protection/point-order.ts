@@ -5,17 +5,17 @@
  */
 import { fromRfc3339, type Instant, instant } from '../time.ts';
 
-export interface CountedPoint {
+export interface SequencedPoint {
   readonly name: string;
   /** One more than the highest in the store at creation. Absent if Velero created the point on its own. */
   readonly sequence?: number | undefined;
 }
 
-interface InstantPoint extends CountedPoint {
+interface InstantPoint extends SequencedPoint {
   readonly capturedAt: Instant;
 }
 
-interface TextPoint extends CountedPoint {
+interface TextPoint extends SequencedPoint {
   /** RFC 3339. A time that cannot be parsed sorts as the oldest. */
   readonly capturedAt: string;
 }
@@ -34,7 +34,7 @@ const dated = ({ name, sequence, capturedAt }: TextPoint): InstantPoint => ({
 });
 
 /** Returns the sequence number for a new point. */
-export const nextSequence = (points: readonly CountedPoint[]): number =>
+export const nextSequence = (points: readonly SequencedPoint[]): number =>
   points.reduce((highest, point) => Math.max(highest, sequenceOf(point)), 0) + 1;
 
-const sequenceOf = ({ sequence = 0 }: CountedPoint): number => sequence;
+const sequenceOf = ({ sequence = 0 }: SequencedPoint): number => sequence;

@@ -32,7 +32,7 @@ export const inStoreOf = (spec: DRScenarioSpec, store: StoreSpec | undefined): D
  * Returns a function that updates a point's `store` field to be relative to the new spec.
  * @param accepted the previously accepted spec
  */
-export function placing(
+export function pointStoreUpdater(
   accepted: DRScenarioSpec | undefined,
   current: DRScenarioSpec | undefined,
 ): <Point extends StoredPoint>(point: Point) => Point {
@@ -47,7 +47,7 @@ export const specToRead = (
   point: StoredPoint,
   accepted: DRScenarioSpec | undefined,
   current: DRScenarioSpec,
-): DRScenarioSpec => inStoreOf(current, placing(accepted, current)(point).store);
+): DRScenarioSpec => inStoreOf(current, pointStoreUpdater(accepted, current)(point).store);
 
 /** Describes a store for messages. */
 export function describeStore({ filesystem, s3 }: StoreSpec): string {

@@ -117,17 +117,20 @@ export function retained(
 }
 
 /** A mass deletion can span several captures, each of which loses only a few objects. */
-export const FULLEST_OF = millis(24 * 60 * 60_000);
+export const LARGEST_POINT_WINDOW = millis(24 * 60 * 60_000);
 
 /** Returns the last day's verified point with the most objects, or undefined if that is the newest verified point. */
-export function fullestOf<Point extends Pick<RetainedPoint, 'capturedAt' | 'verified' | 'objects'>>(
+export function largestRecentPoint<Point extends Pick<RetainedPoint, 'capturedAt' | 'verified' | 'objects'>>(
   newestFirst: readonly Point[],
   now: Instant,
 ): Point | undefined {
   const [best, ...earlier] = newestFirst.filter(({ verified }) => verified);
   let largest = best;
   for (const point of earlier)
-    if (elapsed(point.capturedAt, now) <= FULLEST_OF && (point.objects ?? 0) > (largest?.objects ?? 0))
+    if (
+      elapsed(point.capturedAt, now) <= LARGEST_POINT_WINDOW &&
+      (point.objects ?? 0) > (largest?.objects ?? 0)
+    )
       largest = point;
   return largest === best ? undefined : largest;
 }
@@ -147,7 +150,7 @@ function wantedBy(
   };
   const lastWith = new Set(bestOf(newestFirst)?.lastWith);
   for (const point of newestFirst) if (lastWith.has(point.name)) want(point, { kind: 'excluded-since' });
-  const largest = fullestOf(newestFirst, now);
+  const largest = largestRecentPoint(newestFirst, now);
   if (largest !== undefined) want(largest, { kind: 'fullest' });
   const count = Math.max(keep, 1);
   const verified = newestFirst.filter((point) => point.verified);

@@ -1,8 +1,8 @@
 /** Simulates hours of scenarios that share a source region, scheduled as the operator would. */
 import { describe, expect, it } from 'vitest';
 import { between, type Millis, minutes, seconds, type Tick, tick } from '../time.ts';
-import { chooseCaptures, claimOf, lengthOf } from './earliest-deadline.ts';
-import { afterAttempt, nothingRemembered, type PastCaptures } from './past-captures.ts';
+import { captureDeadline, chooseCaptures, lengthOf } from './earliest-deadline.ts';
+import { afterAttempt, NO_PAST_CAPTURES, type PastCaptures } from './past-captures.ts';
 import { nextCapture } from './schedule.ts';
 
 interface Scenario {
@@ -31,7 +31,7 @@ function simulate(scenarios: readonly Scenario[], lasting: Millis): ReadonlyMap<
   const states = scenarios.map(
     (scenario): State => ({
       scenario,
-      past: nothingRemembered,
+      past: NO_PAST_CAPTURES,
       startedAt: undefined,
       pointOf: undefined,
       points: 0,
@@ -65,7 +65,7 @@ function start(states: readonly State[], now: Tick): void {
   const requests = due.map(({ scenario: { key, rpo }, past, pointOf }) => ({
     key,
     region: 'west',
-    deadline: claimOf(past, rpo, pointOf === undefined ? tick(0) : tick(pointOf + rpo)),
+    deadline: captureDeadline(past, rpo, pointOf === undefined ? tick(0) : tick(pointOf + rpo)),
     length: lengthOf(past.last?.took, past.durations),
   }));
   const running = states.flatMap(({ past, startedAt }) =>

@@ -8,14 +8,14 @@ export const newestVerified = (points: readonly PointStatus[]): PointStatus | un
   newestFirst(points.filter(isVerified))[0];
 
 /** Returns a message if there are verified points but all of their volume data is in other regions. */
-export function elsewhereOnly(points: readonly PointStatus[], region: string): string | undefined {
+export function explainDataElsewhere(points: readonly PointStatus[], region: string): string | undefined {
   const newest = newestVerified(points);
   if (newest === undefined || points.some((point) => isVerifiedFor(point, region))) return undefined;
   return `no recovery point is verified for ${region} yet: the volume data of ${newest.name} is in ${newest.dataRegion ?? 'another region'}`;
 }
 
 /** Returns a message if there are points but none is verified. */
-export function unprovenOnly(points: readonly PointStatus[], region: string): string | undefined {
+export function explainUnverifiedPoints(points: readonly PointStatus[], region: string): string | undefined {
   const [newest, ...others] = newestFirst(points.filter((point) => !isDataElsewhere(point, region)));
   if (newest === undefined || points.some(isVerified)) return undefined;
   const more = others.length === 0 ? '' : ` and ${others.length} older ones`;

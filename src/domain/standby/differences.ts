@@ -5,8 +5,8 @@
  */
 import { isFields, textAt } from '../../api/fields.ts';
 import { groupOf } from '../../api/object.ts';
-import { parseQuantity } from '../feasibility/capacity-quantity.ts';
 import { isCustom } from '../graph/kinds.ts';
+import { parseQuantity } from '../quantity.ts';
 import { isSame } from '../transforms/patch.ts';
 
 interface FieldContext {

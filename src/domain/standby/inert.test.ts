@@ -4,9 +4,9 @@ import { anObject } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
+import { changesOf, isStandby, STANDBY_ANNOTATION } from './annotation.ts';
 import { inert, revert } from './inert.ts';
-import { changesOf, isStandby, STANDBY_ANNOTATION } from './mark.ts';
-import { NO_NODE } from './rules.ts';
+import { UNSCHEDULABLE_LABEL } from './rules.ts';
 
 const inertOf = (object: KubeObject, definition?: KubeObject): KubeObject => {
   const made = inert(object, definition);
@@ -48,11 +48,11 @@ describe('a workload in standby', () => {
   it('is unschedulable when it is a DaemonSet', () => {
     const path = ['spec', 'template', 'spec', 'nodeSelector'];
     const bare = anObject('DaemonSet', 'shop/agent', { spec: { template: { spec: { containers: [] } } } });
-    expect(at(inertOf(bare), ...path)).toEqual({ [NO_NODE]: 'true' });
+    expect(at(inertOf(bare), ...path)).toEqual({ [UNSCHEDULABLE_LABEL]: 'true' });
     const picky = anObject('DaemonSet', 'shop/agent', {
       spec: { template: { spec: { nodeSelector: { disk: 'ssd' } } } },
     });
-    expect(at(inertOf(picky), ...path)).toEqual({ disk: 'ssd', [NO_NODE]: 'true' });
+    expect(at(inertOf(picky), ...path)).toEqual({ disk: 'ssd', [UNSCHEDULABLE_LABEL]: 'true' });
   });
 
   it('retains the PVCs of a StatefulSet whose policy would delete them', () => {
@@ -252,7 +252,7 @@ function runs(object: KubeObject): boolean {
     case 'Job.batch':
       return at(object, 'spec', 'suspend') !== true;
     case 'DaemonSet.apps':
-      return at(object, 'spec', 'template', 'spec', 'nodeSelector', NO_NODE) !== 'true';
+      return at(object, 'spec', 'template', 'spec', 'nodeSelector', UNSCHEDULABLE_LABEL) !== 'true';
     case 'Service':
       return at(object, 'spec', 'type') === 'LoadBalancer' || at(object, 'spec', 'externalIPs') !== undefined;
     default:

@@ -5,8 +5,8 @@
 import type { KubeObject } from '../../api/object.ts';
 import { formatPointer, parsePointer, valueAt } from '../json-pointer.ts';
 import { isSame } from '../transforms/patch.ts';
+import { type Change, changesOf, STANDBY_ANNOTATION, withStandbyAnnotation } from './annotation.ts';
 import { withField } from './field.ts';
-import { type Change, changesOf, marked, STANDBY_ANNOTATION } from './mark.ts';
 import { reasonToHoldBack, settingsFor } from './rules.ts';
 
 export type Inert =
@@ -32,7 +32,7 @@ export function inert(input: KubeObject, crd?: KubeObject): Inert {
     changes.push(was === undefined ? { field: formatPointer(path) } : { field: formatPointer(path), was });
     current = withField(current, path, value);
   }
-  return { kind: 'inert', object: marked(current, changes), changes };
+  return { kind: 'inert', object: withStandbyAnnotation(current, changes), changes };
 }
 
 /** Undoes `inert`. An object that is not a standby is returned unchanged. */

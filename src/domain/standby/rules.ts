@@ -4,13 +4,13 @@
  */
 import { arrayAt, at, numberAt, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
+import { type Setting, sideEffectAnnotations, withoutExternalAddress } from '../external-effects.ts';
 import { isCustom, kindOf } from '../graph/kinds.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { valueAt } from '../json-pointer.ts';
-import { actingAnnotations, type Setting, withoutAddress } from '../reaching-out.ts';
 
 /** A label that no node has, used as a node selector to keep Pods from being scheduled. */
-export const NO_NODE = 'antipode.dev/standby';
+export const UNSCHEDULABLE_LABEL = 'antipode.dev/standby';
 
 const PUBLISHES_REASON = 'its controller would publish addresses or DNS records, or request certificates';
 const INTERCEPTS_REASON = 'it would affect the whole recovery cluster while its backend is not running';
@@ -89,8 +89,8 @@ export function settingsFor(object: KubeObject, crd: KubeObject | undefined): re
     ...(SUSPENDED.has(kind) ? [{ path: ['spec', 'suspend'], value: true }] : []),
     ...(kind === 'StatefulSet.apps' ? retainPvcs(object) : []),
     ...(kind === 'DaemonSet.apps' ? [unschedulableSelector(object)] : []),
-    ...(kind === 'Service' ? withoutAddress(object) : []),
-    ...actingAnnotations(object),
+    ...(kind === 'Service' ? withoutExternalAddress(object) : []),
+    ...sideEffectAnnotations(object),
     // The controllers that remove finalizers are not running, so the object could never be deleted.
     ...(object.metadata.finalizers === undefined ? [] : [{ path: ['metadata', 'finalizers'] }]),
   ];
@@ -123,6 +123,6 @@ function retainPvcs(object: KubeObject): readonly Setting[] {
 function unschedulableSelector(object: KubeObject): Setting {
   const path = ['spec', 'template', 'spec', 'nodeSelector'];
   return valueAt(object, path) === undefined
-    ? { path, value: { [NO_NODE]: 'true' } }
-    : { path: [...path, NO_NODE], value: 'true' };
+    ? { path, value: { [UNSCHEDULABLE_LABEL]: 'true' } }
+    : { path: [...path, UNSCHEDULABLE_LABEL], value: 'true' };
 }

@@ -5,7 +5,7 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from '../graph/user-rules/meter.ts';
 import { Trials } from '../graph/user-rules/trials.ts';
-import { visibleTo } from '../graph/user-rules/visible.ts';
+import { withoutSecretData } from '../graph/user-rules/visible.ts';
 import type { CompiledTransform } from './compile.ts';
 
 export interface Matches {
@@ -26,7 +26,7 @@ export function matchesOf(
   const refused = new Map<string, string>();
   const warnings: string[] = [];
   const meter = new Meter(budget);
-  const visible = objects.map((object) => ({ key: objectKey(object), object: visibleTo(object) }));
+  const visible = objects.map((object) => ({ key: objectKey(object), object: withoutSecretData(object) }));
   for (const { name, match } of transforms) {
     if (match === undefined) continue;
     meter.startRule();

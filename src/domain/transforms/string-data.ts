@@ -7,7 +7,7 @@ import type { KubeObject } from '../../api/object.ts';
 import { kindOf } from '../graph/kinds.ts';
 
 /** @returns `object` itself if it has no `stringData`, or has invalid content that the API server should reject */
-export function withEncodedTexts(object: KubeObject): KubeObject {
+export function mergeStringData(object: KubeObject): KubeObject {
   const texts = fieldsAt(object, 'stringData');
   if (texts === undefined || kindOf(object) !== 'Secret') return object;
   const encoded = Object.entries(texts).flatMap(([name, text]) =>

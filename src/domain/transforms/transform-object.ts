@@ -3,10 +3,10 @@
  * listed. Namespaces are renamed last, so that all transforms refer to them by their source names.
  */
 import { fieldsAt, isFields, textAt } from '../../api/fields.ts';
-import { cut } from '../../api/fitted.ts';
 import { type KubeObject, type ObjectMeta, objectKey } from '../../api/object.ts';
+import { truncate } from '../../api/truncate.ts';
 import { kindOf } from '../graph/kinds.ts';
-import { visibleTo } from '../graph/user-rules/visible.ts';
+import { withoutSecretData } from '../graph/user-rules/visible.ts';
 import { type Pointer, valueAt } from '../json-pointer.ts';
 import type { CompiledTransform, CompiledTransforms } from './compile.ts';
 import type { Mention } from './mentions.ts';
@@ -22,7 +22,7 @@ import {
 import { namespaces, renamedMetadata } from './namespaces.ts';
 import { applyOperation, type Operation } from './patch.ts';
 import { type Path, pathText, type Report, type Rewriter, rewrite } from './rewrite.ts';
-import { withEncodedTexts } from './string-data.ts';
+import { mergeStringData } from './string-data.ts';
 
 export interface FieldChange {
   readonly transform: string;
@@ -51,7 +51,7 @@ type Failed = Extract<Transformed, { kind: 'failed' }>;
 type Replaced = Extract<Transformed, { kind: 'replaced' }>;
 
 /** Results that are computed over all objects together. */
-export interface Around {
+export interface TransformContext {
   /** Whether a transform applies to this object, or why that could not be evaluated. */
   readonly applies: (transform: CompiledTransform) => boolean | { readonly refused: string };
   readonly mentions: (object: KubeObject) => readonly Mention[];
@@ -60,7 +60,7 @@ export interface Around {
 export function transformObject(
   object: KubeObject,
   { transforms, namespaces: mapping }: CompiledTransforms,
-  { applies, mentions }: Around,
+  { applies, mentions }: TransformContext,
 ): Transformed {
   const changes: FieldChange[] = [];
   let current = object;
@@ -77,7 +77,7 @@ export function transformObject(
   const renaming: Report = (path, from, to) =>
     changes.push(change(mapping.by.get(oldNamespace(from, mapping.by)) ?? '', path, from, to, isSecret));
   const renamed = renamedMetadata(
-    rewrite(withEncodedTexts(current), mapping.to.size === 0 ? [] : [namespaces(mapping.to)], renaming),
+    rewrite(mergeStringData(current), mapping.to.size === 0 ? [] : [namespaces(mapping.to)], renaming),
     mapping.to,
     renaming,
   );
@@ -131,7 +131,7 @@ function patchOnce(
   operation: Operation,
 ): { readonly object: KubeObject } | { readonly reason: string } {
   // A `test` operation could be used to guess Secret data, which the scenario's author may not be allowed to read.
-  const document = operation.op === 'test' ? visibleTo(object) : object;
+  const document = operation.op === 'test' ? withoutSecretData(object) : object;
   const patched = applyOperation(document, operation);
   if (patched.kind === 'failed') return patched;
   if (operation.op === 'test') return { object };
@@ -174,7 +174,7 @@ function patchChanges(
   const field = path.map((token) => (/^\d+$/.test(token) ? Number(token) : token));
   // Adding to a list shifts the existing item instead of replacing it.
   const from =
-    op === 'add' && typeof field.at(-1) === 'number' ? undefined : valueAt(visibleTo(before), path);
+    op === 'add' && typeof field.at(-1) === 'number' ? undefined : valueAt(withoutSecretData(before), path);
   const to = op === 'remove' ? undefined : operation.value;
   const recorded = change(transform, field, from, to, kindOf(after) === 'Secret');
   return [op === 'remove' ? recorded : { ...recorded, set: path }];
@@ -191,5 +191,5 @@ const MAX_VALUE_LENGTH = 120;
 
 function formatValue(value: unknown): string {
   if (value === undefined) return '(none)';
-  return cut(typeof value === 'string' ? value : JSON.stringify(value), MAX_VALUE_LENGTH);
+  return truncate(typeof value === 'string' ? value : JSON.stringify(value), MAX_VALUE_LENGTH);
 }

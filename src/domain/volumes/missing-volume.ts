@@ -3,7 +3,7 @@ import type { SourceVolume } from '../protection/point.ts';
 import { storageOf } from './storage.ts';
 
 export interface MissingVolume {
-  readonly had: SourceVolume | undefined;
+  readonly sourceVolume: SourceVolume | undefined;
   /** The PVC's `volumeName` in the source region, used if nothing else is known. */
   readonly name: string | undefined;
   /** Why the region's matching volume is unusable; undefined if the region has none. */
@@ -11,15 +11,15 @@ export interface MissingVolume {
 }
 
 /** @param region the region that is missing the volume */
-export function describeMissing(
-  { had: sourceVolume, name, why }: MissingVolume,
+export function describeMissingVolume(
+  { sourceVolume, name, why }: MissingVolume,
   source: string,
   region: string,
 ): { readonly cause: string; readonly remedy: string } {
   const storage = storageOf(sourceVolume?.spec);
-  const location = storage?.places.at(1) ?? storage?.places.at(0);
+  const location = storage?.providers.at(1) ?? storage?.providers.at(0);
   const reserve = `reserve a PersistentVolume in ${region} for the PVC with spec.claimRef`;
-  const isReachable = storage?.isServed === true && why === undefined;
+  const isReachable = storage?.isNetworkStorage === true && why === undefined;
   return {
     cause: `the PVC is waiting for ${describeVolume(sourceVolume, name, source)}: ${why ?? `${region} has no volume on the same storage, and no other volume is substituted`}`,
     remedy: isReachable
@@ -34,7 +34,7 @@ function describeVolume(
   source: string,
 ): string {
   if (sourceVolume !== undefined)
-    return `PersistentVolume ${sourceVolume.name} from ${source} (${storageOf(sourceVolume.spec)?.words ?? 'unknown type'})`;
+    return `PersistentVolume ${sourceVolume.name} from ${source} (${storageOf(sourceVolume.spec)?.description ?? 'unknown type'})`;
   return name === undefined
     ? `a PersistentVolume, as it was in ${source}`
     : `PersistentVolume ${name} from ${source}`;

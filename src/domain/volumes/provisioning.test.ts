@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { refusalAmong } from './provisioning.ts';
+import { provisioningFailure } from './provisioning.ts';
 
 const warning = (message: string, reason = 'ProvisioningFailed') =>
   anObject('Event', 'antipode-system/why', { reason, message });
@@ -12,7 +12,7 @@ test.each([
   'rpc error: code = AlreadyExists desc = a volume of this name already exists with another size',
   'rpc error: code = ResourceExhausted desc = no room in the pool',
 ])('provisioning has failed after: %s', (why) => {
-  expect(refusalAmong([warning(failed(why))])).toBe(failed(why));
+  expect(provisioningFailure([warning(failed(why))])).toBe(failed(why));
 });
 
 test.each([
@@ -24,7 +24,7 @@ test.each([
   'error getting handle for DataSource Type VolumeSnapshot by Name db: snapshot db is not Ready',
   'error getting handle for DataSource Type VolumeSnapshot by Name db: snapshot db not bound',
 ])('provisioning may still succeed after: %s', (why) => {
-  expect(refusalAmong([warning(failed(why))])).toBeUndefined();
+  expect(provisioningFailure([warning(failed(why))])).toBeUndefined();
 });
 
 test('the latest Event from the provisioner decides, and other Warnings are ignored', () => {
@@ -33,8 +33,8 @@ test('the latest Event from the provisioner decides, and other Warnings are igno
     warning(failed('context deadline exceeded')),
   ];
   const policy = warning('it has no owner label', 'PolicyViolation');
-  expect(refusalAmong([retryable, refused, policy])).toBe(failed('no such snapshot'));
-  expect(refusalAmong([refused, retryable])).toBeUndefined();
-  expect(refusalAmong([policy])).toBeUndefined();
-  expect(refusalAmong([])).toBeUndefined();
+  expect(provisioningFailure([retryable, refused, policy])).toBe(failed('no such snapshot'));
+  expect(provisioningFailure([refused, retryable])).toBeUndefined();
+  expect(provisioningFailure([policy])).toBeUndefined();
+  expect(provisioningFailure([])).toBeUndefined();
 });

@@ -18,7 +18,7 @@ const RETRYABLE_ERROR =
  * @param warnings Events about the PVC, oldest first. The provisioner's latest one decides.
  * @returns why provisioning failed; undefined if the Events show no final failure
  */
-export function refusalAmong(warnings: readonly KubeObject[]): string | undefined {
+export function provisioningFailure(warnings: readonly KubeObject[]): string | undefined {
   const last = warnings.filter((event) => textAt(event, 'reason') === PROVISIONING_FAILED).at(-1);
   const message = textAt(last, 'message');
   return message === undefined || RETRYABLE_ERROR.test(message) ? undefined : message;

@@ -1,11 +1,13 @@
 /** Looks up the strategy that a scenario requests for a PVC. */
 import type { VolumeStrategy, VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { fits } from '../wildcard.ts';
+import { matchesWildcard } from '../wildcard.ts';
 
 /**
  * Returns the strategy of the first matching entry in `claims`, or else the scenario's default.
  * @param pvcName `namespace/name` in the source region
  */
 export function requestedStrategy(pvcName: string, spec: VolumesSpec): VolumeStrategy {
-  return spec.claims.find((exception) => fits(exception.claim, pvcName))?.strategy ?? spec.strategy;
+  return (
+    spec.claims.find((exception) => matchesWildcard(exception.claim, pvcName))?.strategy ?? spec.strategy
+  );
 }

@@ -47,7 +47,7 @@ describe('two volumes are the same storage', () => {
   });
 
   test('never on a node, as another region has other nodes', () => {
-    const expected: Partial<Storage> = { id: undefined, isServed: false };
+    const expected: Partial<Storage> = { id: undefined, isNetworkStorage: false };
     expect(storageOf({ hostPath: { path: '/data' } })).toMatchObject(expected);
     expect(storageOf({ local: { path: '/disk' } })?.id).toBeUndefined();
   });
@@ -72,12 +72,12 @@ test.each([
     'smb.csi.k8s.io files:/share',
   ],
 ])('extracts the servers and a short description: %o', (spec, places, words) => {
-  const expected: Partial<Storage> = { places, words, isServed: true };
+  const expected: Partial<Storage> = { providers: places, description: words, isNetworkStorage: true };
   expect(storageOf({ ...spec })).toMatchObject(expected);
 });
 
 test('a ReadWriteOnce disk is not network storage', () => {
-  expect(storageOf(csi('ebs.csi.aws.com', 'vol-1', {}, 'ReadWriteOnce'))?.isServed).toBe(false);
+  expect(storageOf(csi('ebs.csi.aws.com', 'vol-1', {}, 'ReadWriteOnce'))?.isNetworkStorage).toBe(false);
 });
 
 test('returns undefined for an unknown volume type', () => {

@@ -10,11 +10,11 @@ export interface Storage {
   /** Equal for volumes on the same storage. Undefined for node-local volumes and if the spec does not identify it. */
   readonly id: string | undefined;
   /** The CSI driver or volume type (`nfs`), followed by any servers that the volume names. */
-  readonly places: readonly string[];
+  readonly providers: readonly string[];
   /** E.g. `nfs files.example:/letters`. */
-  readonly words: string;
+  readonly description: string;
   /** Whether many nodes can mount it at once, as with a file server. Such storage may be outside the region. */
-  readonly isServed: boolean;
+  readonly isNetworkStorage: boolean;
 }
 
 /** @param spec a PersistentVolume's spec. @returns undefined for an unknown volume type */
@@ -24,7 +24,7 @@ export function storageOf(spec: Fields | undefined): Storage | undefined {
   const kind = Object.keys(spec ?? {}).find((field) => VOLUME_TYPES.has(field));
   const source = kind === undefined ? undefined : fieldsAt(spec, kind);
   if (kind === undefined || source === undefined) return undefined;
-  const isServed = VOLUME_TYPES.get(kind) === 'served';
+  const isNetworkStorage = VOLUME_TYPES.get(kind) === 'served';
   const servers = serversOf(source);
   const serverPath = describePath(source);
   return {
@@ -32,12 +32,12 @@ export function storageOf(spec: Fields | undefined): Storage | undefined {
       VOLUME_TYPES.get(kind) === 'node' || UNIDENTIFIABLE_TYPES.has(kind)
         ? undefined
         : `${kind} ${canonicalText(source, MOUNT_FIELDS)}`,
-    places: [kind, ...servers],
-    words:
+    providers: [kind, ...servers],
+    description:
       servers.length === 0 && serverPath === ''
         ? kind
         : `${kind} ${[servers[0], serverPath].filter(Boolean).join(':')}`,
-    isServed,
+    isNetworkStorage,
   };
 }
 
@@ -106,9 +106,9 @@ function csiStorage(csi: Fields, accessModes: readonly unknown[]): Storage {
   const serverPath = describePath(locationAttributes);
   return {
     id: `csi ${driver} ${servers.length === 0 ? handle : ''} ${canonicalText(locationAttributes, new Set())}`,
-    places: [driver, ...servers],
-    words: `${driver} ${servers.length === 0 ? handle : [servers[0], serverPath].filter(Boolean).join(':')}`,
-    isServed:
+    providers: [driver, ...servers],
+    description: `${driver} ${servers.length === 0 ? handle : [servers[0], serverPath].filter(Boolean).join(':')}`,
+    isNetworkStorage:
       servers.length > 0 ||
       accessModes.some((mode) => mode !== 'ReadWriteOnce' && mode !== 'ReadWriteOncePod'),
   };

@@ -1,5 +1,5 @@
 import { describe, expect, test } from 'vitest';
-import { type Abilities, type ClaimFacts, chooseStrategy, type DriverFacts } from './strategy.ts';
+import { chooseStrategy, type DriverFacts, type PvcFacts, type ReplicationCapabilities } from './strategy.ts';
 
 const DRIVER = 'csi.example.com';
 const CLAIM = 'PersistentVolumeClaim/shop/data';
@@ -11,7 +11,10 @@ const capableDriver: DriverFacts = {
   handles: { kind: 'yes' },
 };
 
-function abilities(driver: Partial<DriverFacts> = {}, more: Partial<Abilities> = {}): Abilities {
+function abilities(
+  driver: Partial<DriverFacts> = {},
+  more: Partial<ReplicationCapabilities> = {},
+): ReplicationCapabilities {
   return {
     engine: 'native',
     source: 'eu-west',
@@ -25,7 +28,7 @@ function abilities(driver: Partial<DriverFacts> = {}, more: Partial<Abilities> =
   };
 }
 
-const bound: ClaimFacts = {
+const bound: PvcFacts = {
   claim: CLAIM,
   volume: { kind: 'csi', driver: DRIVER },
   recoveryClass: { name: 'standard', driver: DRIVER },
@@ -88,7 +91,7 @@ describe('Auto', () => {
       abilities({}, { snapshotProblem: "Antipode's user may not create VolumeSnapshots in eu-west" }),
       "Antipode's user may not create VolumeSnapshots in eu-west",
     ],
-  ] satisfies readonly (readonly [string, ClaimFacts, Abilities, string])[])(
+  ] satisfies readonly (readonly [string, PvcFacts, ReplicationCapabilities, string])[])(
     'when %s, omits the data and lists every cause, but fails if the newest recovery point has the data',
     (_, facts, capabilities, why) => {
       const choice = chooseStrategy(facts, 'Auto', capabilities);
@@ -176,7 +179,7 @@ describe('a request', () => {
 
 describe('the mover', () => {
   const enabled = { moverProblem: undefined, volSyncProblem: undefined };
-  const hostPath: ClaimFacts = { ...bound, volume: { kind: 'other', what: 'a hostPath volume' } };
+  const hostPath: PvcFacts = { ...bound, volume: { kind: 'other', what: 'a hostPath volume' } };
   const snapshot = { driver: DRIVER, snapshotClass: 'fast' };
 
   test.each([{ kind: 'no', message: 'not found' }, { kind: 'unconfirmed' }] as const)(

@@ -6,20 +6,20 @@
  */
 import type { MethodName, VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { SourceVolume } from '../protection/point.ts';
-import { sharedReason } from './shared.ts';
+import { sharedReason } from './shared-storage.ts';
 
 /** The volume behind a PVC in the source region. */
-export type ClaimVolume =
+export type PvcVolume =
   /** There is no volume yet, and so no data. */
   | { readonly kind: 'none' }
   | { readonly kind: 'csi'; readonly driver: string }
   /** `what` completes "its volume is …", e.g. `a hostPath volume`. */
   | { readonly kind: 'other'; readonly what: string };
 
-export interface ClaimFacts {
+export interface PvcFacts {
   /** The PVC's refKey in the source region. */
   readonly claim: string;
-  readonly volume: ClaimVolume;
+  readonly volume: PvcVolume;
   /** The StorageClass that would provision its volume in the recovery region, and that class's driver. */
   readonly recoveryClass: { readonly name: string; readonly driver: string } | undefined;
   /** Its volume, if the user has declared that the recovery region can reach the same storage. */
@@ -29,13 +29,13 @@ export interface ClaimFacts {
   /** The method that copied it last. Auto tries it first. */
   readonly previous?: MethodName | undefined;
   /** Why the mover cannot copy this PVC at all, with the fix. */
-  readonly moverObstacle?: string | undefined;
+  readonly moverBlocker?: string | undefined;
   /** It is ReadWriteOncePod, and a Pod uses it. */
   readonly isHeldExclusively?: boolean;
 }
 
 /** Whether the recovery region can provision volumes from the source region's snapshots. */
-export type HandlesRead =
+export type SnapshotReadability =
   | { readonly kind: 'yes' }
   /** The snapshots of this capture will be used to test it. */
   | { readonly kind: 'untried' }
@@ -53,10 +53,10 @@ export interface DriverFacts {
   readonly inRecovery: boolean;
   /** False if the recovery region is known to have no VolumeSnapshotClass for it. */
   readonly takesSnapshotsInRecovery: boolean;
-  readonly handles: HandlesRead;
+  readonly handles: SnapshotReadability;
 }
 
-export interface Abilities {
+export interface ReplicationCapabilities {
   readonly engine: 'native' | 'velero';
   /** The names of the two regions, for messages. */
   readonly source: string;
@@ -101,7 +101,11 @@ export type Choice =
   /** The request cannot be met. The message names the PVC and gives the fix. */
   | { readonly kind: 'impossible'; readonly message: string };
 
-export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abilities: Abilities): Choice {
+export function chooseStrategy(
+  facts: PvcFacts,
+  request: VolumeStrategy,
+  abilities: ReplicationCapabilities,
+): Choice {
   if (request === 'Exclude')
     return {
       kind: 'exclude',
@@ -120,14 +124,14 @@ export function chooseStrategy(facts: ClaimFacts, request: VolumeStrategy, abili
   return firstThatWorks(facts, abilities);
 }
 
-const hasData = ({ volume }: ClaimFacts): boolean => volume.kind !== 'none';
+const hasData = ({ volume }: PvcFacts): boolean => volume.kind !== 'none';
 
 type MethodResult =
   | Exclude<Choice, { kind: 'exclude' | 'impossible' | 'shared' }>
   | { readonly kind: 'no'; readonly why: string };
 
 /** @param before why the methods that were tried first are unavailable, as a suffix for the reason */
-type MethodCheck = (facts: ClaimFacts, abilities: Abilities, rejections: string) => MethodResult;
+type MethodCheck = (facts: PvcFacts, abilities: ReplicationCapabilities, rejections: string) => MethodResult;
 
 const METHOD_CHECKS: Readonly<Record<MethodName, MethodCheck>> = {
   SnapshotHandle: checkSnapshotHandle,
@@ -158,14 +162,17 @@ export function snapshotFor(
 }
 
 /** A PVC keeps its method while that works. Snapshots that cannot be confirmed are the last resort. */
-function orderFor({ previous, volume }: ClaimFacts, abilities: Abilities): ReadonlySet<MethodName> {
+function orderFor(
+  { previous, volume }: PvcFacts,
+  abilities: ReplicationCapabilities,
+): ReadonlySet<MethodName> {
   const isUnconfirmed =
     volume.kind === 'csi' && abilities.driver(volume.driver).handles.kind === 'unconfirmed';
   const order = isUnconfirmed ? [...AUTO_ORDER.slice(1), ...AUTO_ORDER] : AUTO_ORDER;
   return new Set(previous === undefined ? order : [previous, ...order]);
 }
 
-function firstThatWorks(facts: ClaimFacts, abilities: Abilities): Choice {
+function firstThatWorks(facts: PvcFacts, abilities: ReplicationCapabilities): Choice {
   const rejected: string[] = [];
   for (const method of orderFor(facts, abilities)) {
     const rejections = rejected.length === 0 ? '' : `; ${rejected.join('; ')}`;
@@ -179,15 +186,15 @@ function firstThatWorks(facts: ClaimFacts, abilities: Abilities): Choice {
   return { kind: 'impossible', message };
 }
 
-function orImpossible(result: MethodResult, { claim }: ClaimFacts, request: VolumeStrategy): Choice {
+function orImpossible(result: MethodResult, { claim }: PvcFacts, request: VolumeStrategy): Choice {
   if (result.kind !== 'no') return result;
   const message = `${claim}: spec.replication.volumes requests ${request}, which is unavailable (${result.why}). Fix that, or choose another strategy for the PVC`;
   return { kind: 'impossible', message };
 }
 
 function checkSnapshotHandle(
-  { volume, recoveryClass }: ClaimFacts,
-  abilities: Abilities,
+  { volume, recoveryClass }: PvcFacts,
+  abilities: ReplicationCapabilities,
   rejections: string,
 ): MethodResult {
   const { source, recovery, snapshotProblem } = abilities;
@@ -222,9 +229,9 @@ function checkSnapshotHandle(
   };
 }
 
-function checkMover(facts: ClaimFacts, abilities: Abilities, rejections: string): MethodResult {
+function checkMover(facts: PvcFacts, abilities: ReplicationCapabilities, rejections: string): MethodResult {
   const { volume } = facts;
-  const problem = abilities.moverProblem ?? facts.moverObstacle;
+  const problem = abilities.moverProblem ?? facts.moverBlocker;
   if (problem !== undefined) return { kind: 'no', why: `no mover: ${problem}` };
   if (volume.kind === 'csi' && abilities.sourceSnapshotProblem === undefined) {
     const { snapshotClass } = abilities.driver(volume.driver);
@@ -246,8 +253,8 @@ function checkMover(facts: ClaimFacts, abilities: Abilities, rejections: string)
 
 /** VolSync takes a CSI snapshot at both ends. */
 function checkVolSync(
-  { volume, recoveryClass }: ClaimFacts,
-  abilities: Abilities,
+  { volume, recoveryClass }: PvcFacts,
+  abilities: ReplicationCapabilities,
   rejections: string,
 ): MethodResult {
   const { recovery, volSyncProblem } = abilities;
@@ -261,7 +268,11 @@ function checkVolSync(
   return { kind: 'volsync', reason: `VolSync copies it to ${recovery}${rejections}` };
 }
 
-function checkDataMover(_facts: ClaimFacts, { engine }: Abilities, rejections: string): MethodResult {
+function checkDataMover(
+  _facts: PvcFacts,
+  { engine }: ReplicationCapabilities,
+  rejections: string,
+): MethodResult {
   if (engine !== 'velero')
     return {
       kind: 'no',

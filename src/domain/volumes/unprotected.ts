@@ -1,7 +1,7 @@
 /** Finds the PVCs that have a copy in the recovery point and still do not count as protected. Pure. */
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStatus } from '../../api/v1alpha1/dr-scenario-volumes.ts';
-import { fits } from '../wildcard.ts';
+import { matchesWildcard } from '../wildcard.ts';
 import { traitsOf } from './methods.ts';
 
 export interface Unprotected {
@@ -17,7 +17,7 @@ const ORDER: readonly Unprotected['reason'][] = ['RestoreFailed', 'LiveCopyNotAl
 type Spec = Pick<DRScenarioSpec, 'replication' | 'recovery' | 'suspend'>;
 
 /** `namespace/name`, from `PersistentVolumeClaim/namespace/name`. */
-export const claimName = (key: string): string => key.slice(key.indexOf('/') + 1);
+export const pvcNameFromKey = (key: string): string => key.slice(key.indexOf('/') + 1);
 
 /** Most urgent first. */
 export const unprotectedOf = (volumes: readonly VolumeStatus[], spec: Spec): readonly Unprotected[] =>
@@ -31,12 +31,12 @@ export function whyUnprotected(
 ): Unprotected | undefined {
   const { prefill, restored, consistency, strategy } = volume;
   const traits = traitsOf(volume);
-  const claim = claimName(volume.claim);
+  const claim = pvcNameFromKey(volume.claim);
   // For a suspended scenario the status shows only which method would be used.
   if (traits === undefined || suspend) return undefined;
   if (prefill?.state === 'Failed') return { claim, reason: 'RestoreFailed', message: prefill.message ?? '' };
   const allowed = replication.volumes.mover?.allowLiveCopy ?? [];
-  if (consistency === 'None' && !allowed.some((pattern) => fits(pattern, claim)))
+  if (consistency === 'None' && !allowed.some((pattern) => matchesWildcard(pattern, claim)))
     return {
       claim,
       reason: 'LiveCopyNotAllowed',

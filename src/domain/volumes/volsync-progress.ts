@@ -13,18 +13,18 @@ type Waiting = Extract<SyncState, { kind: 'waiting' }>;
 export interface SyncProgress {
   readonly turn: Waiting['turn'];
   /** When VolSync last reported the sync as in progress. */
-  readonly goingAt: Tick;
+  readonly lastActiveAt: Tick;
   /** When a mover was last seen running, or the sync passed from one end to the other. */
-  readonly movedAt: Tick;
+  readonly lastMoverAt: Tick;
 }
 
-export const syncBegun = (since: Tick): SyncProgress => ({
+export const initialSyncProgress = (since: Tick): SyncProgress => ({
   turn: 'origin',
-  goingAt: since,
-  movedAt: since,
+  lastActiveAt: since,
+  lastMoverAt: since,
 });
 
-export function syncGoesOn(
+export function updateSyncProgress(
   progress: SyncProgress,
   { turn, moving }: Waiting,
   moverRuns: boolean,
@@ -33,8 +33,8 @@ export function syncGoesOn(
   const hasSwitchedEnd = turn !== progress.turn;
   return {
     turn,
-    goingAt: moving || hasSwitchedEnd ? now : progress.goingAt,
-    movedAt: moverRuns || hasSwitchedEnd ? now : progress.movedAt,
+    lastActiveAt: moving || hasSwitchedEnd ? now : progress.lastActiveAt,
+    lastMoverAt: moverRuns || hasSwitchedEnd ? now : progress.lastMoverAt,
   };
 }
 
@@ -46,12 +46,12 @@ export type Overdue =
 
 /** @param timeout how long VolSync may take to start. @returns undefined while the caller should keep waiting */
 export function syncOverdue(
-  { goingAt, movedAt }: SyncProgress,
+  { lastActiveAt, lastMoverAt }: SyncProgress,
   { moving }: Waiting,
   timeout: Millis,
   now: Tick,
 ): Overdue | undefined {
-  if (!moving) return between(goingAt, now) >= timeout ? { kind: 'idle' } : undefined;
+  if (!moving) return between(lastActiveAt, now) >= timeout ? { kind: 'idle' } : undefined;
   const after = timeout > MIN_STUCK_TIMEOUT ? timeout : MIN_STUCK_TIMEOUT;
-  return between(movedAt, now) >= after ? { kind: 'stuck', after } : undefined;
+  return between(lastMoverAt, now) >= after ? { kind: 'stuck', after } : undefined;
 }

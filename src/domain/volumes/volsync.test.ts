@@ -1,7 +1,13 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import { at } from '../../api/fields.ts';
-import { connectionOf, destinationOf, isFree, originOf, syncState } from './volsync.ts';
+import {
+  buildReplicationDestination,
+  buildReplicationSource,
+  canStartSync,
+  connectionOf,
+  syncState,
+} from './volsync.ts';
 
 const API = 'volsync.backube/v1alpha1';
 const claim = anObject('PersistentVolumeClaim', 'shop/data', {
@@ -21,7 +27,7 @@ const image = { apiGroup: 'snapshot.storage.k8s.io', kind: 'VolumeSnapshot', nam
 const SYNCING = { conditions: [{ type: 'Synchronizing', status: 'True', reason: 'SyncInProgress' }] };
 
 test('a destination has the actual capacity of the volume, not the requested one', () => {
-  const object = destinationOf({
+  const object = buildReplicationDestination({
     namespace: 'shop',
     name: 'antipode-data',
     claim,
@@ -44,7 +50,7 @@ test('a raw device is copied to a raw device, with the given user and snapshot c
   const block = { ...claim, spec: { accessModes: ['ReadWriteOnce'], volumeMode: 'Block' } };
   const options = { user: { runAsUser: 999 }, snapshotClass: 'fast' };
   const to = { namespace: 'shop', name: 'antipode-data', claim: block, trigger: 'p2', metadata: {}, options };
-  expect(at(destinationOf(to), 'spec', 'rsyncTLS')).toMatchObject({
+  expect(at(buildReplicationDestination(to), 'spec', 'rsyncTLS')).toMatchObject({
     volumeMode: 'Block',
     moverSecurityContext: { runAsUser: 999 },
     volumeSnapshotClassName: 'fast',
@@ -63,7 +69,7 @@ test('reports a permission error of the mover with the fix', () => {
 test('a destination uses the StorageClass from the legacy PVC annotation', () => {
   const annotations = { 'volume.beta.kubernetes.io/storage-class': 'slow' };
   const annotated = { ...claim, metadata: { ...claim.metadata, annotations } };
-  const object = destinationOf({
+  const object = buildReplicationDestination({
     namespace: 'shop',
     name: 'antipode-data',
     claim: annotated,
@@ -77,7 +83,7 @@ test('a source sends a snapshot of the PVC to the address of the destination', (
   const connection = connectionOf(destination({ rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } }));
   expect(connection).toEqual({ address: '192.0.2.1', keySecret: 'key' });
   if (connection === undefined) return;
-  const object = originOf({
+  const object = buildReplicationSource({
     namespace: 'shop',
     name: 'antipode-data',
     claim: 'data',
@@ -170,9 +176,9 @@ describe('a sync can be requested', () => {
   const started = { lastSyncStartTime: '2026-11-23T12:00:00Z' };
 
   test('when every existing end has finished its last request', () => {
-    expect(isFree(undefined, undefined)).toBe(true);
-    expect(isFree(done, done)).toBe(true);
-    expect(isFree(undefined, done)).toBe(true);
+    expect(canStartSync(undefined, undefined)).toBe(true);
+    expect(canStartSync(done, done)).toBe(true);
+    expect(canStartSync(undefined, done)).toBe(true);
   });
 
   test.each([
@@ -181,15 +187,15 @@ describe('a sync can be requested', () => {
     ['has failed', triggered({ lastManualSync: 'p1', latestMoverStatus: { result: 'Failed' } })],
     ['is being deleted', { ...done, metadata: { name: 'x', deletionTimestamp: 'now' } }],
   ])('but not while one end %s', (_, busy) => {
-    expect(isFree(busy, done)).toBe(false);
-    expect(isFree(done, busy)).toBe(false);
+    expect(canStartSync(busy, done)).toBe(false);
+    expect(canStartSync(done, busy)).toBe(false);
   });
 
   test('while the destination has no address, because it cannot have received anything', () => {
     const listening = { rsyncTLS: { address: '192.0.2.1', keySecret: 'key' } };
-    expect(isFree(undefined, triggered(started))).toBe(true);
-    expect(isFree(undefined, triggered({ ...started, ...listening }))).toBe(false);
-    expect(isFree(done, triggered(started))).toBe(false);
+    expect(canStartSync(undefined, triggered(started))).toBe(true);
+    expect(canStartSync(undefined, triggered({ ...started, ...listening }))).toBe(false);
+    expect(canStartSync(done, triggered(started))).toBe(false);
   });
 });
 

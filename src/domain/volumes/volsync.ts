@@ -8,7 +8,7 @@ import type { KubeObject } from '../../api/object.ts';
 import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import { conditionOf } from '../graph/readiness/verdict.ts';
 import { storageClassOf } from '../graph/storage-class.ts';
-import { PRIVILEGED_MOVERS } from './mover-user.ts';
+import { PRIVILEGED_MOVERS } from './volsync-user.ts';
 
 export const VOLSYNC_API = 'volsync.backube/v1alpha1';
 /** VolSync removes the image of a sync after the next one, unless it has this label. */
@@ -26,7 +26,7 @@ const optionsOf = ({ user, snapshotClass }: EndOptions) => ({
   ...(snapshotClass === undefined ? {} : { volumeSnapshotClassName: snapshotClass }),
 });
 
-export interface Destination {
+export interface ReplicationDestinationInput {
   readonly namespace: string;
   readonly name: string;
   /** The PVC after the transforms for the recovery region. */
@@ -40,7 +40,7 @@ export interface Destination {
 }
 
 /** Builds a ReplicationDestination, which receives the data and takes a VolumeSnapshot of it. */
-export function destinationOf({
+export function buildReplicationDestination({
   namespace,
   name,
   claim,
@@ -48,7 +48,7 @@ export function destinationOf({
   metadata,
   options = {},
   service = {},
-}: Destination): KubeObject {
+}: ReplicationDestinationInput): KubeObject {
   const spec = fieldsAt(claim, 'spec') ?? {};
   const storageClassName = storageClassOf(claim)?.name;
   return {
@@ -73,7 +73,7 @@ export function destinationOf({
   };
 }
 
-export interface Origin {
+export interface ReplicationSourceInput {
   readonly namespace: string;
   readonly name: string;
   /** Name of the PVC. */
@@ -88,7 +88,7 @@ export interface Origin {
 }
 
 /** Builds a ReplicationSource, which sends a snapshot of the PVC. */
-export function originOf({
+export function buildReplicationSource({
   namespace,
   name,
   claim,
@@ -97,7 +97,7 @@ export function originOf({
   connection,
   keySecret,
   options = {},
-}: Origin): KubeObject {
+}: ReplicationSourceInput): KubeObject {
   return {
     apiVersion: VOLSYNC_API,
     kind: 'ReplicationSource',
@@ -133,7 +133,7 @@ export function connectionOf(destination: KubeObject | undefined): Connection | 
  * to it. That holds if VolSync has finished all earlier requests, or the destination has no address yet and so
  * cannot have received anything.
  */
-export function isFree(origin: KubeObject | undefined, destination: KubeObject | undefined): boolean {
+export function canStartSync(origin: KubeObject | undefined, destination: KubeObject | undefined): boolean {
   if (isIdle(origin) && isIdle(destination)) return true;
   const hasListened = connectionOf(destination) !== undefined;
   return origin === undefined && !hasListened && !isFailedOrDeleting(destination);

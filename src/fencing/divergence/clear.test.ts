@@ -74,9 +74,9 @@ test('the volume of a replaced PVC is retained until it expires, and while it is
   await region.clear();
 
   expect(region.objects.has(CLAIM)).toBe(false);
-  region.say(VOLUME, { phase: 'Bound' });
+  region.setStatus(VOLUME, { phase: 'Bound' });
   expect(await region.policyAt('2031')).toBe('Retain');
-  region.say(VOLUME, { phase: 'Released' });
+  region.setStatus(VOLUME, { phase: 'Released' });
   expect([await region.policyAt('2029'), await region.policyAt('2031')]).toEqual(['Retain', 'Delete']);
 });
 

@@ -7,16 +7,16 @@ import { parseRefKey } from '../../api/object.ts';
 import { isOurs, RECOVERY_POINT_ANNOTATION } from '../../api/ownership.ts';
 import { podTemplatesOf } from '../../domain/graph/pod-template.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import { stoppingOf } from '../../domain/standby/stopped.ts';
-import { isCopied } from '../../domain/volumes/shared.ts';
+import { planStop } from '../../domain/standby/stop-patch.ts';
+import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import { POD_TEMPLATES, PODS } from '../../kube/resource-types.ts';
 import type { OpenPoint } from '../../replication/engine.ts';
-import type { GatePlace } from '../fence.ts';
+import type { FenceTarget } from '../fence.ts';
 import { parkedName } from '../pods.ts';
-import { AT_ONCE, listIn, removeExactly } from '../requests.ts';
-import { freeClaim, retireClaim } from './kept-volumes.ts';
-import { isClaim, keysIn, liveObjects } from './objects.ts';
+import { listIn, MAX_FENCING_REQUESTS, removeExactly } from '../requests.ts';
+import { freePvc, retirePvc } from './kept-volumes.ts';
+import { isPvcKey, keysIn, liveObjects } from './objects.ts';
 
 export interface Clearing {
   /** The PVCs that are recreated with new data. */
@@ -68,7 +68,7 @@ export function clearingFor(
  * @returns messages that describe what is still pending. @throws KubeError
  */
 export async function clear(
-  place: GatePlace,
+  place: FenceTarget,
   { replaced, stopped, removed }: Clearing,
   { point, until }: { readonly point: string; readonly until: string },
   signal: AbortSignal,
@@ -79,25 +79,27 @@ export async function clear(
     place.assertLeading();
     return found.filter(({ object }) => isOurs(object, scenario));
   };
-  await inParallel(await ours(stopped), AT_ONCE, async ({ type, object }) => {
-    const stopping = stoppingOf(object);
+  await inParallel(await ours(stopped), MAX_FENCING_REQUESTS, async ({ type, object }) => {
+    const stopping = planStop(object);
     if (stopping.kind === 'patch') await cluster.mergePatch(type, object.metadata, stopping.patch, signal);
   });
-  const pvcs = await ours([...replaced, ...removed.filter(isClaim)]);
+  const pvcs = await ours([...replaced, ...removed.filter(isPvcKey)]);
   const old = pvcs.filter(({ object }) => object.metadata.annotations?.[RECOVERY_POINT_ANNOTATION] !== point);
   const namespaces = [...new Set(old.flatMap(({ object }) => object.metadata.namespace ?? []))];
   const pods = await listIn(cluster, PODS, { namespaces }, signal);
-  const awaited = await inParallel(old, AT_ONCE, async ({ key, object }) => {
-    const user = await freeClaim(place, object, pods, signal);
+  const awaited = await inParallel(old, MAX_FENCING_REQUESTS, async ({ key, object }) => {
+    const user = await freePvc(place, object, pods, signal);
     if (user !== undefined)
       return `${key} is used by Pod ${user.metadata.name}, which does not belong to the scenario`;
-    if (object.metadata.deletionTimestamp === undefined) await retireClaim(place, object, until, signal);
+    if (object.metadata.deletionTimestamp === undefined) await retirePvc(place, object, until, signal);
     return `${key} is being deleted`;
   });
   // Deleting the owners now would garbage-collect their PVCs before the volumes are set to Retain.
   if (awaited.length > 0) return awaited;
-  const gone = await ours(removed.filter((key) => !isClaim(key)));
-  await inParallel(gone, AT_ONCE, ({ type, object }) => removeExactly(cluster, type, object, signal));
+  const gone = await ours(removed.filter((key) => !isPvcKey(key)));
+  await inParallel(gone, MAX_FENCING_REQUESTS, ({ type, object }) =>
+    removeExactly(cluster, type, object, signal),
+  );
   for (const ref of removed.map(parseRefKey))
     if (ref?.kind === 'Pod')
       await cluster.remove(POD_TEMPLATES, { ...ref, name: parkedName(ref.name) }, signal);

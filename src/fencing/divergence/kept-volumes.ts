@@ -8,7 +8,7 @@ import { scenarioLabel } from '../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { fromRfc3339, type Instant, laterBy, minutes, parseDuration, toRfc3339 } from '../../domain/time.ts';
 import { PERSISTENT_VOLUMES, PODS, PVCS } from '../../kube/resource-types.ts';
-import type { GatePlace } from '../fence.ts';
+import type { FenceTarget } from '../fence.ts';
 import { hasEnded } from '../pods.ts';
 import { removeExactly } from '../requests.ts';
 
@@ -21,8 +21,8 @@ export const keptUntil = ({ failover }: DRScenarioSpec, now: Instant): string =>
   toRfc3339(laterBy(now, parseDuration(failover.keepDivergence ?? '') ?? minutes(30 * 24 * 60)));
 
 /** Deletes the PVC once the API server has confirmed that its volume is retained. @throws KubeError */
-export async function retireClaim(
-  { cluster, scenario }: GatePlace,
+export async function retirePvc(
+  { cluster, scenario }: FenceTarget,
   pvc: KubeObject,
   until: string,
   signal: AbortSignal,
@@ -54,8 +54,8 @@ export async function retireClaim(
  * @returns a Pod that is still running, in which case nothing is deleted
  * @throws KubeError
  */
-export async function freeClaim(
-  { cluster }: GatePlace,
+export async function freePvc(
+  { cluster }: FenceTarget,
   { metadata }: KubeObject,
   pods: readonly KubeObject[],
   signal: AbortSignal,
@@ -74,7 +74,7 @@ export async function freeClaim(
 
 /** Restores the original reclaim policy of expired volumes, unless they are in use. @throws KubeError */
 export async function releaseVolumes(
-  { cluster, scenario }: GatePlace,
+  { cluster, scenario }: FenceTarget,
   now: Instant,
   signal: AbortSignal,
 ): Promise<void> {

@@ -3,8 +3,8 @@ import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import { SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { inParallel } from '../../kube/parallel.ts';
-import type { GatePlace } from '../fence.ts';
-import { AT_ONCE } from '../requests.ts';
+import type { FenceTarget } from '../fence.ts';
+import { MAX_FENCING_REQUESTS } from '../requests.ts';
 
 export interface Live {
   readonly key: string;
@@ -18,7 +18,7 @@ export const keysIn = (
 ): readonly string[] =>
   objects.map(({ key }) => key).filter((key) => namespaces.includes(parseRefKey(key)?.namespace ?? ''));
 
-export const isClaim = (key: string): boolean => key.startsWith('PersistentVolumeClaim/');
+export const isPvcKey = (key: string): boolean => key.startsWith('PersistentVolumeClaim/');
 
 /** Returns the objects that exist. @throws KubeError */
 export async function liveObjects(
@@ -26,7 +26,7 @@ export async function liveObjects(
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly Live[]> {
-  const found = await inParallel(keys, AT_ONCE, async (key) => {
+  const found = await inParallel(keys, MAX_FENCING_REQUESTS, async (key) => {
     const ref = parseRefKey(key);
     const type = ref && (await cluster.typeFor(ref, signal));
     const object = ref && type && (await cluster.get(type, ref, signal));
@@ -41,7 +41,7 @@ export async function liveObjects(
  * @throws KubeError
  */
 export async function adopt(
-  { cluster, scenario, assertLeading }: GatePlace,
+  { cluster, scenario, assertLeading }: FenceTarget,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<void> {
@@ -50,7 +50,7 @@ export async function adopt(
     ({ object }) => object.metadata.labels?.[SCENARIO_LABEL] === undefined,
   );
   assertLeading();
-  await inParallel(unlabelled, AT_ONCE, ({ type, object }) =>
+  await inParallel(unlabelled, MAX_FENCING_REQUESTS, ({ type, object }) =>
     cluster.mergePatch(type, object.metadata, { metadata: { labels } }, signal),
   );
 }

@@ -3,14 +3,14 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointObject } from '../../domain/protection/point.ts';
 import { tick } from '../../domain/time.ts';
+import { NO_BASELINES } from './baselines.ts';
 import {
   type CaptureCache,
+  captureInputsKey,
   hasCopiedData,
   isSameContent,
   markVerified,
-  questionText,
 } from './capture-cache.ts';
-import { NOTHING_KNOWN } from './standings.ts';
 
 const object = (changes: Partial<PointObject> = {}): PointObject => ({
   key: 'Secret/shop/db',
@@ -86,10 +86,12 @@ test('copied volume data prevents reuse of a point, but an excluded PVC does not
 });
 
 test('the inputs key changes with the selection and the served kinds, but not with the store', () => {
-  const question = questionText(spec, 'kinds');
-  expect(questionText({ ...spec, resources: { namespaces: ['mail'] } }, 'kinds')).not.toBe(question);
-  expect(questionText(spec, 'other kinds')).not.toBe(question);
-  expect(questionText({ ...spec, replication: { ...spec.replication, keep: 99 } }, 'kinds')).toBe(question);
+  const question = captureInputsKey(spec, 'kinds');
+  expect(captureInputsKey({ ...spec, resources: { namespaces: ['mail'] } }, 'kinds')).not.toBe(question);
+  expect(captureInputsKey(spec, 'other kinds')).not.toBe(question);
+  expect(captureInputsKey({ ...spec, replication: { ...spec.replication, keep: 99 } }, 'kinds')).toBe(
+    question,
+  );
 });
 
 test('only the exact point that was verified is marked as verified', () => {
@@ -97,10 +99,10 @@ test('only the exact point that was verified is marked as verified', () => {
   const seen = { included: new Map(), chosen: new Set<string>() };
   const { namespace, name } = manifest.scenario;
   const key = `${namespace}/${name}`;
-  const remembered = { point, question: '', reads: [], withheld: [], standings: NOTHING_KNOWN, seen };
-  const cache: CaptureCache = new Map([[key, { ...remembered, provenAt: undefined }]]);
+  const remembered = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES, seen };
+  const cache: CaptureCache = new Map([[key, { ...remembered, verifiedAt: undefined }]]);
   markVerified(cache, { ...point, digest: 'sha256:other' }, tick(7));
-  expect(cache.get(key)).toMatchObject({ provenAt: undefined, seen });
+  expect(cache.get(key)).toMatchObject({ verifiedAt: undefined, seen });
   markVerified(cache, point, tick(7));
   expect(cache.get(key)).toMatchObject({ provenAt: 7, seen: undefined });
 });

@@ -5,33 +5,33 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { Tick } from '../../domain/time.ts';
-import { isCopied } from '../../domain/volumes/shared.ts';
+import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { PublishedPoint } from '../engine.ts';
-import type { Seen } from '../objects/compare.ts';
-import type { Part } from '../source/mirror-kind.ts';
+import type { SourceObjects } from '../objects/compare.ts';
+import type { ReadScope } from '../source/mirror-kind.ts';
 import type { Read } from '../source/mirror-reader.ts';
-import type { Standings } from './standings.ts';
+import type { ScenarioBaselines } from './baselines.ts';
 
 export interface CachedCapture {
   readonly point: PublishedPoint;
   /** The capture inputs. See {@link captureInputsKey}. */
-  readonly question: string;
+  readonly inputsKey: string;
   /** What was read from the source for this point, or at the last check that found no change. */
   readonly reads: readonly Read[];
   /**
    * Dependencies that Antipode is not permitted to read. They are retried on every check, because RBAC permissions
    * can be granted without any change to the source objects.
    */
-  readonly withheld: readonly Part[];
+  readonly forbidden: readonly ReadScope[];
   /** The readiness baselines at the last check, which may be newer than those in the point. */
-  readonly standings: Standings;
+  readonly baselines: ScenarioBaselines;
   /** The scenario's objects at capture time, retained until the point is verified. */
-  readonly seen?: Seen | undefined;
+  readonly sourceObjects?: SourceObjects | undefined;
   /**
    * When the point was last read back from the store. Undefined until it has been verified; only a verified point
    * can be reused for an unchanged source.
    */
-  readonly provenAt: Tick | undefined;
+  readonly verifiedAt: Tick | undefined;
 }
 
 export type CaptureCache = Map<string, CachedCapture>;
@@ -43,7 +43,7 @@ export const scenarioKey = ({ namespace, name }: { readonly namespace: string; r
  * Serialises every input, other than the source objects, that determines the content of a point.
  * @param view the fingerprint of the source view
  */
-export function questionText(
+export function captureInputsKey(
   { source, resources, dependencies, replication: { volumes, hooks } }: DRScenarioSpec,
   view: string,
 ): string {
@@ -102,7 +102,7 @@ export function markVerified(
 ): void {
   const cached = cache.get(scenarioKey(scenario));
   if (cached?.point.digest === digest)
-    cache.set(scenarioKey(scenario), { ...cached, seen: undefined, provenAt: verifiedAt });
+    cache.set(scenarioKey(scenario), { ...cached, sourceObjects: undefined, verifiedAt });
 }
 
 /** Evicts a damaged point, so that the next capture creates a new one. */

@@ -6,39 +6,44 @@
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { excludedSince } from '../../domain/protection/excluded-since.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import type { Look } from '../../domain/readiness-baseline/standing.ts';
+import type { BaselineCheck } from '../../domain/readiness-baseline/baseline.ts';
 import { instant } from '../../domain/time.ts';
-import { spreadWarnings } from '../../domain/volumes/spread.ts';
+import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { CaptureResult, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';
+import { type ManifestCache, nextPointSequence } from '../points/list.ts';
 import { newestPoint } from '../points/points.ts';
 import { type Draft, freeName, publish } from '../points/publish.ts';
-import { type Known, sequenceOfNext } from '../points/survey.ts';
-import { tryWriting } from '../points/trial.ts';
+import { checkStoreWritable } from '../points/write-check.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { refuseToForget } from '../source/failed-apis.ts';
+import { assertCapturedKindsServed } from '../source/failed-apis.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
 import { areStillDenied } from '../source/source.ts';
-import { type View, type ViewDeps, viewOf, viewText } from '../source/view.ts';
+import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { NO_DATA } from '../volumes/choose/choose.ts';
-import type { VolumeDeps } from '../volumes/snapshot/plan-cut.ts';
+import type { VolumeDeps } from '../volumes/snapshot/plan-capture.ts';
+import {
+  areBaselinesDue,
+  baselinesFromManifest,
+  type ScenarioBaselines,
+  updateBaselines,
+} from './baselines.ts';
 import {
   type CachedCapture,
   type CaptureCache,
+  captureInputsKey,
   hasCopiedData,
   isSameContent,
-  questionText,
   scenarioKey,
 } from './capture-cache.ts';
-import { type Collection, collectFrom, evidenceOf } from './collect.ts';
+import { type Collection, collectFrom, dependencyDetailsOf } from './collect.ts';
 import { draftOf, orderOf } from './draft.ts';
-import { orderIn } from './order-of.ts';
 import { readerWarnings } from './reader-warnings.ts';
-import { areDue, type Standings, standingsIn, standingsNow } from './standings.ts';
-import { isStored, recall } from './stored.ts';
-import { captureWithData, claimsIn, type SeenWithData } from './with-data.ts';
+import { restoreOrderOf } from './restore-order.ts';
+import { isStored, loadLastCapture } from './stored.ts';
+import { captureWithData, pvcsIn, type VolumeCaptureResult } from './with-data.ts';
 
 export interface CaptureDeps extends ViewDeps {
   readonly store: Store;
@@ -47,7 +52,7 @@ export interface CaptureDeps extends ViewDeps {
   readonly busy: Set<string>;
   readonly cache: CaptureCache;
   /** The manifests that this process has already read from the store. */
-  readonly manifests: Known;
+  readonly manifests: ManifestCache;
   readonly trials: VolumeDeps['trials'];
   readonly mover?: VolumeDeps['mover'];
   /** The uid of the objective cluster, when known, is recorded in every point. */
@@ -61,7 +66,7 @@ interface Capture {
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
   readonly view: View;
-  readonly question: string;
+  readonly inputsKey: string;
   /** The scenario's last point, if this process has one cached. */
   readonly last: CachedCapture | undefined;
   /** Warnings to publish with the point, in addition to those found while capturing. */
@@ -78,28 +83,28 @@ export async function capture(
 ): Promise<CaptureResult> {
   const { source } = regions;
   const cached = deps.cache.get(scenarioKey(scenario));
-  if (cached === undefined) await tryWriting(deps.store, scenario, signal);
+  if (cached === undefined) await checkStoreWritable(deps.store, scenario, signal);
   const view = await viewOf(deps, { ...scenario, spec, source }, signal);
   const { kinds } = view.reader;
   if (kinds.failed.length > 0) {
     const { store, log, manifests } = deps;
     const newest = cached?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
     const captured = newest?.manifest.objects.map(({ key }) => key) ?? [];
-    refuseToForget(kinds, captured, spec.resources, source.name);
+    assertCapturedKindsServed(kinds, captured, spec.resources, source.name);
   }
-  const inputsKey = questionText(spec, viewText(view));
-  const { last, warnings } = await recall(deps, scenario, signal);
-  const current: Capture = { deps, scenario, spec, regions, view, question: inputsKey, last, warnings };
+  const inputsKey = captureInputsKey(spec, viewFingerprint(view));
+  const { last, warnings } = await loadLastCapture(deps, scenario, signal);
+  const current: Capture = { deps, scenario, spec, regions, view, inputsKey, last, warnings };
   if (last !== undefined && (await isCurrent(current, last, signal))) return unchanged(current, last);
   return captureNewPoint(current, signal);
 }
 
 /** Whether the last point can be reused if the source has not changed. */
-function isReusable({ deps, question: inputsKey }: Capture, last: CachedCapture): boolean {
+function isReusable({ deps, inputsKey }: Capture, last: CachedCapture): boolean {
   return (
     deps.mirrors !== undefined &&
-    last.provenAt !== undefined &&
-    last.question === inputsKey &&
+    last.verifiedAt !== undefined &&
+    last.inputsKey === inputsKey &&
     !hasCopiedData(last.point.manifest)
   );
 }
@@ -111,15 +116,15 @@ async function isCurrent(current: Capture, last: CachedCapture, signal: AbortSig
   const { trials } = current.deps;
   if (last.point.manifest.volumesWithoutData.length > 0 && trials.isDue(scenarioKey(current.scenario)))
     return false;
-  if (areDue(last.standings, observationOf(current))) return false;
+  if (areBaselinesDue(last.baselines, observationOf(current))) return false;
   if (!(await isStored(current.deps.store, last.point, signal))) return false;
   const { reader } = current.view;
   return (
-    (await areStillDenied(reader, last.withheld, signal)) && (await areUnchanged(last.reads, reader, signal))
+    (await areStillDenied(reader, last.forbidden, signal)) && (await areUnchanged(last.reads, reader, signal))
   );
 }
 
-const observationOf = ({ deps, regions }: Capture): Look => ({
+const observationOf = ({ deps, regions }: Capture): BaselineCheck => ({
   isHealthy: regions.isSourceHealthy ?? false,
   at: deps.clock.now(),
 });
@@ -132,13 +137,10 @@ async function previousManifest(
   return (last?.point ?? (await newestPoint(store, scenario, manifests, log, signal)))?.manifest;
 }
 
-function unchanged(
-  { deps, scenario, view, question: inputsKey }: Capture,
-  last: CachedCapture,
-): CaptureResult {
+function unchanged({ deps, scenario, view, inputsKey }: Capture, last: CachedCapture): CaptureResult {
   const { point } = last;
   view.done();
-  remember(deps.cache, scenario, { ...last, question: inputsKey, reads: view.reads() ?? [] });
+  remember(deps.cache, scenario, { ...last, inputsKey, reads: view.reads() ?? [] });
   return { kind: 'unchanged', point, asOf: view.asOf() };
 }
 
@@ -146,16 +148,16 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
   const { deps, scenario, spec, view } = current;
   const collection = await collectFrom(spec, view.reader, signal);
   view.done();
-  const order = orderIn(collection, spec);
+  const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
-  const pvcs = claimsIn(collection);
+  const pvcs = pvcsIn(collection);
   const noVolumeData = { again: undefined, data: NO_DATA, dataAt: undefined, warnings: [] };
   const hasHooks = spec.replication.hooks.some(({ when }) => when !== 'AfterRestore');
   if (pvcs.length === 0 && !hasHooks) return conclude(current, collection, noVolumeData, undefined, signal);
   const { clock, log, store, objective, trials, mover } = deps;
   const maker = { owner: { ...scenario, objective }, store: store.location };
   const volumes = { clock, log, trials, maker, mover };
-  const concludeWithData = (seen: SeenWithData, name: string) =>
+  const concludeWithData = (seen: VolumeCaptureResult, name: string) =>
     conclude(current, collection, seen, name, signal);
   return captureWithData(
     { ...deps, ...current, view: deps, volumes, conclude: concludeWithData },
@@ -168,34 +170,34 @@ async function captureNewPoint(current: Capture, signal: AbortSignal): Promise<C
 async function conclude(
   initial: Capture,
   first: Collection,
-  { again, data, dataAt, warnings: hookWarnings }: SeenWithData,
+  { again, data, dataAt, warnings: hookWarnings }: VolumeCaptureResult,
   name: string | undefined,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const current = again === undefined ? initial : { ...initial, view: again.view };
   const { deps, scenario, spec, view, last } = current;
   const collection = again?.collection ?? first;
-  const order = orderIn(collection, spec);
+  const order = restoreOrderOf(collection, spec);
   if (order.kind !== 'graph') return order;
-  const dependencies = evidenceOf(collection);
+  const dependencies = dependencyDetailsOf(collection);
   const before = await previousManifest(current, signal);
-  const previousBaselines = last?.standings ?? standingsIn(before, spec.source.region);
-  const baselines = standingsNow(collection, previousBaselines, observationOf(current));
+  const previousBaselines = last?.baselines ?? baselinesFromManifest(before, spec.source.region);
+  const baselines = updateBaselines(collection, previousBaselines, observationOf(current));
   const excluded = excludedSince(before, collection.leftOut);
   const warnings = [
     ...current.warnings,
     ...excluded.warnings,
     ...order.warnings,
     ...readerWarnings(collection, dependencies, view, spec.source.region),
-    ...spreadWarnings(data.volumes, orderOf(order.graph)),
+    ...snapshotSkewWarnings(data.volumes, orderOf(order.graph)),
     ...hookWarnings,
   ];
   const capturedAt = instant(Math.min(view.asOf(), dataAt ?? view.asOf()));
   const parts = { collection, graph: order.graph, warnings, capturedAt, data, excluded };
   const draft = draftOf({
     ...parts,
-    evidence: dependencies,
-    standings: baselines,
+    dependencies,
+    baselines,
     scenario,
     spec,
     name: name ?? '',
@@ -203,40 +205,39 @@ async function conclude(
   });
   // Reuse the last point if only uncaptured things changed, such as object status or excluded objects.
   if (last !== undefined && isReusable(current, last) && isSameContent(draft, last.point.manifest)) {
-    if (await isStored(deps.store, last.point, signal))
-      return unchanged(current, { ...last, standings: baselines });
+    if (await isStored(deps.store, last.point, signal)) return unchanged(current, { ...last, baselines });
   }
   return publishPoint(current, draft, collection, baselines, signal);
 }
 
 async function publishPoint(
-  { deps, scenario, spec, view, question: inputsKey, last }: Capture,
+  { deps, scenario, spec, view, inputsKey, last }: Capture,
   unnamed: Draft,
-  { included, chosen, withheld }: Collection,
-  baselines: Standings,
+  { included, chosen, forbidden }: Collection,
+  baselines: ScenarioBaselines,
   signal: AbortSignal,
 ): Promise<CaptureResult> {
   const { busy, log, cache, store, manifests, objective } = deps;
-  const sequence = await sequenceOfNext(store, scenario, manifests, log, signal);
+  const sequence = await nextPointSequence(store, scenario, manifests, log, signal);
   const desiredName = pointName(scenario, unnamed.capturedAt);
   const name = unnamed.name === '' ? await freeName(store, desiredName, busy, signal) : unnamed.name;
   const draft = { ...unnamed, name, sequence, ...(objective === undefined ? {} : { objective }) };
-  const like = last?.provenAt === undefined ? undefined : last.point.manifest;
+  const like = last?.verifiedAt === undefined ? undefined : last.point.manifest;
   busy.add(name);
   try {
     const { namespaces } = spec.resources;
     const objects = [...included.values()];
     const point = await publish({ draft, objects, namespaces, like }, store, log, signal);
     const reads = view.reads() ?? [];
-    const seen = { included, chosen };
+    const sourceObjects = { included, chosen };
     remember(cache, scenario, {
       point,
-      question: inputsKey,
+      inputsKey,
       reads,
-      withheld,
-      standings: baselines,
-      seen,
-      provenAt: undefined,
+      forbidden,
+      baselines,
+      sourceObjects,
+      verifiedAt: undefined,
     });
     return { kind: 'captured', point };
   } finally {

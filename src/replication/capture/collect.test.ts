@@ -6,8 +6,8 @@ import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { SourceReader } from '../source/reader.ts';
 import { archiveReader } from '../velero/backup/archive-reader.ts';
-import { collectFrom, evidenceOf } from './collect.ts';
-import { withheldWarnings } from './reader-warnings.ts';
+import { collectFrom, dependencyDetailsOf } from './collect.ts';
+import { forbiddenReadWarnings } from './reader-warnings.ts';
 
 const labels = { app: 'web' };
 const web = anObject('Deployment', 'shop/web', {
@@ -113,7 +113,7 @@ describe('a collection', () => {
     const found = await collected([...needed, ...others]);
 
     expect(found.keys).toEqual(keysOf(...needed));
-    expect(evidenceOf(found).unanswered).toEqual([]);
+    expect(dependencyDetailsOf(found).servicesWithoutBackend).toEqual([]);
   });
 
   it('skips forbidden dependencies and names the missing permission', async () => {
@@ -127,8 +127,8 @@ describe('a collection', () => {
 
     expect(found.keys).toEqual(keysOf(front, shop));
     expect(found.leftOut).toEqual([{ key: objectKey(issuer), reason: 'NotReadable' }]);
-    expect(evidenceOf(found).dangling).toEqual([]);
-    expect(withheldWarnings(found.withheld, 'eu-west')).toEqual([
+    expect(dependencyDetailsOf(found).dangling).toEqual([]);
+    expect(forbiddenReadWarnings(found.forbidden, 'eu-west')).toEqual([
       `${objectKey(issuer)}, referenced by ${objectKey(front)}, cannot be read and is not in the recovery point: grant the operator's user in eu-west permission to get clusterissuers.cert-manager.io`,
     ]);
   });
@@ -143,6 +143,6 @@ describe('a collection', () => {
     const found = await collected([route, checkout, shop, pay]);
 
     expect(found.keys).toContain('Service/pay/checkout');
-    expect(evidenceOf(found).unanswered).toEqual(['Service/pay/checkout']);
+    expect(dependencyDetailsOf(found).servicesWithoutBackend).toEqual(['Service/pay/checkout']);
   });
 });

@@ -3,8 +3,8 @@ import { anObject } from '../../../test/support/objects.ts';
 import { objectKey } from '../../api/object.ts';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../domain/time.ts';
+import { NO_BASELINES, updateBaselines } from './baselines.ts';
 import { draftOf } from './draft.ts';
-import { NOTHING_KNOWN, standingsNow } from './standings.ts';
 
 const spec = drScenarioSpec.parse({
   source: { region: 'eu-west' },
@@ -26,8 +26,8 @@ test('a point records readiness signals for custom resources only', () => {
     chosen: new Set<string>(),
     listed: new Map(),
     leftOut: [],
-    withheld: [],
-    strange: [],
+    forbidden: [],
+    unknownNameWarnings: [],
     injectors: [],
     notChosen: [],
     resourceVersions: {},
@@ -41,8 +41,8 @@ test('a point records readiness signals for custom resources only', () => {
     scenario: { namespace: 'dr', name: 'shop', uid: 'uid-1' },
     spec,
     collection,
-    standings: standingsNow(collection, NOTHING_KNOWN, { isHealthy: false, at: instant(0) }),
-    evidence: { why: new Map(), dangling: [], beyond: [], unanswered: [] },
+    baselines: updateBaselines(collection, NO_BASELINES, { isHealthy: false, at: instant(0) }),
+    dependencies: { why: new Map(), dangling: [], unprotected: [], servicesWithoutBackend: [] },
     graph: { units: [], edges: [], longestPath: [] },
     warnings: [],
     capturedAt: instant(0),

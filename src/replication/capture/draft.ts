@@ -2,32 +2,32 @@
 
 import { refKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { missingBeyond } from '../../domain/feasibility/missing-dependencies/beyond.ts';
 import { missingBalancers } from '../../domain/feasibility/missing-dependencies/hosts.ts';
 import { missingInjectors } from '../../domain/feasibility/missing-dependencies/injectors.ts';
-import { shownBy } from '../../domain/graph/readiness/signs.ts';
+import { missingUnprotectedReferences } from '../../domain/feasibility/missing-dependencies/unprotected-references.ts';
+import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
 import { compareText } from '../../domain/graph/sorting.ts';
 import type { Graph, Inclusion, LeftOut } from '../../domain/graph/types.ts';
 import type { ExcludedSince } from '../../domain/protection/excluded-since.ts';
 import { POINT_FORMAT, type PointManifest, type PointObject } from '../../domain/protection/point.ts';
 import { type Clock, type Instant, toRfc3339 } from '../../domain/time.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { makersOf } from '../objects/makers.ts';
-import { withWholeManagers } from '../objects/managers.ts';
+import { fieldManagersOf } from '../objects/field-managers.ts';
+import { withExpandedManagedFields } from '../objects/managed-fields.ts';
 import type { Draft } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import type { Found } from '../source/source.ts';
+import type { SourceObject } from '../source/source.ts';
 import type { VolumeData } from '../volumes/choose/choose.ts';
-import type { Collection, Evidence } from './collect.ts';
-import { type Standings, standingFields } from './standings.ts';
+import { baselineFields, type ScenarioBaselines } from './baselines.ts';
+import type { Collection, DependencyDetails } from './collect.ts';
 
 export interface DraftParts {
   readonly name: string;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
   readonly collection: Collection;
-  readonly evidence: Evidence;
-  readonly standings: Standings;
+  readonly dependencies: DependencyDetails;
+  readonly baselines: ScenarioBaselines;
   readonly graph: Graph;
   readonly warnings: readonly string[];
   readonly capturedAt: Instant;
@@ -47,8 +47,8 @@ export function draftOf({
   scenario,
   spec,
   collection,
-  evidence: dependencies,
-  standings: baselines,
+  dependencies,
+  baselines,
   graph,
   warnings,
   capturedAt,
@@ -72,7 +72,7 @@ export function draftOf({
     ),
     objects: [...included].map(([key, found]) => ({
       ...pointObject(key, found, why.get(key)),
-      ...standingFields(baselines.objects.get(key) ?? { shown: shownBy(found.object) }),
+      ...baselineFields(baselines.objects.get(key) ?? { shown: readinessSignalsOf(found.object) }),
     })),
     ...(baselines.isKnown ? { isStandingKnown: true } : {}),
     ...leftOutOf(collection),
@@ -93,14 +93,14 @@ export function draftOf({
 
 function missingDependenciesOf(
   { included, injectors }: Collection,
-  { beyond }: Evidence,
+  { unprotected }: DependencyDetails,
   { source, recovery }: DRScenarioSpec,
 ): Pick<Draft, 'lacks'> {
   const objects = [...included.values()].map(({ object }) => object);
   const regions = { source: source.region, recovery: recovery.region };
   const lacks = [
     ...missingInjectors(objects, injectors, recovery.region),
-    ...missingBeyond(beyond, recovery.region),
+    ...missingUnprotectedReferences(unprotected, recovery.region),
     ...missingBalancers(objects, regions),
   ];
   return lacks.length === 0 ? {} : { lacks };
@@ -116,20 +116,20 @@ function leftOutOf({ leftOut, notChosen }: Collection): Pick<Draft, 'leftOut' | 
   };
 }
 
-function pointObject(key: string, { object }: Found, why: Inclusion | undefined): PointObject {
-  const makers = makersOf(object);
+function pointObject(key: string, { object }: SourceObject, why: Inclusion | undefined): PointObject {
+  const makers = fieldManagersOf(object);
   return {
     key,
     apiVersion: object.apiVersion,
     digest: objectDigest(object),
     resourceVersion: object.metadata.resourceVersion ?? '',
-    bytes: Buffer.byteLength(JSON.stringify(withWholeManagers(object))),
+    bytes: Buffer.byteLength(JSON.stringify(withExpandedManagedFields(object))),
     ...(why?.kind === 'supports' ? { why: { by: why.by, rule: why.rule, field: why.field } } : {}),
     ...(makers.length === 0 ? {} : { makers: [...makers] }),
   };
 }
 
-function danglingEdge({ optional: _optional, to, ...evidence }: Evidence['dangling'][number]) {
+function danglingEdge({ optional: _optional, to, ...evidence }: DependencyDetails['dangling'][number]) {
   return { ...evidence, to: refKey(to) };
 }
 

@@ -2,30 +2,32 @@
 import { refKey } from '../../api/object.ts';
 import { failedApiWarnings } from '../source/failed-apis.ts';
 import type { View } from '../source/view.ts';
-import type { Collection, Evidence } from './collect.ts';
-import type { Withheld } from './supporting.ts';
+import type { Collection, DependencyDetails } from './collect.ts';
+import type { ForbiddenRead } from './dependencies.ts';
 
 /** @param region the name of the source region */
 export function readerWarnings(
-  { kinds, strange, withheld }: Pick<Collection, 'kinds' | 'strange' | 'withheld'>,
-  { unanswered }: Evidence,
+  { kinds, unknownNameWarnings, forbidden }: Pick<Collection, 'kinds' | 'unknownNameWarnings' | 'forbidden'>,
+  { servicesWithoutBackend }: DependencyDetails,
   { unwatched }: Pick<View, 'unwatched'>,
   region: string,
 ): readonly string[] {
   return [
-    ...strange,
-    ...withheldWarnings(withheld, region),
-    ...unanswered.map(describeServiceWithoutBackend),
+    ...unknownNameWarnings,
+    ...forbiddenReadWarnings(forbidden, region),
+    ...servicesWithoutBackend.map(describeServiceWithoutBackend),
     ...failedApiWarnings(kinds),
     ...unwatched.map(describeUnwatched),
   ];
 }
 
 /** @param region the name of the source region */
-export const withheldWarnings = (withheld: readonly Withheld[], region: string): readonly string[] =>
-  withheld.map((part) => describeForbidden(part, region));
+export const forbiddenReadWarnings = (
+  withheld: readonly ForbiddenRead[],
+  region: string,
+): readonly string[] => withheld.map((part) => describeForbidden(part, region));
 
-function describeForbidden({ type, namespace, name, by }: Withheld, region: string): string {
+function describeForbidden({ type, namespace, name, by }: ForbiddenRead, region: string): string {
   const { group, kind, resource } = type;
   const qualifiedResource = group === '' ? resource : `${resource}.${group}`;
   const remedy = (verb: string) =>

@@ -11,9 +11,9 @@ import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { archiveKey, manifestKey } from '../points/layout.ts';
 import { publish } from '../points/publish.ts';
+import { NO_BASELINES } from './baselines.ts';
 import { type CaptureCache, markVerified, scenarioKey } from './capture-cache.ts';
-import { NOTHING_KNOWN } from './standings.ts';
-import { isStored, READ_AGAIN, recall } from './stored.ts';
+import { isStored, loadLastCapture, REVERIFY_INTERVAL } from './stored.ts';
 
 const signal = new AbortController().signal;
 const { archive: _, ...draft } = manifestOf();
@@ -34,14 +34,14 @@ beforeEach(async () => {
   store = directoryStore(root);
   const objects = [{ object: anObject('Secret', 'shop/db'), type: { resource: 'secrets', version: 'v1' } }];
   point = await publish({ draft, objects, namespaces: ['shop'] }, store, log, signal);
-  const remembered = { point, question: '', reads: [], withheld: [], standings: NOTHING_KNOWN };
-  cache = new Map([[key, { ...remembered, provenAt: undefined }]]);
+  const remembered = { point, inputsKey: '', reads: [], forbidden: [], baselines: NO_BASELINES };
+  cache = new Map([[key, { ...remembered, verifiedAt: undefined }]]);
   markVerified(cache, point, clock.tick());
   told.length = 0;
 });
 afterEach(() => rm(root, { recursive: true, force: true }));
 
-const recalled = () => recall({ store, cache, clock, log }, draft.scenario, signal);
+const recalled = () => loadLastCapture({ store, cache, clock, log }, draft.scenario, signal);
 
 async function flipAByte(file: string): Promise<void> {
   const path = join(root, file);
@@ -57,7 +57,7 @@ test.each(['archive', 'manifest'] as const)(
     const { name } = point.manifest;
     await flipAByte(part === 'archive' ? archiveKey(name) : manifestKey(name));
     expect(await isStored(store, point, signal)).toBe(true);
-    await clock.advance(millis(READ_AGAIN - 1));
+    await clock.advance(millis(REVERIFY_INTERVAL - 1));
     expect(await recalled()).toMatchObject({ last: { point }, warnings: [] });
 
     await clock.advance(millis(1));
@@ -70,17 +70,17 @@ test.each(['archive', 'manifest'] as const)(
 );
 
 test('an intact point is kept and is not read again until the next interval', async () => {
-  await clock.advance(READ_AGAIN);
+  await clock.advance(REVERIFY_INTERVAL);
   expect(await recalled()).toMatchObject({ last: { point, provenAt: clock.tick() }, warnings: [] });
   await flipAByte(archiveKey(point.manifest.name));
   expect(await recalled()).toMatchObject({ last: { point } });
-  await clock.advance(READ_AGAIN);
+  await clock.advance(REVERIFY_INTERVAL);
   expect(await recalled()).toMatchObject({ last: undefined });
 });
 
 test('a deleted point stays cached, and the reuse check detects that it is missing', async () => {
   await store.remove(archiveKey(point.manifest.name), signal);
-  await clock.advance(READ_AGAIN);
+  await clock.advance(REVERIFY_INTERVAL);
   expect(await recalled()).toMatchObject({ last: { point }, warnings: [] });
   expect(await isStored(store, point, signal)).toBe(false);
 });

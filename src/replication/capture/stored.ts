@@ -21,7 +21,7 @@ import {
  * How often a reused point is read back. Damage can go unnoticed, and affect a recovery, for this long. Each check
  * costs one download of the point.
  */
-export const READ_AGAIN: Millis = minutes(60);
+export const REVERIFY_INTERVAL: Millis = minutes(60);
 
 export interface StoredDeps {
   readonly store: Store;
@@ -30,7 +30,7 @@ export interface StoredDeps {
   readonly log: Log;
 }
 
-export interface Recalled {
+export interface LastCapture {
   /** The scenario's cached last point, unless it was found to be damaged. */
   readonly last: CachedCapture | undefined;
   /** Warnings about the damage, to be published with the replacement point. */
@@ -53,17 +53,18 @@ export async function isStored(
  * damaged, it is evicted so that a new point is created.
  * @throws StoreError
  */
-export async function recall(
+export async function loadLastCapture(
   { store, cache, clock, log }: StoredDeps,
   scenario: ScenarioIdentity,
   signal: AbortSignal,
-): Promise<Recalled> {
+): Promise<LastCapture> {
   const last = cache.get(scenarioKey(scenario));
   const intact = { last, warnings: [] };
   // Points with volume data are never reused, and an unverified point is about to be read anyway.
-  if (last?.provenAt === undefined || hasCopiedData(last.point.manifest)) return intact;
+  if (last?.verifiedAt === undefined || hasCopiedData(last.point.manifest)) return intact;
   const now = clock.tick();
-  if (between(last.provenAt, now) < READ_AGAIN || !(await isStored(store, last.point, signal))) return intact;
+  if (between(last.verifiedAt, now) < REVERIFY_INTERVAL || !(await isStored(store, last.point, signal)))
+    return intact;
   try {
     await storedArchive(store, last.point, signal);
   } catch (error) {

@@ -9,18 +9,24 @@ import type { PointFormat, PointManifest } from '../../domain/protection/point.t
 import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint, type Regions, type VerifyResult } from '../engine.ts';
-import { compare, differingFields, type Seen } from '../objects/compare.ts';
+import { compare, differingFields, type SourceObjects } from '../objects/compare.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { normalize } from '../objects/normalize.ts';
 import { eachObject } from '../points/archive.ts';
-import { damaged, storedArchive } from '../points/points.ts';
+import { damagedPointError, storedArchive } from '../points/points.ts';
 import { areUnchanged } from '../source/mirror-reader.ts';
-import { type View, type ViewDeps, viewOf, viewText } from '../source/view.ts';
+import { type View, type ViewDeps, viewFingerprint, viewOf } from '../source/view.ts';
 import { confirmation } from '../volumes/methods/method.ts';
 import type { Mover } from '../volumes/mover/access.ts';
-import { confirmData } from '../volumes/verify/confirm.ts';
-import type { Samples } from '../volumes/verify/samples.ts';
-import { type CaptureCache, forgetPoint, markVerified, questionText, scenarioKey } from './capture-cache.ts';
+import type { SampleSchedule } from '../volumes/verify/sample-schedule.ts';
+import { verifyVolumeCopies } from '../volumes/verify/verify-copies.ts';
+import {
+  type CaptureCache,
+  captureInputsKey,
+  forgetPoint,
+  markVerified,
+  scenarioKey,
+} from './capture-cache.ts';
 import { collectFrom } from './collect.ts';
 
 /** There can be thousands of differences. */
@@ -29,7 +35,7 @@ const MAX_LISTED_DIFFERENCES = 20;
 export interface VerifyDeps extends ViewDeps {
   readonly store: Store;
   readonly cache: CaptureCache;
-  readonly samples: Samples;
+  readonly samples: SampleSchedule;
   readonly mover?: Mover | undefined;
   readonly log: Log;
   /** The uid of the objective cluster, if known. */
@@ -65,7 +71,7 @@ export async function verify(
   const { problems, warnings, restored } =
     compared.differences.length > 0
       ? confirmation()
-      : await confirmData(
+      : await verifyVolumeCopies(
           point.manifest,
           spec,
           recovery,
@@ -91,13 +97,13 @@ async function currentObjects(
   spec: DRScenarioSpec,
   view: View,
   signal: AbortSignal,
-): Promise<Seen> {
+): Promise<SourceObjects> {
   const { reader } = view;
   const cached = cache.get(scenarioKey(manifest.scenario));
   const isCacheValid =
-    cached?.point.digest === digest && cached.question === questionText(spec, viewText(view));
-  if (isCacheValid && cached.seen !== undefined && cached.reads.length > 0)
-    if (await areUnchanged(cached.reads, reader, signal)) return cached.seen;
+    cached?.point.digest === digest && cached.inputsKey === captureInputsKey(spec, viewFingerprint(view));
+  if (isCacheValid && cached.sourceObjects !== undefined && cached.reads.length > 0)
+    if (await areUnchanged(cached.reads, reader, signal)) return cached.sourceObjects;
   return collectFrom(spec, reader, signal);
 }
 
@@ -109,17 +115,17 @@ async function currentObjects(
 async function readBack(
   store: Store,
   point: PublishedPoint,
-  now: Seen,
+  now: SourceObjects,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, readonly string[]>> {
   const { manifest } = point;
   const read = await digestsOf(await storedArchive(store, point, signal), manifest.formatVersion, now);
   const problem = findArchiveProblem(manifest, read.digests);
-  if (problem !== undefined) throw damaged(store, manifest.name, problem);
+  if (problem !== undefined) throw damagedPointError(store, manifest.name, problem);
   return read.fields;
 }
 
-async function digestsOf(archive: Uint8Array, format: PointFormat, now: Seen) {
+async function digestsOf(archive: Uint8Array, format: PointFormat, now: SourceObjects) {
   const digests = new Map<string, string>();
   const fields = new Map<string, readonly string[]>();
   await eachObject(archive, (stored) => {

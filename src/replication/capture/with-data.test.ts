@@ -14,11 +14,11 @@ import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import type { VolumeStrategy } from '../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { Store } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
+import { createManifestCache } from '../points/list.ts';
 import { type Draft, publish } from '../points/publish.ts';
-import { nothingKnown } from '../points/survey.ts';
 import { SNAPSHOT, SNAPSHOT_API } from '../volumes/kinds.ts';
-import { createTrials } from '../volumes/snapshot/trials.ts';
-import { captureWithData, type SeenWithData } from './with-data.ts';
+import { createDriverKnowledge } from '../volumes/snapshot/driver-knowledge.ts';
+import { captureWithData, type VolumeCaptureResult } from './with-data.ts';
 
 const clock = manualClock();
 const signal = new AbortController().signal;
@@ -136,7 +136,7 @@ function cutting(log: KubeObject): Regions {
   );
   const recovery = memoryCluster('eu-north', SERVED, (key, cluster) => {
     const object = cluster.objects.get(key);
-    if (object !== undefined && object['status'] === undefined) cluster.say(key, { readyToUse: true });
+    if (object !== undefined && object['status'] === undefined) cluster.setStatus(key, { readyToUse: true });
   });
   recovery.put(anObject('CSIDriver', DRIVER, { apiVersion: 'storage.k8s.io/v1' }));
   return { source: source.cluster, recovery: recovery.cluster };
@@ -149,7 +149,7 @@ function cutSnapshot(key: string, cluster: MemoryCluster): void {
   const content = `content-of-${object.metadata.name}`;
   const status = { snapshotHandle: content, creationTime: 1_800_000_000_000_000_000 };
   cluster.put(anObject('VolumeSnapshotContent', content, { apiVersion: SNAPSHOT_API, status }));
-  cluster.say(key, {
+  cluster.setStatus(key, {
     readyToUse: true,
     creationTime: '2027-01-15T08:00:00Z',
     boundVolumeSnapshotContentName: content,
@@ -161,7 +161,7 @@ async function captureAfter(
   regions: Regions = { source: bare('eu-west'), recovery: bare('eu-north') },
   claims: readonly KubeObject[] = [claim],
 ) {
-  const concluded: SeenWithData[] = [];
+  const concluded: VolumeCaptureResult[] = [];
   const maker = { owner: shop, store: store.location };
   const capture = {
     scenario: shop,
@@ -173,12 +173,12 @@ async function captureAfter(
     }),
     regions,
     store,
-    manifests: nothingKnown(),
+    manifests: createManifestCache(),
     busy: new Set<string>(),
     view: { log: silent, clock, mirrors: undefined },
-    volumes: { clock, log: silent, trials: createTrials(clock), maker },
+    volumes: { clock, log: silent, trials: createDriverKnowledge(clock), maker },
     last,
-    conclude: async (seen: SeenWithData): Promise<CaptureResult> => {
+    conclude: async (seen: VolumeCaptureResult): Promise<CaptureResult> => {
       concluded.push(seen);
       return { kind: 'incomplete', messages: [] };
     },

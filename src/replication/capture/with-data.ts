@@ -6,20 +6,20 @@
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
 import { type Instant, toRfc3339 } from '../../domain/time.ts';
-import { copiedBefore } from '../../domain/volumes/copied-before.ts';
+import { previouslyCopiedPvcs } from '../../domain/volumes/previously-copied.ts';
 import { type Store, StoreError } from '../../store/store.ts';
 import type { CaptureResult, PublishedPoint, Regions } from '../engine.ts';
 import { pointName } from '../points/layout.ts';
+import type { ManifestCache } from '../points/list.ts';
 import { newestPoint } from '../points/points.ts';
 import { freeName } from '../points/publish.ts';
-import type { Known } from '../points/survey.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { type View, type ViewDeps, viewOf } from '../source/view.ts';
-import { excluded, pairOf, type VolumeData } from '../volumes/choose/choose.ts';
+import { excluded, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
 import { hasVolume } from '../volumes/kinds.ts';
-import type { Cut } from '../volumes/snapshot/cut.ts';
-import { cutBetweenHooks } from '../volumes/snapshot/cut-between-hooks.ts';
-import type { CutRequest, VolumeDeps } from '../volumes/snapshot/plan-cut.ts';
+import type { VolumeCapture } from '../volumes/snapshot/capture-volumes.ts';
+import { captureVolumesWithHooks } from '../volumes/snapshot/capture-with-hooks.ts';
+import type { VolumeCaptureRequest, VolumeDeps } from '../volumes/snapshot/plan-capture.ts';
 import { type Collection, collectFrom } from './collect.ts';
 
 export interface DataCapture {
@@ -28,7 +28,7 @@ export interface DataCapture {
   readonly regions: Regions;
   readonly store: Store;
   /** The manifests that this process has already read from the store. */
-  readonly manifests: Known;
+  readonly manifests: ManifestCache;
   /** Names of the points that this process is writing. */
   readonly busy: Set<string>;
   readonly view: ViewDeps;
@@ -36,10 +36,10 @@ export interface DataCapture {
   /** The last point, if this process has captured the scenario before. */
   readonly last: { readonly point: PublishedPoint } | undefined;
   /** Publishes the point under the reserved `name`. */
-  readonly conclude: (seen: SeenWithData, name: string) => Promise<CaptureResult>;
+  readonly conclude: (seen: VolumeCaptureResult, name: string) => Promise<CaptureResult>;
 }
 
-export interface SeenWithData {
+export interface VolumeCaptureResult {
   /** The objects as read after the snapshots. Undefined if no snapshot was taken; the first read is then used. */
   readonly again: { readonly view: View; readonly collection: Collection } | undefined;
   readonly data: VolumeData;
@@ -49,7 +49,7 @@ export interface SeenWithData {
   readonly warnings: readonly string[];
 }
 
-export function claimsIn({ included }: Pick<Collection, 'included'>): readonly KubeObject[] {
+export function pvcsIn({ included }: Pick<Collection, 'included'>): readonly KubeObject[] {
   return [...included].flatMap(([key, { object }]) =>
     key.startsWith('PersistentVolumeClaim/') ? [object] : [],
   );
@@ -107,10 +107,10 @@ async function reserveName(
 async function learnFromNewest(
   { store, scenario, spec, regions, manifests, volumes: { trials, log }, last }: DataCapture,
   signal: AbortSignal,
-): Promise<Pick<CutRequest, 'copiedBefore' | 'previous'>> {
+): Promise<Pick<VolumeCaptureRequest, 'copiedBefore' | 'previous'>> {
   const newest = last?.point ?? (await newestPoint(store, scenario, manifests, log, signal));
-  const copied = copiedBefore(newest?.manifest, spec);
-  const pair = pairOf(spec, regions);
+  const copied = previouslyCopiedPvcs(newest?.manifest, spec);
+  const pair = regionPairOf(spec, regions);
   for (const { claim, snapshot } of last === undefined ? (newest?.manifest.volumes ?? []) : [])
     if (copied.has(claim) && snapshot?.sampled === true) trials.learn(pair, snapshot.driver, { kind: 'yes' });
   return { copiedBefore: copied, previous: newest?.manifest.volumes };
@@ -122,14 +122,14 @@ type AttemptResult =
   | { readonly kind: 'missed'; readonly claims: readonly KubeObject[]; readonly unseen: readonly string[] };
 
 async function captureOnce(
-  capture: DataCapture & Pick<CutRequest, 'copiedBefore' | 'previous'>,
+  capture: DataCapture & Pick<VolumeCaptureRequest, 'copiedBefore' | 'previous'>,
   name: string,
   pvcs: readonly KubeObject[],
   signal: AbortSignal,
 ): Promise<AttemptResult> {
   const { spec, regions, volumes, previous } = capture;
   const request = { point: name, claims: pvcs, spec, regions, copiedBefore: capture.copiedBefore, previous };
-  const result = await cutBetweenHooks(request, volumes, signal);
+  const result = await captureVolumesWithHooks(request, volumes, signal);
   if (result.kind === 'incomplete') return result;
   const { cut, warnings } = result;
   try {
@@ -146,7 +146,7 @@ async function captureOnce(
 async function concludeSnapshots(
   capture: DataCapture,
   name: string,
-  { cut, warnings }: { readonly cut: Cut; readonly warnings: readonly string[] },
+  { cut, warnings }: { readonly cut: VolumeCapture; readonly warnings: readonly string[] },
   signal: AbortSignal,
 ): Promise<AttemptResult> {
   const { scenario, spec, regions } = capture;
@@ -159,7 +159,7 @@ async function concludeSnapshots(
   const view = await viewOf(capture.view, request, signal);
   const collection = await collectFrom(spec, view.reader, signal);
   view.done();
-  const pvcs = claimsIn(collection);
+  const pvcs = pvcsIn(collection);
   const unseen = pvcs
     .filter(hasVolume)
     .map((claim) => objectKey(claim))

@@ -6,7 +6,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import { seconds } from '../../domain/time.ts';
 import { orAborted } from '../../kube/deadline.ts';
 import { KubeError } from '../../kube/errors.ts';
-import { aroundCapture } from './around-capture.ts';
+import { withCaptureHooks } from './around-capture.ts';
 
 const deps = { clock: manualClock(), log: silent };
 const around = hooks(
@@ -27,7 +27,7 @@ describe('around a capture', () => {
       source.ran.push('work');
       return 7;
     };
-    expect(await aroundCapture(around, source.cluster, deps, never, work)).toEqual({
+    expect(await withCaptureHooks(around, source.cluster, deps, never, work)).toEqual({
       kind: 'done',
       value: 7,
       warnings: [],
@@ -37,13 +37,13 @@ describe('around a capture', () => {
 
   it('sends no requests if there are no capture hooks', async () => {
     const quiet = partialCluster('eu-west', {});
-    const result = await aroundCapture(hooks({ when: 'AfterRestore' }), quiet, deps, never, async () => 1);
+    const result = await withCaptureHooks(hooks({ when: 'AfterRestore' }), quiet, deps, never, async () => 1);
     expect(result).toEqual({ kind: 'done', value: 1, warnings: [] });
   });
 
   it('skips the work if a BeforeCapture hook fails, but still runs the AfterCapture hooks', async () => {
     const source = region([pod('db-0')], failing('freeze'));
-    const result = await aroundCapture(around, source.cluster, deps, never, () => {
+    const result = await withCaptureHooks(around, source.cluster, deps, never, () => {
       throw new Error('this must not be called');
     });
     expect(result).toEqual({
@@ -56,13 +56,13 @@ describe('around a capture', () => {
   it('thaws after the work has failed, and throws what the work threw', async () => {
     const source = region([pod('db-0')]);
     const work = () => Promise.reject(new KubeError('Unavailable', 'no snapshot', { cluster: 'eu-west' }));
-    await expect(aroundCapture(around, source.cluster, deps, never, work)).rejects.toThrow('no snapshot');
+    await expect(withCaptureHooks(around, source.cluster, deps, never, work)).rejects.toThrow('no snapshot');
     expect(source.ran.at(-1)).toBe('db-0/db: thaw');
   });
 
   it('reports both errors if the work and the thaw fail', async () => {
     const source = region([pod('db-0')], failing('thaw'));
-    const result = await aroundCapture(around, source.cluster, deps, never, () =>
+    const result = await withCaptureHooks(around, source.cluster, deps, never, () =>
       Promise.reject(new Error('no snapshot')),
     );
     expect(result).toEqual({
@@ -73,7 +73,7 @@ describe('around a capture', () => {
 
   it('fails the capture if the thaw fails', async () => {
     const source = region([pod('db-0')], failing('thaw'));
-    expect(await aroundCapture(around, source.cluster, deps, never, async () => 7)).toEqual({
+    expect(await withCaptureHooks(around, source.cluster, deps, never, async () => 7)).toEqual({
       kind: 'failed',
       messages: ['hook thaw: ended with exit code 1 in Pod db-0, container db'],
     });
@@ -93,14 +93,16 @@ describe('around a capture', () => {
       stop.abort(new Error('stopped'));
       return Promise.reject(new Error('stopped'));
     };
-    await expect(aroundCapture(around, source.cluster, deps, stop.signal, work)).rejects.toThrow('stopped');
+    await expect(withCaptureHooks(around, source.cluster, deps, stop.signal, work)).rejects.toThrow(
+      'stopped',
+    );
     expect(limits).toEqual([5000]);
   });
 
   it('passes on warnings of hooks that may fail', async () => {
     const source = region([pod('db-0')], failing('freeze'));
     const list = around.map((hook) => ({ ...hook, onFailure: 'Continue' as const }));
-    expect(await aroundCapture(list, source.cluster, deps, never, async () => 7)).toMatchObject({
+    expect(await withCaptureHooks(list, source.cluster, deps, never, async () => 7)).toMatchObject({
       kind: 'done',
       warnings: [expect.stringContaining('hook freeze')],
     });
@@ -121,7 +123,7 @@ describe('a thaw', () => {
         return isThaw(command) && name === 'db-2' ? { kind: 'exited', code: 1, output: '' } : done;
       });
       const list = around.map((hook) => ({ ...hook, onFailure }));
-      const result = aroundCapture(list, source.cluster, { clock, log: silent }, never, async () => 7);
+      const result = withCaptureHooks(list, source.cluster, { clock, log: silent }, never, async () => 7);
       await clock.advance(seconds(5));
       expect(JSON.stringify(await result)).toContain('hook thaw: ended with exit code 1 in Pod db-2');
       expect(clock.sleeping()).toBe(0);
@@ -142,7 +144,7 @@ describe('a thaw', () => {
       if (isThaw(command) && failures-- > 0) throw unavailable();
       return done;
     });
-    const result = aroundCapture(around, source.cluster, { clock, log: silent }, never, async () => 7);
+    const result = withCaptureHooks(around, source.cluster, { clock, log: silent }, never, async () => 7);
     await clock.advance(seconds(10));
     expect(await result).toEqual({ kind: 'done', value: 7, warnings: [] });
   });
@@ -153,7 +155,7 @@ describe('a thaw', () => {
       if (isThaw(command)) throw unavailable();
       return done;
     });
-    const result = aroundCapture(around, source.cluster, { clock, log: silent }, never, async () => 7);
+    const result = withCaptureHooks(around, source.cluster, { clock, log: silent }, never, async () => 7);
     await clock.advance(seconds(60));
     expect(await result).toEqual({
       kind: 'failed',
@@ -174,7 +176,7 @@ describe('a thaw', () => {
     });
     const work = async () => stop.abort(new Error('stopped'));
     const logged = { ...silent, warn: (fields: object) => void warnings.push(fields) };
-    const result = aroundCapture(around, source.cluster, { clock, log: logged }, stop.signal, work);
+    const result = withCaptureHooks(around, source.cluster, { clock, log: logged }, stop.signal, work);
     await clock.advance(seconds(1));
     isDown = false;
     await clock.advance(seconds(9));
@@ -187,7 +189,7 @@ describe('a thaw', () => {
     const pods = [pod('db-0'), pod('db-1')];
     const source = region(pods);
     const work = async () => void pods.splice(0, 1, pod('db-0', 'Running', { deletionTimestamp: 'now' }));
-    expect(await aroundCapture(around, source.cluster, deps, never, work)).toMatchObject({ kind: 'done' });
+    expect(await withCaptureHooks(around, source.cluster, deps, never, work)).toMatchObject({ kind: 'done' });
     expect(thaws(source.ran).toSorted()).toEqual(['db-0/db: thaw', 'db-1/db: thaw']);
   });
 
@@ -196,7 +198,7 @@ describe('a thaw', () => {
     const source = region(pods, async (name) =>
       name === 'db-1' ? { kind: 'exited', code: 1, output: 'not frozen' } : done,
     );
-    expect(await aroundCapture(around, source.cluster, deps, never, async () => 7)).toMatchObject({
+    expect(await withCaptureHooks(around, source.cluster, deps, never, async () => 7)).toMatchObject({
       kind: 'done',
     });
     expect(source.ran).toContain('db-1/db: thaw');
@@ -204,7 +206,7 @@ describe('a thaw', () => {
 
   it('is not retried if there is no Pod to thaw', async () => {
     const source = region([]);
-    expect(await aroundCapture(around, source.cluster, deps, never, async () => 7)).toMatchObject({
+    expect(await withCaptureHooks(around, source.cluster, deps, never, async () => 7)).toMatchObject({
       kind: 'failed',
       messages: [expect.stringContaining('no Pod'), expect.stringContaining('no Pod')],
     });

@@ -8,14 +8,20 @@ import { between, type Clock, type Millis, millis, minutes, seconds } from '../.
 import type { Cluster } from '../../kube/cluster.ts';
 import { DeadlineExceededError, withDeadline } from '../../kube/deadline.ts';
 import { describeError, type Log } from '../../kube/log.ts';
-import { type HookOutcome, type HookProgress, mayWorkLater, noProgress, runHooks } from './run-hooks.ts';
+import {
+  type HookOutcome,
+  type HookProgress,
+  isRetryableOutcome,
+  noProgress,
+  runHooks,
+} from './run-hooks.ts';
 
-export type Surrounded<T> =
+export type HookedResult<T> =
   | { readonly kind: 'done'; readonly value: T; readonly warnings: readonly string[] }
   /** No recovery point may be published. If the work itself failed too, its error is the first message. */
   | { readonly kind: 'failed'; readonly messages: readonly string[] };
 
-export interface SurroundDeps {
+export interface CaptureHookDeps {
   readonly clock: Clock;
   readonly log: Log;
 }
@@ -33,14 +39,14 @@ const SHUTDOWN_COMMAND_TIMEOUT = seconds(5);
  * @param work runs between the hooks, e.g. taking the snapshots
  * @throws what `work` throws, unless an AfterCapture hook failed too; the signal's reason
  */
-export async function aroundCapture<T>(
+export async function withCaptureHooks<T>(
   hooks: readonly HookSpec[],
   source: Cluster,
-  deps: SurroundDeps,
+  deps: CaptureHookDeps,
   signal: AbortSignal,
   work: () => Promise<T>,
-): Promise<Surrounded<T>> {
-  if (!isSurrounded(hooks)) return { kind: 'done', value: await work(), warnings: [] };
+): Promise<HookedResult<T>> {
+  if (!hasCaptureHooks(hooks)) return { kind: 'done', value: await work(), warnings: [] };
   let before: readonly HookOutcome[] = [];
   let workResult: WorkResult<T> | undefined;
   try {
@@ -63,7 +69,7 @@ export async function aroundCapture<T>(
 }
 
 /** Whether there are any BeforeCapture or AfterCapture hooks. */
-export const isSurrounded = (hooks: readonly HookSpec[]): boolean =>
+export const hasCaptureHooks = (hooks: readonly HookSpec[]): boolean =>
   hooks.some(({ when }) => when !== 'AfterRestore');
 
 type WorkResult<T> =
@@ -107,7 +113,7 @@ async function retryAfterCapture(
   for (let backoff: Millis = INITIAL_BACKOFF; ; backoff = millis(Math.min(backoff * 2, MAX_BACKOFF))) {
     const outcomes = await runHooks('AfterCapture', hooks, source, signal, options);
     const isLate = between(since, clock.tick()) + backoff > retryFor;
-    if (isLate || !outcomes.some(mayWorkLater)) return outcomes;
+    if (isLate || !outcomes.some(isRetryableOutcome)) return outcomes;
     await clock.sleep(backoff, signal);
   }
 }

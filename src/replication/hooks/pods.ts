@@ -7,12 +7,12 @@ import type { Cluster } from '../../kube/cluster.ts';
 import { PODS } from '../../kube/resource-types.ts';
 
 /** The maximum number of Pods that a message names. */
-export const TOLD = 3;
+export const MAX_LISTED_HOOK_PODS = 3;
 
 export const podsText = (number: number): string => (number === 1 ? '1 Pod' : `${number} Pods`);
 
 /** The container that a command runs in. */
-export interface Place {
+export interface HookExecTarget {
   readonly namespace: string;
   readonly name: string;
   readonly uid: string;
@@ -38,7 +38,7 @@ export async function podsFor(
   hook: HookSelector,
   cluster: Cluster,
   signal: AbortSignal,
-): Promise<{ readonly pods: readonly Place[] } | NoPods> {
+): Promise<{ readonly pods: readonly HookExecTarget[] } | NoPods> {
   const { namespace, podSelector, when } = hook;
   const labelSelector = Object.entries(podSelector)
     .map(([label, value]) => `${label}=${value}`)
@@ -74,7 +74,7 @@ function phasesOf(pods: readonly KubeObject[]): string {
   const phase = (pod: KubeObject): string =>
     isTerminating(pod) ? 'Terminating' : (textAt(pod, 'status', 'phase') ?? 'Unknown');
   return pods
-    .slice(0, TOLD)
+    .slice(0, MAX_LISTED_HOOK_PODS)
     .map((pod) => `${pod.metadata.name} is ${phase(pod)}`)
     .join(', ');
 }
@@ -86,7 +86,7 @@ const containersOf = (pod: KubeObject): readonly string[] =>
 const defaultContainer = ({ metadata }: KubeObject): string | undefined =>
   metadata.annotations?.['kubectl.kubernetes.io/default-container'];
 
-function execTargetIn(pod: KubeObject, requested: string | undefined): Place | undefined {
+function execTargetIn(pod: KubeObject, requested: string | undefined): HookExecTarget | undefined {
   const names = containersOf(pod);
   const existing = (container: string | undefined) => names.find((name) => name === container);
   const container =

@@ -8,7 +8,7 @@ import { formatDuration, type Millis, millis, parseDuration, seconds } from '../
 import type { Cluster, ExecResult } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
-import { type Place, podsFor, podsText, TOLD } from './pods.ts';
+import { type HookExecTarget, MAX_LISTED_HOOK_PODS, podsFor, podsText } from './pods.ts';
 
 export type When = HookSpec['when'];
 
@@ -58,14 +58,15 @@ export async function runHooks(
     signal.throwIfAborted();
     const known = progress.hooks.get(keyOf(hook));
     const outcome = known ?? (await runHook(hook, cluster, { progress, maxCommandTimeout }, signal));
-    if (!mayWorkLater(outcome)) progress.hooks.set(keyOf(hook), outcome);
+    if (!isRetryableOutcome(outcome)) progress.hooks.set(keyOf(hook), outcome);
     outcomes.push(outcome);
     if (outcome.kind === 'failed' && when !== 'AfterCapture') break;
   }
   return outcomes;
 }
 
-export const mayWorkLater = (outcome: HookOutcome): boolean => outcome.kind !== 'succeeded' && outcome.again;
+export const isRetryableOutcome = (outcome: HookOutcome): boolean =>
+  outcome.kind !== 'succeeded' && outcome.again;
 
 /** The key includes the selector, because one hook may run for several Pod templates with different labels. */
 const keyOf = ({ name, podSelector }: HookSpec): string => JSON.stringify([name, podSelector]);
@@ -111,7 +112,7 @@ function summarise(hook: HookSpec, results: readonly PodResult[]): HookOutcome {
   const messages = problems.flatMap(({ problem }) => problem ?? []);
   // An AfterCapture hook is retried if that may help in any Pod, whatever happened in the others.
   const again = hook.when === 'AfterCapture' ? problems.some(isRetryable) : problems.every(isRetryable);
-  return failed(hook, firstLines(messages, TOLD).join('; '), again);
+  return failed(hook, firstLines(messages, MAX_LISTED_HOOK_PODS).join('; '), again);
 }
 
 const isRetryable = ({ again }: PodResult): boolean => again;
@@ -134,7 +135,7 @@ interface PodResult {
 }
 
 async function runIn(
-  pod: Place,
+  pod: HookExecTarget,
   { command }: HookSpec,
   timeout: Millis,
   cluster: Cluster,
@@ -153,7 +154,11 @@ async function runIn(
   }
 }
 
-function problemOf({ name, container }: Place, result: ExecResult, timeout: Millis): string | undefined {
+function problemOf(
+  { name, container }: HookExecTarget,
+  result: ExecResult,
+  timeout: Millis,
+): string | undefined {
   const output = result.output === '' ? '' : `: ${result.output}`;
   const where = `in Pod ${name}, container ${container}`;
   switch (result.kind) {

@@ -12,7 +12,7 @@ import { compareVersions } from '../../kube/resource-version.ts';
 import { canonicalJson, objectDigest } from './digest.ts';
 
 /** The current source objects, collected in the same way as for the capture. */
-export interface Seen {
+export interface SourceObjects {
   readonly included: ReadonlyMap<string, { readonly object: KubeObject }>;
   /** The keys that the selection matches directly. */
   readonly chosen: ReadonlySet<string>;
@@ -38,7 +38,7 @@ const CLOCK_TOLERANCE: Millis = minutes(1);
  */
 export function compare(
   manifest: PointManifest,
-  now: Seen,
+  now: SourceObjects,
   fields: ReadonlyMap<string, readonly string[]> = new Map(),
 ): Comparison {
   const differences: string[] = [];

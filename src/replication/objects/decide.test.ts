@@ -1,9 +1,9 @@
 import { describe, expect, test } from 'vitest';
 import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { bounded, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
+import { boundedName, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import { prepare } from '../restore/prepare.ts';
-import { type Decision, decide, type Known } from './decide.ts';
+import { type Decision, decide, type OwnershipContext } from './decide.ts';
 
 const shop = { namespace: 'dr', name: 'shop', uid: 'u1' };
 
@@ -90,7 +90,7 @@ const mesh = managedBy(['mesh'], 'ConfigMap');
 
 interface Row {
   readonly existing: KubeObject;
-  readonly known?: Known;
+  readonly known?: OwnershipContext;
   readonly decided: Decision['kind'];
 }
 
@@ -134,17 +134,17 @@ describe('a namespaced object that Antipode does not own', () => {
     ],
     [
       'is accepted when its controller created the same name in other namespaces',
-      { existing: mesh, known: { namesakes: [mesh], makers: ['mesh'] }, decided: 'accept' },
+      { existing: mesh, known: { sameNameObjects: [mesh], makers: ['mesh'] }, decided: 'accept' },
     ],
     [
       'is also accepted when it has a cluster-scoped owner',
-      { existing: mesh, known: { owners: [bundle], namesakes: [mesh] }, decided: 'accept' },
+      { existing: mesh, known: { owners: [bundle], sameNameObjects: [mesh] }, decided: 'accept' },
     ],
     [
       'is accepted when it is a bare ServiceAccount that other namespaces also have',
       {
         existing: make('ServiceAccount', 'web'),
-        known: { namesakes: [make('ServiceAccount', 'web')] },
+        known: { sameNameObjects: [make('ServiceAccount', 'web')] },
         decided: 'accept',
       },
     ],
@@ -152,19 +152,19 @@ describe('a namespaced object that Antipode does not own', () => {
       'is foreign when it is a bare ServiceAccount but a user created the source copy',
       {
         existing: make('ServiceAccount', 'web'),
-        known: { namesakes: [make('ServiceAccount', 'web')], makers: ['helm'] },
+        known: { sameNameObjects: [make('ServiceAccount', 'web')], makers: ['helm'] },
         decided: 'foreign',
       },
     ],
     [
       'is foreign when another controller created the same name in other namespaces',
-      { existing: mesh, known: { namesakes: [managedBy(['other'], 'ConfigMap')] }, decided: 'foreign' },
+      { existing: mesh, known: { sameNameObjects: [managedBy(['other'], 'ConfigMap')] }, decided: 'foreign' },
     ],
     [
       'is foreign when a user created it and the copies in other namespaces',
       {
         existing: managedBy(['argocd-controller'], 'ConfigMap'),
-        known: { namesakes: [managedBy(['argocd-controller'], 'ConfigMap')] },
+        known: { sameNameObjects: [managedBy(['argocd-controller'], 'ConfigMap')] },
         decided: 'foreign',
       },
     ],
@@ -172,7 +172,7 @@ describe('a namespaced object that Antipode does not own', () => {
       'is foreign when a controller only modified user-created objects, here and in other namespaces',
       {
         existing: managedBy(['helm', 'mesh'], 'ConfigMap'),
-        known: { namesakes: [managedBy(['helm', 'mesh'], 'ConfigMap')] },
+        known: { sameNameObjects: [managedBy(['helm', 'mesh'], 'ConfigMap')] },
         decided: 'foreign',
       },
     ],
@@ -180,7 +180,7 @@ describe('a namespaced object that Antipode does not own', () => {
       'is foreign when it is a PVC, even though one controller creates all of them',
       {
         existing: managedBy(['kube-controller-manager'], 'PersistentVolumeClaim'),
-        known: { namesakes: [managedBy(['kube-controller-manager'], 'PersistentVolumeClaim')] },
+        known: { sameNameObjects: [managedBy(['kube-controller-manager'], 'PersistentVolumeClaim')] },
         decided: 'foreign',
       },
     ],
@@ -202,7 +202,7 @@ describe('a namespaced object that Antipode does not own', () => {
     ],
     [
       'is foreign when it belongs to a resource in the target, even if its controller created the same name elsewhere',
-      { existing: mesh, known: { named: [database], namesakes: [mesh] }, decided: 'foreign' },
+      { existing: mesh, known: { named: [database], sameNameObjects: [mesh] }, decided: 'foreign' },
     ],
   ])('%s', (_, { existing, known, decided }) => {
     expect(
@@ -223,9 +223,9 @@ describe('a namespaced object that Antipode does not own', () => {
   });
 
   test('is reported with its owner', () => {
-    const whose = (existing: KubeObject, known: Known = {}) => {
+    const whose = (existing: KubeObject, known: OwnershipContext = {}) => {
       const decided = decide(existing, existing, shop, known);
-      return decided.kind === 'foreign' ? decided.whose : undefined;
+      return decided.kind === 'foreign' ? decided.owner : undefined;
     };
     expect(whose(managedBy(['helm']))).toEqual({ kind: 'user' });
     expect(whose(managedBy(['operator']))).toEqual({ kind: 'controller', name: 'operator' });
@@ -278,5 +278,5 @@ test('scenario labels are valid and distinct, however long the names', () => {
   expect(label.length).toBeLessThanOrEqual(63);
   expect(label).toMatch(/^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$/);
   expect(scenarioLabel({ ...long, name: `${'s'.repeat(252)}t` })).not.toBe(label);
-  expect(bounded('a.b', 63)).toBe('a.b');
+  expect(boundedName('a.b', 63)).toBe('a.b');
 });

@@ -7,11 +7,11 @@ import { groupOf, type KubeObject } from '../../api/object.ts';
 import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
 import { WORKLOAD_KINDS } from '../../domain/graph/pod-template.ts';
-import type { Why } from '../apply-outcome.ts';
+import type { FailureExplanation } from '../apply-outcome.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { canonicalJson } from './digest.ts';
-import { controllersOf } from './makers.ts';
-import { differenceOf, isOfPlace, type Needs, useShared } from './shared.ts';
+import { controllersOf } from './field-managers.ts';
+import { checkShared, differenceOf, isNamespacePolicy, type SharedRequirements } from './shared.ts';
 
 export type Decision =
   | { readonly kind: 'create' }
@@ -22,17 +22,17 @@ export type Decision =
   /** The cluster created the object. The source's fields are added, but never by force. */
   | { readonly kind: 'complement'; readonly existing: KubeObject }
   /** The object belongs to someone else. For a shared object, `why` explains what makes it unusable. */
-  | { readonly kind: 'foreign'; readonly whose: Whose; readonly why?: Why }
+  | { readonly kind: 'foreign'; readonly owner: ForeignOwner; readonly why?: FailureExplanation }
   | { readonly kind: 'being-deleted'; readonly existing: KubeObject };
 
 /** The remedy depends on the owner: a controller would recreate an object that is deleted. */
-export type Whose =
+export type ForeignOwner =
   | { readonly kind: 'scenario'; readonly name: string }
   | { readonly kind: 'controller'; readonly name: string }
   | { readonly kind: 'user' };
 
 /** Optional context beyond the two objects themselves. */
-export interface Known {
+export interface OwnershipContext {
   /** The captured object's field managers; undefined if the point does not record them. */
   readonly makers?: readonly string[] | undefined;
   /** The owner chain of the existing object. */
@@ -40,11 +40,11 @@ export interface Known {
   /** Custom resources that both objects name in a label or annotation, and the owners of those resources. */
   readonly named?: readonly KubeObject[];
   /** Objects of the same kind and name in the target's other namespaces. */
-  readonly namesakes?: readonly KubeObject[];
+  readonly sameNameObjects?: readonly KubeObject[];
   /** Whether no other application runs in the target namespace, so it was prepared for this one. */
   readonly isPrepared?: boolean;
   /** What the point requires of a shared, cluster-scoped object. */
-  readonly needs?: Needs;
+  readonly needs?: SharedRequirements;
 }
 
 /**
@@ -55,7 +55,7 @@ export function decide(
   captured: KubeObject,
   existing: KubeObject | undefined,
   scenario: ScenarioIdentity,
-  context: Known = {},
+  context: OwnershipContext = {},
 ): Decision {
   if (existing === undefined) return { kind: 'create' };
   if (existing.metadata.deletionTimestamp !== undefined) return { kind: 'being-deleted', existing };
@@ -70,15 +70,15 @@ export function decide(
   if (captured.metadata.namespace === undefined) return decideShared(captured, existing, context);
   const rule = ACCEPT_RULES.find(({ when }) => when(existing, scenario, context));
   if (rule !== undefined) return accepted(existing, rule.note?.(captured, existing));
-  if (isOfPlace(captured)) return decideShared(captured, existing, context);
-  return { kind: 'foreign', whose: foreignOwnerOf(existing, context) };
+  if (isNamespacePolicy(captured)) return decideShared(captured, existing, context);
+  return { kind: 'foreign', owner: foreignOwnerOf(existing, context) };
 }
 
 const accepted = (existing: KubeObject, note: string | undefined): Decision =>
   note === undefined ? { kind: 'accept', existing } : { kind: 'accept', existing, note };
 
 interface AcceptRule {
-  readonly when: (existing: KubeObject, scenario: ScenarioIdentity, context: Known) => boolean;
+  readonly when: (existing: KubeObject, scenario: ScenarioIdentity, context: OwnershipContext) => boolean;
   readonly note?: (captured: KubeObject, existing: KubeObject) => string | undefined;
 }
 
@@ -99,12 +99,12 @@ const ACCEPT_RULES: readonly AcceptRule[] = [
   },
   {
     // A platform controller creates it in every namespace: ServiceAccounts, pull secrets, a mesh's CA certificate.
-    when: (existing, _, { owners = [], named = [], namesakes = [], makers }) =>
+    when: (existing, _, { owners = [], named = [], sameNameObjects: sameNameObjects = [], makers }) =>
       isPlatformKind(existing) &&
       named.length === 0 &&
       owners.every(({ metadata }) => metadata.namespace === undefined) &&
       hasSameController(existing, makers) &&
-      namesakes.some((other) => hasSameController(other, controllersOf(existing))),
+      sameNameObjects.some((other) => hasSameController(other, controllersOf(existing))),
   },
   {
     // A platform controller creates it in this namespace only, for example per team, and did so in the source too.
@@ -146,14 +146,14 @@ const APPLICATION_KINDS: ReadonlySet<string> = new Set([
 const isPlatformKind = (object: KubeObject): boolean =>
   !APPLICATION_KINDS.has(kindOf(object)) && !isCustom(groupOf(object.apiVersion));
 
-function decideShared(captured: KubeObject, existing: KubeObject, context: Known): Decision {
-  const use = useShared(captured, existing, context.needs);
+function decideShared(captured: KubeObject, existing: KubeObject, context: OwnershipContext): Decision {
+  const use = checkShared(captured, existing, context.needs);
   return use.kind === 'fits'
     ? accepted(existing, use.note)
-    : { kind: 'foreign', whose: foreignOwnerOf(existing, context), why: use.why };
+    : { kind: 'foreign', owner: foreignOwnerOf(existing, context), why: use.why };
 }
 
-function foreignOwnerOf(existing: KubeObject, { owners = [] }: Known): Whose {
+function foreignOwnerOf(existing: KubeObject, { owners = [] }: OwnershipContext): ForeignOwner {
   const scenario = existing.metadata.labels?.[SCENARIO_LABEL];
   if (scenario !== undefined) return { kind: 'scenario', name: scenario };
   const [owner] = owners;

@@ -6,9 +6,9 @@ import { type Fields, fieldsAt } from '../../api/fields.ts';
 
 const SELF = '.';
 
-export const shared = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && inB);
-export const joined = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA || inB);
-export const without = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && !inB);
+export const intersectFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && inB);
+export const unionFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA || inB);
+export const subtractFields = (a: Fields, b: Fields): Fields => combined(a, b, (inA, inB) => inA && !inB);
 
 export const isEmpty = (set: Fields): boolean => Object.keys(set).length === 0;
 

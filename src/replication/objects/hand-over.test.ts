@@ -1,8 +1,8 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { handedOver, takenBack } from './hand-over.ts';
-import { slim } from './managers.ts';
+import { reclaimedManagedFields, transferredManagedFields } from './hand-over.ts';
+import { compactObject } from './managed-fields.ts';
 
 const entry = (manager: string, operation: string, fieldsV1: object, subresource?: string) => ({
   manager,
@@ -42,19 +42,23 @@ describe('fields of a restored object are transferred', () => {
       entry('kubectl-client-side-apply', 'Update', spec('template', 'paused')),
     ],
   ])('%s', (_, user) => {
-    const captured = slim(web(status, user));
-    expect(handedOver(web(status, created), captured)).toEqual([status, user, ours]);
+    const captured = compactObject(web(status, user));
+    expect(transferredManagedFields(web(status, created), captured)).toEqual([status, user, ours]);
   });
 
   test('not to the user, when an autoscaler owned them', () => {
     const user = entry('helm', 'Update', spec('template'));
-    expect(handedOver(web(created), slim(web(user, scaled)))).toEqual([user, scaled, ours]);
+    expect(transferredManagedFields(web(created), compactObject(web(user, scaled)))).toEqual([
+      user,
+      scaled,
+      ours,
+    ]);
   });
 
   test('except for those that another manager has written since', () => {
     const user = entry('kubectl', 'Apply', spec('template', 'replicas'));
     const left = entry('antipode', 'Update', { ...marks, ...spec('paused', 'template') });
-    expect(handedOver(web(scaled, left), slim(web(user)))).toEqual([
+    expect(transferredManagedFields(web(scaled, left), compactObject(web(user)))).toEqual([
       scaled,
       entry('kubectl', 'Apply', spec('template')),
       ours,
@@ -62,27 +66,27 @@ describe('fields of a restored object are transferred', () => {
   });
 
   test('to no manager when the point does not record one', () => {
-    expect(handedOver(web(created), web())).toEqual([ours]);
+    expect(transferredManagedFields(web(created), web())).toEqual([ours]);
   });
 
   test('only once, and only if Antipode owns them', () => {
     const user = entry('kubectl', 'Apply', spec('template'));
-    expect(handedOver(web(user, ours), slim(web(user)))).toBeUndefined();
-    expect(handedOver(web(user), slim(web(user)))).toBeUndefined();
+    expect(transferredManagedFields(web(user, ours), compactObject(web(user)))).toBeUndefined();
+    expect(transferredManagedFields(web(user), compactObject(web(user)))).toBeUndefined();
   });
 });
 
 describe('before an object is updated', () => {
   test('Antipode converts its create entry to an apply entry', () => {
     const applied = { ...created, operation: 'Apply' };
-    expect(takenBack(web(status, created))).toEqual([status, applied]);
-    expect(takenBack(web(status, applied))).toBeUndefined();
+    expect(reclaimedManagedFields(web(status, created))).toEqual([status, applied]);
+    expect(reclaimedManagedFields(web(status, applied))).toBeUndefined();
   });
 
   test('Antipode reclaims a field that the source no longer has, so that the apply removes it', () => {
     const before = entry('kubectl', 'Apply', spec('template', 'paused'));
     const now = entry('kubectl', 'Apply', spec('template'));
-    expect(takenBack(web(before, ours), slim(web(now)))).toEqual([
+    expect(reclaimedManagedFields(web(before, ours), compactObject(web(now)))).toEqual([
       now,
       entry('antipode', 'Apply', { ...marks, ...spec('paused') }),
     ]);
@@ -93,6 +97,8 @@ describe('before an object is updated', () => {
       entry('kube-controller-manager', 'Update', {
         'f:metadata': { 'f:annotations': { [`f:deployment.kubernetes.io/${name}`]: {} } },
       });
-    expect(takenBack(web(note('here'), ours), slim(web(note('there'))))).toBeUndefined();
+    expect(
+      reclaimedManagedFields(web(note('here'), ours), compactObject(web(note('there')))),
+    ).toBeUndefined();
   });
 });

@@ -6,9 +6,9 @@
 import { type Fields, fieldsAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { FIELD_MANAGER } from '../../api/ownership.ts';
-import { isEmpty, joined, shared, without } from './field-sets.ts';
-import { isUser } from './makers.ts';
-import { type WholeEntry, wholeEntries } from './managers.ts';
+import { isUserManager } from './field-managers.ts';
+import { intersectFields, isEmpty, subtractFields, unionFields } from './field-sets.ts';
+import { type ManagedFieldsEntry, managedFieldsEntries } from './managed-fields.ts';
 
 /**
  * Fields changed since the restore stay with their current manager. Fields that had no manager in the source, such as
@@ -16,15 +16,18 @@ import { type WholeEntry, wholeEntries } from './managers.ts';
  * @param captured the object in the point
  * @returns the managedFields to write; undefined if Antipode owns only its own labels and annotations
  */
-export function handedOver(live: KubeObject, captured: KubeObject): readonly Fields[] | undefined {
-  const entries = wholeEntries(live);
+export function transferredManagedFields(
+  live: KubeObject,
+  captured: KubeObject,
+): readonly Fields[] | undefined {
+  const entries = managedFieldsEntries(live);
   const [first, ...more] = entries.filter(isOurs);
   if (first === undefined) return undefined;
   const owned = union([first, ...more]);
   const marks = antipodeMetadataIn(owned);
-  const transferable = without(owned, marks);
+  const transferable = subtractFields(owned, marks);
   if (isEmpty(transferable)) return undefined;
-  const transferred = wholeEntries(captured)
+  const transferred = managedFieldsEntries(captured)
     .filter(({ manager }) => manager !== FIELD_MANAGER)
     .map((entry) => ({ ...entry, fieldsV1: transferableFields(entry, first, transferable) }));
   const ours = { ...first, operation: 'Apply', fieldsV1: marks };
@@ -33,8 +36,12 @@ export function handedOver(live: KubeObject, captured: KubeObject): readonly Fie
 }
 
 /** Field paths can differ between API versions, so entries for another version are kept whole. */
-const transferableFields = (entry: WholeEntry, { apiVersion }: WholeEntry, transferable: Fields): Fields =>
-  entry['apiVersion'] === apiVersion ? shared(entry.fieldsV1, transferable) : entry.fieldsV1;
+const transferableFields = (
+  entry: ManagedFieldsEntry,
+  { apiVersion }: ManagedFieldsEntry,
+  transferable: Fields,
+): Fields =>
+  entry['apiVersion'] === apiVersion ? intersectFields(entry.fieldsV1, transferable) : entry.fieldsV1;
 
 /**
  * Converts Antipode's entries to a single Apply entry, and reclaims transferred fields that are no longer desired.
@@ -42,8 +49,11 @@ const transferableFields = (entry: WholeEntry, { apiVersion }: WholeEntry, trans
  * @param desired the object in the point to be written; if absent, no fields are reclaimed
  * @returns undefined if nothing needs to change, or Antipode has never written the object
  */
-export function takenBack(live: KubeObject, desired?: KubeObject): readonly Fields[] | undefined {
-  const entries = wholeEntries(live);
+export function reclaimedManagedFields(
+  live: KubeObject,
+  desired?: KubeObject,
+): readonly Fields[] | undefined {
+  const entries = managedFieldsEntries(live);
   const ours = entries.filter(isOurs);
   const [first] = ours;
   if (first === undefined) return undefined;
@@ -52,12 +62,15 @@ export function takenBack(live: KubeObject, desired?: KubeObject): readonly Fiel
     .filter((entry) => !isOurs(entry))
     .map((entry) => ({
       entry,
-      gone: without(entry.fieldsV1, desiredFields.get(idOf(entry)) ?? entry.fieldsV1),
+      gone: subtractFields(entry.fieldsV1, desiredFields.get(idOf(entry)) ?? entry.fieldsV1),
     }));
   const isApplied = ours.every(({ operation }) => operation === 'Apply');
   if (isApplied && others.every(({ gone }) => isEmpty(gone))) return undefined;
-  const taken = others.reduce<Fields>((all, { gone }) => joined(all, gone), union(ours));
-  const left = others.map(({ entry, gone }) => ({ ...entry, fieldsV1: without(entry.fieldsV1, gone) }));
+  const taken = others.reduce<Fields>((all, { gone }) => unionFields(all, gone), union(ours));
+  const left = others.map(({ entry, gone }) => ({
+    ...entry,
+    fieldsV1: subtractFields(entry.fieldsV1, gone),
+  }));
   return [...left, { ...first, operation: 'Apply', fieldsV1: taken }].filter(
     ({ fieldsV1 }) => !isEmpty(fieldsV1),
   );
@@ -66,26 +79,26 @@ export function takenBack(live: KubeObject, desired?: KubeObject): readonly Fiel
 /** Returns the user-managed fields by entry. Fields that controllers write are not part of the desired state. */
 const userFields = (desired: KubeObject): ReadonlyMap<string, Fields> =>
   new Map(
-    wholeEntries(desired)
-      .filter((entry) => isUser(entry.manager) && entry['subresource'] === undefined)
+    managedFieldsEntries(desired)
+      .filter((entry) => isUserManager(entry.manager) && entry['subresource'] === undefined)
       .map((entry) => [idOf(entry), entry.fieldsV1]),
   );
 
-const isOurs = ({ manager, subresource }: WholeEntry): boolean =>
+const isOurs = ({ manager, subresource }: ManagedFieldsEntry): boolean =>
   manager === FIELD_MANAGER && subresource === undefined;
 
-const union = (entries: readonly WholeEntry[]): Fields =>
-  entries.reduce<Fields>((all, { fieldsV1 }) => joined(all, fieldsV1), {});
+const union = (entries: readonly ManagedFieldsEntry[]): Fields =>
+  entries.reduce<Fields>((all, { fieldsV1 }) => unionFields(all, fieldsV1), {});
 
 /** Kubernetes identifies an entry by these four values. */
-const idOf = ({ manager, operation, apiVersion, subresource }: WholeEntry): string =>
+const idOf = ({ manager, operation, apiVersion, subresource }: ManagedFieldsEntry): string =>
   JSON.stringify([manager, operation, apiVersion, subresource]);
 
-function merged(entries: readonly WholeEntry[]): readonly WholeEntry[] {
-  const byId = new Map<string, WholeEntry>();
+function merged(entries: readonly ManagedFieldsEntry[]): readonly ManagedFieldsEntry[] {
+  const byId = new Map<string, ManagedFieldsEntry>();
   for (const entry of entries) {
     const before = byId.get(idOf(entry));
-    const fieldsV1 = joined(before?.fieldsV1 ?? {}, entry.fieldsV1);
+    const fieldsV1 = unionFields(before?.fieldsV1 ?? {}, entry.fieldsV1);
     byId.set(idOf(entry), { ...entry, fieldsV1 });
   }
   return [...byId.values()];

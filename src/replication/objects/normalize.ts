@@ -5,13 +5,13 @@
  */
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import {
-  OPENED_ANNOTATION,
+  DESIRED_DIGEST_ANNOTATION,
   RECOVERY_POINT_ANNOTATION,
   SCENARIO_LABEL,
-  WISH_ANNOTATION,
+  UNFENCED_ANNOTATION,
 } from '../../api/ownership.ts';
 import { POINT_FORMAT, type PointFormat } from '../../domain/protection/point.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/evidence.ts';
+import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { omit, withoutKeys } from './editing.ts';
 import { ruleFor } from './normalize-kinds.ts';
 
@@ -32,8 +32,8 @@ const STATE_ANNOTATIONS: readonly string[] = [
   'autoscaling.alpha.kubernetes.io/',
   'endpoints.kubernetes.io/last-change-trigger-time',
   RECOVERY_POINT_ANNOTATION,
-  WISH_ANNOTATION,
-  OPENED_ANNOTATION,
+  DESIRED_DIGEST_ANNOTATION,
+  UNFENCED_ANNOTATION,
   DATA_ANNOTATION,
   NOT_MOVED_ANNOTATION,
   // Velero adds these to a PVC when it takes a snapshot. Settings such as `backup.velero.io/backup-volumes` come from

@@ -4,7 +4,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import type { OpenPoint } from '../engine.ts';
-import { waitsFor } from './object-order.ts';
+import { writePrerequisites } from './object-order.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 
@@ -16,7 +16,7 @@ function waits(...objects: readonly KubeObject[]): Readonly<Record<string, reado
     manifest: manifestOf({ units: [] }),
     object: (key) => byKey.get(key),
   };
-  return Object.fromEntries(waitsFor([...byKey.keys()], point, () => 'unit'));
+  return Object.fromEntries(writePrerequisites([...byKey.keys()], point, () => 'unit'));
 }
 const configMap = (name: string) => anObject('ConfigMap', `shop/${name}`);
 const owned = (name: string, owner: string) =>
@@ -52,7 +52,7 @@ describe('among the objects of a restore', () => {
       manifest: manifestOf({ units: [] }),
       object: (key: string) => byKey.get(key),
     };
-    const found = waitsFor([...byKey.keys()], point, (key) => key);
+    const found = writePrerequisites([...byKey.keys()], point, (key) => key);
     expect(found.get('Deployment.apps/shop/web')).toEqual([]);
   });
 

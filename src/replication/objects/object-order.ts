@@ -4,10 +4,10 @@
  */
 import { textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../api/object.ts';
-import { accountOfToken } from '../../domain/graph/account-token.ts';
+import { tokenServiceAccountOf } from '../../domain/graph/account-token.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { OpenPoint } from '../engine.ts';
-import { definitionsIn } from './definitions.ts';
+import { crdKeysByKind } from './crds.ts';
 
 /**
  * Passive kinds, whose creation triggers nothing that depends on other objects. All other kinds, including every
@@ -43,12 +43,12 @@ const PASSIVE: ReadonlySet<string> = new Set([
  * @param unitOf returns the unit of a key
  * @returns for each key, the keys that must be written first. These are always earlier keys, so there are no cycles.
  */
-export function waitsFor(
+export function writePrerequisites(
   keys: readonly string[],
   point: OpenPoint,
   unitOf: (key: string) => string | undefined,
 ): ReadonlyMap<string, readonly string[]> {
-  const crds = definitionsIn(keys, point);
+  const crds = crdKeysByKind(keys, point);
   /** Per unit, what the next active object must wait for: the last active object and everything after it. */
   const pendingByUnit = new Map<string, string[]>();
   const earlier = new Set<string>();
@@ -79,7 +79,7 @@ function prerequisitesOf(object: KubeObject, crds: ReadonlyMap<string, string>):
     return [refKey(owner), refKey({ ...owner, ...inNamespace })];
   });
   if (namespace !== undefined) keys.push(`Namespace/${namespace}`);
-  const account = accountOfToken(object);
+  const account = tokenServiceAccountOf(object);
   if (account !== undefined)
     keys.push(refKey({ group: '', kind: 'ServiceAccount', name: account, ...inNamespace }));
   const crd = crds.get(kindOf(object));

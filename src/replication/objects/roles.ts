@@ -18,7 +18,7 @@ interface Grant {
 }
 
 /** @returns a description of the first permission that `existing` lacks; undefined if it lacks none */
-export function grantsAsMuch(captured: KubeObject, existing: KubeObject): string | undefined {
+export function findMissingGrant(captured: KubeObject, existing: KubeObject): string | undefined {
   // Both are aggregated roles, which collect their rules from their own cluster.
   const [inSource, inTarget] = [captured, existing].map((role) => at(role, 'aggregationRule'));
   if (inSource !== undefined && canonicalJson(inSource) === canonicalJson(inTarget)) return undefined;
@@ -73,7 +73,7 @@ function describe({ verb, group, resource, name, path }: Grant): string {
 }
 
 /** @returns why `existing` does not bind the same role to all of `captured`'s subjects; undefined if it does */
-export function bindsAsMuch(captured: KubeObject, existing: KubeObject): string | undefined {
+export function findMissingBinding(captured: KubeObject, existing: KubeObject): string | undefined {
   const [inSource, inTarget] = [captured, existing].map((item) => textAt(item, 'roleRef', 'name'));
   if (inSource !== inTarget) return `binds ${inTarget} instead of ${inSource}`;
   const bound = new Set(arrayAt(existing, 'subjects').map(subject));

@@ -1,7 +1,7 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
 import type { KubeObject } from '../../api/object.ts';
-import { type Needs, useShared } from './shared.ts';
+import { checkShared, type SharedRequirements } from './shared.ts';
 
 const definition = (versions: readonly object[], spec: object = {}): KubeObject =>
   anObject('CustomResourceDefinition', 'recipes.kitchen.example', {
@@ -10,7 +10,7 @@ const definition = (versions: readonly object[], spec: object = {}): KubeObject 
   });
 const v1 = { name: 'v1', served: true };
 const v2 = { name: 'v2', served: true };
-const asV1: Needs = { versions: ['kitchen.example/v1'] };
+const asV1: SharedRequirements = { versions: ['kitchen.example/v1'] };
 
 const storage = (provisioner: string, pool = 'west') =>
   anObject('StorageClass', 'fast', { provisioner, parameters: { pool } });
@@ -35,7 +35,7 @@ const custom = (kind: string, spec: object) => anObject(kind, 'house', { apiVers
 interface Row {
   readonly source: KubeObject;
   readonly there: KubeObject;
-  readonly needs?: Needs;
+  readonly needs?: SharedRequirements;
   /** Part of the note; undefined for none. */
   readonly note?: string;
 }
@@ -87,7 +87,7 @@ describe('an existing shared object is used unchanged', () => {
       },
     ],
   ])('%s', (_, { source, there, needs, note }) => {
-    const use = useShared(source, there, needs);
+    const use = checkShared(source, there, needs);
     expect(use.kind).toBe('fits');
     const said = use.kind === 'fits' ? use.note : undefined;
     expect(said ?? 'nothing').toContain(note ?? 'nothing');
@@ -156,7 +156,7 @@ describe('an unusable shared object is reported with a cause and a remedy', () =
       { source: custom('Tenant', { a: 1 }), there: custom('Tenant', { a: 2 }), cause: 'spec.a' },
     ],
   ])('%s', (_, { source, there, needs, cause }) => {
-    const use = useShared(source, there, needs);
+    const use = checkShared(source, there, needs);
     expect(use).toMatchObject({ kind: 'unfit', why: { cause: expect.stringContaining(cause) } });
     expect(JSON.stringify(use)).not.toMatch(/delete|remove/);
   });

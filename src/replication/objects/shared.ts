@@ -7,27 +7,31 @@ import { arrayAt, at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
-import type { Why } from '../apply-outcome.ts';
+import type { FailureExplanation } from '../apply-outcome.ts';
 import { differingFields } from './compare.ts';
 import { drop, omit } from './editing.ts';
 import { normalize } from './normalize.ts';
-import { bindsAsMuch, grantsAsMuch } from './roles.ts';
+import { findMissingBinding, findMissingGrant } from './roles.ts';
 
 /** What the rest of a point requires of a shared object. */
-export interface Needs {
+export interface SharedRequirements {
   /** For a CRD: the apiVersions of the point's objects of its kind. */
   readonly versions?: readonly string[];
   /** For a StorageClass: the CSI driver of each PVC's snapshot, by PVC key. */
   readonly drivers?: ReadonlyMap<string, string>;
 }
 
-export type Use =
+export type SharedUse =
   /** `note` reports differences that may matter. */
   | { readonly kind: 'fits'; readonly note?: string | undefined }
   /** The existing object cannot be used. */
-  | { readonly kind: 'unfit'; readonly why: Why };
+  | { readonly kind: 'unfit'; readonly why: FailureExplanation };
 
-type FitCheck = (captured: KubeObject, existing: KubeObject, needs: Needs) => Why | undefined;
+type FitCheck = (
+  captured: KubeObject,
+  existing: KubeObject,
+  needs: SharedRequirements,
+) => FailureExplanation | undefined;
 
 const always: FitCheck = () => undefined;
 
@@ -62,14 +66,18 @@ const NAMESPACE_POLICY_KINDS: ReadonlySet<string> = new Set([
   'ResourceQuota',
 ]);
 
-export const isOfPlace = (object: KubeObject): boolean => NAMESPACE_POLICY_KINDS.has(kindOf(object));
+export const isNamespacePolicy = (object: KubeObject): boolean => NAMESPACE_POLICY_KINDS.has(kindOf(object));
 
 /** Matches custom kinds that are shared by naming convention, such as ClusterIssuer and ClusterSecretStore. */
 const isSharedByConvention = (object: KubeObject): boolean =>
   isCustom(groupOf(object.apiVersion)) && /^Cluster[A-Z]|Class$/.test(object.kind);
 
 /** @param captured a cluster-scoped object or a namespace-wide policy, of the same kind as `existing` */
-export function useShared(captured: KubeObject, existing: KubeObject, needs: Needs = {}): Use {
+export function checkShared(
+  captured: KubeObject,
+  existing: KubeObject,
+  needs: SharedRequirements = {},
+): SharedUse {
   const differs = differingText(captured, existing);
   if (differs === undefined) return { kind: 'fits' };
   const check = CHECKS[kindOf(captured)] ?? (isSharedByConvention(captured) ? always : undefined);
@@ -119,7 +127,11 @@ const CA_BUNDLE_PATHS: readonly (readonly string[])[] = [
   ['spec', 'conversion', 'webhook', 'clientConfig', 'caBundle'],
 ];
 
-function checkCrd(captured: KubeObject, existing: KubeObject, { versions = [] }: Needs): Why | undefined {
+function checkCrd(
+  captured: KubeObject,
+  existing: KubeObject,
+  { versions = [] }: SharedRequirements,
+): FailureExplanation | undefined {
   const other = [['names', 'kind'], ['scope']].find(
     (path) => textAt(captured, 'spec', ...path) !== textAt(existing, 'spec', ...path),
   );
@@ -148,8 +160,8 @@ function serves(existing: KubeObject, version: string): boolean {
 function checkStorageClass(
   _: KubeObject,
   existing: KubeObject,
-  { drivers = new Map() }: Needs,
-): Why | undefined {
+  { drivers = new Map() }: SharedRequirements,
+): FailureExplanation | undefined {
   const provisioner = textAt(existing, 'provisioner');
   const [unfit] = [...drivers].filter(([, driver]) => driver !== provisioner);
   if (unfit === undefined) return undefined;
@@ -160,8 +172,8 @@ function checkStorageClass(
   };
 }
 
-function checkRole(captured: KubeObject, existing: KubeObject): Why | undefined {
-  const missing = grantsAsMuch(captured, existing);
+function checkRole(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
+  const missing = findMissingGrant(captured, existing);
   return missing === undefined
     ? undefined
     : {
@@ -170,14 +182,14 @@ function checkRole(captured: KubeObject, existing: KubeObject): Why | undefined 
       };
 }
 
-function checkBinding(captured: KubeObject, existing: KubeObject): Why | undefined {
-  const missing = bindsAsMuch(captured, existing);
+function checkBinding(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
+  const missing = findMissingBinding(captured, existing);
   return missing === undefined
     ? undefined
     : { cause: missing, remedy: `update the existing binding, or ${EXCLUDE_REMEDY}` };
 }
 
-function checkWebhooks(captured: KubeObject, existing: KubeObject): Why | undefined {
+function checkWebhooks(captured: KubeObject, existing: KubeObject): FailureExplanation | undefined {
   const existingNames = new Set(arrayAt(existing, 'webhooks').map((entry) => textAt(entry, 'name')));
   const missing = arrayAt(captured, 'webhooks')
     .map((entry) => textAt(entry, 'name'))

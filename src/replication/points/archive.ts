@@ -11,7 +11,7 @@ import { isFields, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { objectKey, refOf } from '../../api/object.ts';
 import { PointDamagedError } from '../engine.ts';
-import { slim, withWholeManagers } from '../objects/managers.ts';
+import { compactObject, withExpandedManagedFields } from '../objects/managed-fields.ts';
 import { archivePaths, isMainPath, VELERO_FORMAT_VERSION } from './layout.ts';
 
 /** An object with the type information that determines its path in the archive. */
@@ -65,7 +65,7 @@ async function addEntries(tar: ReturnType<typeof pack>, objects: readonly Archiv
   await add('metadata/version', `${VELERO_FORMAT_VERSION}\n`);
   const placed = objects.map((entry) => ({ ...entry, ...archivePaths(refOf(entry.object), entry.type) }));
   for (const { object, path, preferred } of placed.toSorted((a, b) => (a.path < b.path ? -1 : 1))) {
-    const json = JSON.stringify(withWholeManagers(object));
+    const json = JSON.stringify(withExpandedManagedFields(object));
     await add(path, json);
     await add(preferred, json);
   }
@@ -115,7 +115,7 @@ function parseObject(path: string, json: string): KubeObject {
     throw new PointDamagedError(`${path} in the archive is not JSON`);
   }
   if (!isKubeObject(value)) throw new PointDamagedError(`${path} in the archive is not a Kubernetes object`);
-  return slim(value);
+  return compactObject(value);
 }
 
 function isKubeObject(value: unknown): value is KubeObject {

@@ -3,7 +3,7 @@ import { manifestOf } from '../../../test/support/execution/manifest.ts';
 import { anObject } from '../../../test/support/objects.ts';
 import { type KubeObject, objectKey } from '../../api/object.ts';
 import { transforms } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { drillPoint } from './dr-test-point.ts';
+import { drTestPoint } from './dr-test-point.ts';
 
 const container = { name: 'web', env: [{ name: 'DB', value: 'db.data-dr:5432' }] };
 const objects: readonly KubeObject[] = [
@@ -26,7 +26,7 @@ const point = {
   object: (key: string) => byKey.get(key),
 };
 
-const drill = drillPoint(
+const drill = drTestPoint(
   point,
   { id: 'x1', namespaces: ['data', 'shop'], customResources: [] },
   transforms.parse([{ name: 'there', namespaces: [{ from: 'data', to: 'data-dr' }] }]),
@@ -38,7 +38,7 @@ test('a DR test restores into its own namespaces and omits cluster-scoped object
     'ConfigMap/drill-x1-shop/settings',
     'Deployment.apps/drill-x1-shop/web',
   ]);
-  expect([...drill.without.keys()]).toEqual([
+  expect([...drill.omitted.keys()]).toEqual([
     'Namespace/shop',
     'Namespace/data',
     'StorageClass.storage.k8s.io/fast',
@@ -59,7 +59,7 @@ test('a PVC on storage shared by both regions gets an empty volume', () => {
   const key = objectKey(claim);
   const volume = { name: 'pv-1', spec: { nfs: { server: 'files', path: '/' } } };
   const shared = { claim: key, strategy: 'Shared', reason: 'both reach it', volume } as const;
-  const { manifest } = drillPoint(
+  const { manifest } = drTestPoint(
     {
       digest: '',
       manifest: manifestOf({ units: [key], volumes: [shared] }),

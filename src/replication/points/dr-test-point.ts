@@ -5,29 +5,29 @@
 
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { readdressing } from '../../domain/dr-test/addresses.ts';
+import { serviceAddressRewriter } from '../../domain/dr-test/addresses.ts';
 import { type Isolated, isolated } from '../../domain/dr-test/isolated.ts';
 import { namespacesOf } from '../../domain/dr-test/names.ts';
-import { type Drill } from '../../domain/dr-test/outside.ts';
-import { type LeavingOut } from '../../domain/execution/left-out.ts';
+import { type DrTest } from '../../domain/dr-test/source-namespace.ts';
+import { type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import type { PointManifest, PointVolume } from '../../domain/protection/point.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
-import { isCopied } from '../../domain/volumes/shared.ts';
+import { isCopied } from '../../domain/volumes/shared-storage.ts';
 import type { OpenPoint } from '../engine.ts';
 import { objectDigest } from '../objects/digest.ts';
 import { compiledTransforms, type TransformedPoint, transformedPoint } from './transformed-point.ts';
 import { chosenPoint, wantedPoint } from './wanted-point.ts';
 
-export interface DrillPoint extends TransformedPoint {
+export interface DrTestPoint extends TransformedPoint {
   /** Why each omitted object is not part of the DR test, by its key in the source. */
-  readonly without: ReadonlyMap<string, string>;
+  readonly omitted: ReadonlyMap<string, string>;
   /** The labels that each test namespace needs, by namespace name. */
-  readonly places: ReadonlyMap<string, Readonly<Record<string, string>>>;
+  readonly namespaceLabels: ReadonlyMap<string, Readonly<Record<string, string>>>;
 }
 
-export const isDrillPoint = (point: TransformedPoint): point is DrillPoint => 'places' in point;
+export const isDrTestPoint = (point: TransformedPoint): point is DrTestPoint => 'namespaceLabels' in point;
 
-export type DrillOptions = Pick<Drill, 'id' | 'namespaces' | 'customResources'>;
+export type DrTestPointOptions = Pick<DrTest, 'id' | 'namespaces' | 'customResources'>;
 
 /** Returns the source names of the namespaces that have objects in a point. */
 export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): readonly string[] =>
@@ -37,22 +37,22 @@ export const namespacesIn = ({ objects }: Pick<PointManifest, 'objects'>): reado
  * @param transforms the user's transforms, which all apply except for namespace mappings
  * @throws InvalidTransformsError
  */
-export function drillPoint(
+export function drTestPoint(
   point: OpenPoint,
-  drTest: DrillOptions,
+  drTest: DrTestPointOptions,
   transforms: readonly TransformSpec[],
-): DrillPoint {
+): DrTestPoint {
   const allowed = new Set(drTest.customResources);
-  const without = leftOutOf(point, allowed);
-  const removed = new Set(without.keys());
+  const omitted = leftOutOf(point, allowed);
+  const removed = new Set(omitted.keys());
   const reduced: OpenPoint = {
     digest: point.digest,
     manifest: withoutShared(reduceManifest(point.manifest, removed, 'NotInDrill')),
     object: (key) => (removed.has(key) ? undefined : point.object(key)),
   };
-  const moved = transformedPoint(reduced, drillTransforms(drTest, transforms));
+  const moved = transformedPoint(reduced, drTestTransforms(drTest, transforms));
   const namesOf = namesIn(transforms);
-  const readdress = readdressing(servicesIn(point, namesOf), addressesIn(drTest, namesOf));
+  const readdress = serviceAddressRewriter(servicesIn(point, namesOf), addressesIn(drTest, namesOf));
   const objects = new Map<string, KubeObject | undefined>();
   const object = (key: string): KubeObject | undefined => {
     if (objects.has(key)) return objects.get(key);
@@ -67,8 +67,8 @@ export function drillPoint(
     return found && objectDigest(found);
   };
   const labels = ([from, to]: readonly [string, string]) => [to, admissionLabels(from, point)] as const;
-  const places = new Map([...namespacesOf(drTest)].map(labels));
-  return { ...moved, captured: point.manifest, object, objectDigest: digestOf, without, places };
+  const namespaceLabels = new Map([...namespacesOf(drTest)].map(labels));
+  return { ...moved, captured: point.manifest, object, objectDigest: digestOf, omitted, namespaceLabels };
 }
 
 /** Copies only the Pod Security labels. Other labels could give the test namespace access to production ones. */
@@ -82,13 +82,13 @@ function admissionLabels(namespace: string, point: OpenPoint): Readonly<Record<s
 /** Returns the point to restore: isolated for a DR test, otherwise just transformed. @throws InvalidTransformsError */
 export const pointToRestore = (
   point: OpenPoint,
-  leavingOut: LeavingOut,
+  leavingOut: RestoreExclusions,
   transforms: readonly TransformSpec[],
-  drTest: DrillOptions | undefined,
+  drTest: DrTestPointOptions | undefined,
 ): TransformedPoint =>
   drTest === undefined
     ? wantedPoint(point, leavingOut, transforms)
-    : drillPoint(chosenPoint(point, leavingOut, transforms), drTest, transforms);
+    : drTestPoint(chosenPoint(point, leavingOut, transforms), drTest, transforms);
 
 const CLUSTER_SCOPED_REASON =
   "it is cluster-scoped: a DR test uses the recovery region's existing object and never creates one";
@@ -116,8 +116,8 @@ function withoutShared(manifest: PointManifest): PointManifest {
 }
 
 /** Returns the user's transforms with their namespace mappings replaced by those of the DR test. */
-export function drillTransforms(
-  drTest: Pick<Drill, 'id' | 'namespaces'>,
+export function drTestTransforms(
+  drTest: Pick<DrTest, 'id' | 'namespaces'>,
   transforms: readonly TransformSpec[],
 ): readonly TransformSpec[] {
   const others = transforms.map((transform): TransformSpec => {
@@ -140,7 +140,7 @@ function namesIn(transforms: readonly TransformSpec[]): NamesOf {
 }
 
 const addressesIn = (
-  drTest: Pick<Drill, 'id' | 'namespaces'>,
+  drTest: Pick<DrTest, 'id' | 'namespaces'>,
   namesOf: NamesOf,
 ): ReadonlyMap<string, string> =>
   new Map(

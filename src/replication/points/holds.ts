@@ -6,9 +6,9 @@ import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { PointSummary } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { parseJson } from './claims.ts';
 import { HOLDS, holdKey, nameOfKey, nameStem } from './layout.ts';
-import { type Known, type Survey, survey } from './survey.ts';
+import { listPoints, type ManifestCache, type PointListing } from './list.ts';
+import { parseJson } from './ownership-marker.ts';
 
 /** @param reason undefined releases the hold. @throws StoreError */
 export async function holdPoint(
@@ -21,15 +21,15 @@ export async function holdPoint(
   else await store.put(holdKey(name), Buffer.from(`${JSON.stringify({ reason })}\n`), signal);
 }
 
-/** Lists the points like {@link survey}, and adds their hold reasons. @throws StoreError */
+/** Lists the points like {@link listPoints}, and adds their hold reasons. @throws StoreError */
 export async function surveyWithHolds(
   store: Store,
   scenario: ScenarioIdentity,
-  cache: Known,
+  cache: ManifestCache,
   log: Log,
   signal: AbortSignal,
-): Promise<Survey> {
-  const found = await survey(store, scenario, cache, log, signal);
+): Promise<PointListing> {
+  const found = await listPoints(store, scenario, cache, log, signal);
   return { ...found, points: await withHolds(found.points, store, scenario, signal) };
 }
 

@@ -3,14 +3,14 @@
  * that a stock Velero can read, and it must contain nothing else. Antipode's own files are under `antipode/`.
  */
 import type { ObjectRef } from '../../api/object.ts';
-import { beginningOf, bounded } from '../../api/ownership.ts';
+import { boundedName, prefixBeforeHash } from '../../api/ownership.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 
 export const VELERO_FORMAT_VERSION = '1.1.0';
 
 export const MANIFESTS = 'antipode/points/';
 /** Ownership markers. A marker is written first and removed last, so a point's leftovers can always be found. */
-export const CLAIMS = 'antipode/claims/';
+export const OWNERSHIP_MARKERS = 'antipode/claims/';
 /** Holds, each with the reason why a point is exempt from retention. */
 export const HOLDS = 'antipode/holds/';
 
@@ -18,18 +18,18 @@ export const HOLDS = 'antipode/holds/';
 const REPORTS = 'antipode/reports/';
 
 /** The key of a temporary file that tests whether the store is writable. */
-export const trialKey = (scenario: ScenarioIdentity): string =>
-  `antipode/trials/${bounded(textOf(scenario), MAX_NAME_LENGTH)}-trial`;
+export const writeCheckKey = (scenario: ScenarioIdentity): string =>
+  `antipode/trials/${boundedName(textOf(scenario), MAX_NAME_LENGTH)}-trial`;
 export const manifestKey = (name: string): string => `${MANIFESTS}${name}.json`;
-export const claimKey = (name: string): string => `${CLAIMS}${name}.json`;
+export const ownershipMarkerKey = (name: string): string => `${OWNERSHIP_MARKERS}${name}.json`;
 export const holdKey = (name: string): string => `${HOLDS}${name}.json`;
 /** The key of an execution's report, without the extension. It includes the uid because names can be reused. */
 export function reportKey(
   scenario: Pick<ScenarioIdentity, 'namespace' | 'name'>,
   execution: { readonly name: string; readonly uid: string },
 ): string {
-  const folder = bounded(`${scenario.namespace}.${scenario.name}`, MAX_NAME_LENGTH);
-  return `${REPORTS}${folder}/${bounded(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
+  const folder = boundedName(`${scenario.namespace}.${scenario.name}`, MAX_NAME_LENGTH);
+  return `${REPORTS}${folder}/${boundedName(execution.name, MAX_NAME_LENGTH)}-${execution.uid.slice(0, 8)}`;
 }
 export const BACKUPS = 'velero/backups/';
 export const backupFolder = (name: string): string => `${BACKUPS}${name}/`;
@@ -62,7 +62,7 @@ const MAX_STEM_LENGTH = 45;
  * @param limit the engine's maximum name length
  */
 export function pointName(scenario: ScenarioIdentity, capturedAt: string, limit = MAX_NAME_LENGTH): string {
-  return `${bounded(textOf(scenario), limit - STAMP_LENGTH)}-${stamp(capturedAt)}`;
+  return `${boundedName(textOf(scenario), limit - STAMP_LENGTH)}-${stamp(capturedAt)}`;
 }
 
 /**
@@ -71,7 +71,7 @@ export function pointName(scenario: ScenarioIdentity, capturedAt: string, limit 
  */
 export function nameStem(scenario: ScenarioIdentity): string {
   const text = textOf(scenario);
-  return text.length <= MAX_STEM_LENGTH ? `${text}-` : beginningOf(text, MAX_STEM_LENGTH);
+  return text.length <= MAX_STEM_LENGTH ? `${text}-` : prefixBeforeHash(text, MAX_STEM_LENGTH);
 }
 
 const textOf = ({ namespace, name }: ScenarioIdentity): string => `${namespace}-${name}`;

@@ -10,7 +10,7 @@ import { minutes, toRfc3339 } from '../../domain/time.ts';
 import type { Store } from '../../store/store.ts';
 import type { ListedPoint, PruneRequest } from '../kept-points.ts';
 import { nativeEngine } from '../native.ts';
-import { archiveKey, claimKey, manifestKey } from './layout.ts';
+import { archiveKey, manifestKey, ownershipMarkerKey } from './layout.ts';
 import { publish } from './publish.ts';
 
 const signal = new AbortController().signal;
@@ -104,7 +104,7 @@ describe('a missing manifest', () => {
 
     expect(missing?.points).toEqual([lost.name]);
     expect(await has(archiveKey(lost.name))).toBe(true);
-    expect(await has(claimKey(lost.name))).toBe(true);
+    expect(await has(ownershipMarkerKey(lost.name))).toBe(true);
   });
 
   test('lets the files be removed once the point is no longer listed', async () => {

@@ -7,10 +7,10 @@
 import { POINTS_GONE_ANNOTATION } from '../../api/ownership.ts';
 import { firstFew } from '../../domain/first-few.ts';
 import type { Store } from '../../store/store.ts';
-import type { ListedPoint, Missing } from '../kept-points.ts';
+import type { ListedPoint, MissingPoints } from '../kept-points.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { CLAIMS, nameOfKey, nameStem } from './layout.ts';
-import type { Survey } from './survey.ts';
+import { nameOfKey, nameStem, OWNERSHIP_MARKERS } from './layout.ts';
+import type { PointListing } from './list.ts';
 
 /** Limits the names in the message. The status lists all of them. */
 const MAX_LISTED_POINTS = 5;
@@ -18,16 +18,16 @@ const MAX_LISTED_POINTS = 5;
 /** @throws StoreError */
 export async function missingPoints(
   listed: readonly ListedPoint[],
-  { points, damaged }: Survey,
+  { points, damaged }: PointListing,
   scenario: ScenarioIdentity,
   store: Store,
   signal: AbortSignal,
-): Promise<Missing | undefined> {
+): Promise<MissingPoints | undefined> {
   const intact = new Set(points.map(({ name }) => name));
   const lost = listed.filter(({ name }) => !intact.has(name));
   if (lost.length === 0) return undefined;
   const withoutArchive = new Map(damaged.map((point) => [point.name, point]));
-  const markers = await store.list(`${CLAIMS}${nameStem(scenario)}`, signal);
+  const markers = await store.list(`${OWNERSHIP_MARKERS}${nameStem(scenario)}`, signal);
   const withMarker = new Set(markers.map(nameOfKey));
   const names = lost
     .filter(({ name, claimsWithData }) => {

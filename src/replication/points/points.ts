@@ -8,28 +8,36 @@ import { type OpenPoint, PointDamagedError, type PublishedPoint } from '../engin
 import { objectDigest, sha256 } from '../objects/digest.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { readArchive } from './archive.ts';
-import { claimedAt, type Owner, parseJson } from './claims.ts';
-import { archiveKey, CLAIMS, claimKey, MANIFESTS, manifestKey, nameOfKey, nameStem } from './layout.ts';
+import {
+  archiveKey,
+  MANIFESTS,
+  manifestKey,
+  nameOfKey,
+  nameStem,
+  OWNERSHIP_MARKERS,
+  ownershipMarkerKey,
+} from './layout.ts';
+import { listPoints, type ManifestCache } from './list.ts';
+import { markerStartTime, type Owner, parseJson } from './ownership-marker.ts';
 import { erasePoint, pointDigest } from './publish.ts';
 import { storeProblem } from './store-problem.ts';
-import { type Known, survey } from './survey.ts';
 
 /** An unpublished point younger than this may still be in progress. It far exceeds the duration of any capture. */
 export const HALF_WRITTEN_AGE: Millis = minutes(60);
 
 /**
  * Returns the scenario's newest point with its full manifest, or undefined if there is none.
- * @param cache see {@link survey}
+ * @param cache see {@link listPoints}
  * @throws StoreError
  */
 export async function newestPoint(
   store: Store,
   scenario: ScenarioIdentity,
-  cache: Known,
+  cache: ManifestCache,
   log: Log,
   signal: AbortSignal,
 ): Promise<PublishedPoint | undefined> {
-  const { points } = await survey(store, scenario, cache, log, signal);
+  const { points } = await listPoints(store, scenario, cache, log, signal);
   const [newest] = points;
   return newest && publishedPoint(store, newest.name, signal);
 }
@@ -63,10 +71,10 @@ export async function openPoint(
   const { body, digest } = await storedManifest(store, name, expectedDigest, signal);
   const manifest = parseManifest(body);
   if (manifest === undefined || manifest.name !== name)
-    throw damaged(store, name, 'its manifest cannot be read');
+    throw damagedPointError(store, name, 'its manifest cannot be read');
   const objects = await readArchive(await archiveOf(store, manifest, signal));
   const problem = findArchiveProblem(manifest, objects);
-  if (problem !== undefined) throw damaged(store, name, problem);
+  if (problem !== undefined) throw damagedPointError(store, name, problem);
   return { manifest, digest, object: (key) => objects.get(key) };
 }
 
@@ -90,10 +98,10 @@ async function storedManifest(
   signal: AbortSignal,
 ) {
   const body = await store.get(manifestKey(name), signal);
-  if (body === undefined) throw damaged(store, name, 'it does not exist');
+  if (body === undefined) throw damagedPointError(store, name, 'it does not exist');
   const digest = pointDigest(body);
   if (expectedDigest !== undefined && digest !== expectedDigest)
-    throw damaged(store, name, 'its manifest differs from the published one');
+    throw damagedPointError(store, name, 'its manifest differs from the published one');
   return { body, digest };
 }
 
@@ -103,13 +111,14 @@ async function archiveOf(
   signal: AbortSignal,
 ): Promise<Uint8Array> {
   const archive = await store.get(archiveKey(name), signal);
-  if (archive === undefined) throw damaged(store, name, 'its archive is missing');
-  if (sha256(archive) !== expected) throw damaged(store, name, 'its archive does not match its digest');
+  if (archive === undefined) throw damagedPointError(store, name, 'its archive is missing');
+  if (sha256(archive) !== expected)
+    throw damagedPointError(store, name, 'its archive does not match its digest');
   return archive;
 }
 
 /** @param what describes the damage */
-export const damaged = (store: Store, name: string, what: string): PointDamagedError =>
+export const damagedPointError = (store: Store, name: string, what: string): PointDamagedError =>
   new PointDamagedError(`recovery point ${name} in ${store.location}: ${what}; use another point`);
 
 function findArchiveProblem(
@@ -148,14 +157,14 @@ export async function collectHalfWritten(
   signal: AbortSignal,
 ): Promise<Collected> {
   const stem = nameStem(owner);
-  const withMarker = (await store.list(`${CLAIMS}${stem}`, signal)).map(nameOfKey);
+  const withMarker = (await store.list(`${OWNERSHIP_MARKERS}${stem}`, signal)).map(nameOfKey);
   const published = new Set((await store.list(`${MANIFESTS}${stem}`, signal)).map(nameOfKey));
   const removed: string[] = [];
   const problems: string[] = [];
   for (const name of withMarker) {
     if (published.has(name) || isNeeded(name)) continue;
-    const body = await store.get(claimKey(name), signal);
-    const startedAt = body === undefined ? undefined : claimedAt(body, owner);
+    const body = await store.get(ownershipMarkerKey(name), signal);
+    const startedAt = body === undefined ? undefined : markerStartTime(body, owner);
     if (startedAt === undefined || elapsed(startedAt, now) <= HALF_WRITTEN_AGE) continue;
     const problem = await storeProblem(name, () => erasePoint(store, name, signal), signal);
     if (problem === undefined) removed.push(name);

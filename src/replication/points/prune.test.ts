@@ -11,7 +11,7 @@ import type { Engine } from '../engine.ts';
 import type { PointUse, PruneRequest } from '../kept-points.ts';
 import { nativeEngine } from '../native.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { archiveKey, backupKey, claimKey, manifestKey, pointName } from './layout.ts';
+import { archiveKey, backupKey, manifestKey, ownershipMarkerKey, pointName } from './layout.ts';
 import { freeName, publish } from './publish.ts';
 
 const START = Date.parse('2026-11-23T12:00:00.000Z');
@@ -199,8 +199,8 @@ describe('when the store refuses to delete one point, a prune', () => {
     const pruned = await engineOf(here, refusing('dr-shop-half')).prune(shop, request(), signal);
     expect(pruned.removed).toEqual([old]);
     expect(pruned.problems).toEqual(['recovery point dr-shop-half: the object is locked']);
-    expect(await store.get(claimKey('dr-shop-other'), signal)).toBeUndefined();
-    expect(await store.get(claimKey('dr-shop-half'), signal)).toBeDefined();
+    expect(await store.get(ownershipMarkerKey('dr-shop-other'), signal)).toBeUndefined();
+    expect(await store.get(ownershipMarkerKey('dr-shop-half'), signal)).toBeDefined();
   });
 });
 
@@ -220,8 +220,8 @@ describe('operators that share a bucket, each with a scenario of the same name',
     await halfWritten('dr-shop-ours', here);
     wall.at = instant(START + 30 * DAY);
     await pruneAs(here, request());
-    expect(await store.get(claimKey('dr-shop-ours'), signal)).toBeUndefined();
-    expect(await store.get(claimKey('dr-shop-theirs'), signal)).toBeDefined();
+    expect(await store.get(ownershipMarkerKey('dr-shop-ours'), signal)).toBeUndefined();
+    expect(await store.get(ownershipMarkerKey('dr-shop-theirs'), signal)).toBeDefined();
     expect(await store.get(archiveKey('dr-shop-theirs'), signal)).toBeDefined();
   });
 
@@ -232,7 +232,7 @@ describe('operators that share a bucket, each with a scenario of the same name',
     const newest = await pointAt(1);
     expect((await pruneAs(here, request())).removed).toEqual([old]);
     expect(await namesFor()).toEqual([newest]);
-    expect(await store.get(claimKey('dr-shop-former'), signal)).toBeUndefined();
+    expect(await store.get(ownershipMarkerKey('dr-shop-former'), signal)).toBeUndefined();
   });
 
   test('write under different names in the same second', async () => {
@@ -335,10 +335,10 @@ describe('with a Velero on the same bucket', () => {
     await store.put(archiveKey(name), theirs, signal);
     expect(await freeName(store, pointName(shop, at), nobody, signal)).toBe(`${name}-2`);
     // This holds even if an older ownership marker of ours has the same name.
-    await store.put(claimKey(name), claimOf(here), signal);
+    await store.put(ownershipMarkerKey(name), claimOf(here), signal);
     wall.at = instant(START + 30 * DAY);
     await pruneAs(here, request());
-    expect(await store.get(claimKey(name), signal)).toBeUndefined();
+    expect(await store.get(ownershipMarkerKey(name), signal)).toBeUndefined();
     expect(await store.list(`velero/backups/${name}/`, signal)).toEqual([archiveKey(name), backupKey(name)]);
   });
 });
@@ -377,6 +377,6 @@ function claimOf({ scenario, objective }: Operator): Uint8Array {
 }
 
 async function halfWritten(name: string, operator: Operator): Promise<void> {
-  await store.put(claimKey(name), claimOf(operator), signal);
+  await store.put(ownershipMarkerKey(name), claimOf(operator), signal);
   await store.put(archiveKey(name), Buffer.from('half'), signal);
 }

@@ -15,10 +15,17 @@ import {
 } from '../../domain/protection/retention.ts';
 import { fromRfc3339, type Instant, instant } from '../../domain/time.ts';
 import type { Log } from '../../kube/log.ts';
-import type { KeptPoint, Missing, PointSummary, PointUse, Pruned, PruneRequest } from '../kept-points.ts';
-import { isOwn, type Owner } from './claims.ts';
+import type {
+  KeptPoint,
+  MissingPoints,
+  PointSummary,
+  PointUse,
+  Pruned,
+  PruneRequest,
+} from '../kept-points.ts';
+import type { PointListing } from './list.ts';
+import { isOwn, type Owner } from './ownership-marker.ts';
 import { storeProblem } from './store-problem.ts';
-import type { Survey } from './survey.ts';
 
 export interface PruneDeps {
   readonly log: Log;
@@ -26,12 +33,12 @@ export interface PruneDeps {
   /** Removes all files of one point. */
   readonly remove: (name: string) => Promise<void>;
   /** The listed points that are missing from the store. */
-  readonly missing: Missing | undefined;
+  readonly missing: MissingPoints | undefined;
 }
 
 /** @throws whatever `request.use` throws, and any error from `remove` other than a StoreError */
 export async function pruneSurveyed(
-  survey: Survey,
+  survey: PointListing,
   owner: Owner,
   request: PruneRequest,
   deps: PruneDeps,
@@ -39,17 +46,17 @@ export async function pruneSurveyed(
 ): Promise<Pruned> {
   const toRemove = await droppedOf(survey, owner, request, deps, signal);
   const rest = await removeUnused(toRemove, request, deps, signal);
-  const kept = marked(survey.points, owner).filter(({ name }) => !toRemove.has(name));
+  const kept = flagForeignPoints(survey.points, owner).filter(({ name }) => !toRemove.has(name));
   return { kept, ...rest, missing: deps.missing };
 }
 
 /** Flags the points that belong to another owner as foreign. */
-export const marked = (points: readonly PointSummary[], owner: Owner): readonly KeptPoint[] =>
+export const flagForeignPoints = (points: readonly PointSummary[], owner: Owner): readonly KeptPoint[] =>
   points.map((point) => (isOwn(point, owner) ? point : { ...point, foreign: true }));
 
 /** Returns the points to remove, with the reason. Empty while an execution has yet to choose its point. */
 async function droppedOf(
-  { points, damaged }: Survey,
+  { points, damaged }: PointListing,
   owner: Owner,
   request: PruneRequest,
   { log, now, missing }: PruneDeps,
@@ -101,9 +108,11 @@ async function removeUnused(
 /** Protects the point that was just verified from retention. Otherwise its capture would have been wasted. */
 const withJustVerified = (
   inUse: ReadonlyMap<string, string>,
-  { proven }: PruneRequest,
+  { justVerified }: PruneRequest,
 ): ReadonlyMap<string, string> =>
-  proven === undefined ? inUse : new Map([[proven, 'the capture that has just verified it'], ...inUse]);
+  justVerified === undefined
+    ? inUse
+    : new Map([[justVerified, 'the capture that has just verified it'], ...inUse]);
 
 const holdOf = ({ name, held }: RetainedPoint, { holds }: PointUse): string | undefined =>
   holds?.has(name) === true ? holds.get(name) : held;

@@ -12,10 +12,10 @@ import { type Store, StoreError } from '../../store/store.ts';
 import { PointDamagedError, type PublishedPoint } from '../engine.ts';
 import type { PointSummary } from '../kept-points.ts';
 import { objectDigest } from '../objects/digest.ts';
-import { archiveKey, backupKey, claimKey, manifestKey, nameStem, pointName } from './layout.ts';
+import { archiveKey, backupKey, manifestKey, nameStem, ownershipMarkerKey, pointName } from './layout.ts';
+import { createManifestCache, listPoints } from './list.ts';
 import { collectHalfWritten, HALF_WRITTEN_AGE, newestPoint, openPoint } from './points.ts';
 import { freeName, type Publication, publish } from './publish.ts';
-import { nothingKnown, survey } from './survey.ts';
 
 const START = instant(Date.parse('2026-11-23T12:00:00.000Z'));
 const signal = new AbortController().signal;
@@ -70,7 +70,7 @@ const publishIn = (into: Store, name: string, value: string, minute = 0): Promis
   publish(publication(name, [secret('db', value)], minute), into, silent, signal);
 
 const listed = async (scenario = shop): Promise<readonly PointSummary[]> =>
-  (await survey(store, scenario, nothingKnown(), silent, signal)).points;
+  (await listPoints(store, scenario, createManifestCache(), silent, signal)).points;
 const names = async (): Promise<readonly string[]> => (await listed()).map(({ name }) => name);
 
 /** A store that fails on its n-th write. A dead one also fails every later call, as if the process were killed. */
@@ -108,7 +108,7 @@ const WRITES = 7;
 test('a published point is listed with its digest and opens with its objects unchanged', async () => {
   const published = await publishIn(store, 'dr-shop-1', 'aHVudGVyMg==');
   expect(await listed()).toMatchObject([{ name: 'dr-shop-1', objects: 1, digest: published.digest }]);
-  expect(await newestPoint(store, shop, nothingKnown(), silent, signal)).toEqual(published);
+  expect(await newestPoint(store, shop, createManifestCache(), silent, signal)).toEqual(published);
   const open = await openPoint(store, 'dr-shop-1', signal, published.digest);
   expect(open.digest).toBe(published.digest);
   expect(open.object('Secret/shop/db')).toEqual(secret('db', 'aHVudGVyMg=='));
@@ -201,7 +201,7 @@ test('a point that this process is writing is not collected, however old its own
   expect(await collectHalfWritten(store, shop, (name) => name === 'dr-shop-1', later, signal)).toEqual(
     nothing,
   );
-  expect(await store.get(claimKey('dr-shop-1'), signal)).toBeDefined();
+  expect(await store.get(ownershipMarkerKey('dr-shop-1'), signal)).toBeDefined();
 });
 
 test.each([

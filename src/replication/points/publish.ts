@@ -10,21 +10,21 @@ import type { Store } from '../../store/store.ts';
 import type { PublishedPoint } from '../engine.ts';
 import { sha256 } from '../objects/digest.ts';
 import { type ArchivedObject, writeArchive } from './archive.ts';
-import { claimBody, claimName, confirmClaim, parseJson } from './claims.ts';
 import {
   archiveKey,
   BACKUPS,
   backupFolder,
   backupKey,
-  CLAIMS,
-  claimKey,
   extraKey,
   holdKey,
   MANIFESTS,
   manifestKey,
   nameOfFile,
   nameOfKey,
+  OWNERSHIP_MARKERS,
+  ownershipMarkerKey,
 } from './layout.ts';
+import { confirmOwnership, ownershipMarkerBody, parseJson, reservePointName } from './ownership-marker.ts';
 import { backupResource, extraFiles, isOurBackup } from './velero-files.ts';
 
 /** A manifest without the fields that are known only after the archive is written. */
@@ -51,7 +51,7 @@ export async function freeName(
   signal: AbortSignal,
 ): Promise<string> {
   const [markers, manifests, files] = await Promise.all([
-    store.list(`${CLAIMS}${name}`, signal),
+    store.list(`${OWNERSHIP_MARKERS}${name}`, signal),
     store.list(`${MANIFESTS}${name}`, signal),
     store.list(`${BACKUPS}${name}`, signal),
   ]);
@@ -69,8 +69,8 @@ export async function publish(
   signal: AbortSignal,
 ): Promise<PublishedPoint> {
   const { name, capturedAt, scenario, objective } = publication.draft;
-  const marker = claimBody(capturedAt, { ...scenario, objective });
-  await claimName(store, name, marker, signal);
+  const marker = ownershipMarkerBody(capturedAt, { ...scenario, objective });
+  await reservePointName(store, name, marker, signal);
   try {
     return await writeAll(publication, marker, store, signal);
   } catch (error) {
@@ -92,7 +92,7 @@ async function eraseIfOwned(
   marker: Uint8Array,
   signal: AbortSignal,
 ): Promise<void> {
-  await confirmClaim(store, name, marker, signal);
+  await confirmOwnership(store, name, marker, signal);
   await erasePoint(store, name, signal);
 }
 
@@ -119,7 +119,7 @@ async function writeAll(
   await store.put(backupKey(name), json(backupResource(manifest, namespaces)), signal);
   const body = json(manifest);
   // On a server without conditional writes another operator may have taken the name after us.
-  await confirmClaim(store, name, marker, signal);
+  await confirmOwnership(store, name, marker, signal);
   await store.put(manifestKey(name), body, signal);
   return { manifest, digest: pointDigest(body) };
 }
@@ -147,5 +147,5 @@ export async function erasePoint(store: Store, name: string, signal: AbortSignal
     for (const key of await store.list(backupFolder(name), signal)) await store.remove(key, signal);
   }
   await store.remove(holdKey(name), signal);
-  await store.remove(claimKey(name), signal);
+  await store.remove(ownershipMarkerKey(name), signal);
 }

@@ -5,7 +5,7 @@
  */
 import type { KubeObject } from '../../api/object.ts';
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { isPassive } from '../../domain/graph/loose.ts';
+import { isPassive } from '../../domain/graph/standalone-objects.ts';
 import { valueAt } from '../../domain/json-pointer.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
 import {

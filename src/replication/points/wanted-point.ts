@@ -3,7 +3,7 @@
  * spec changes made after the loss of the source region still apply to existing points.
  */
 import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
-import { keysLeftOut, type LeavingOut, namedIn } from '../../domain/execution/left-out.ts';
+import { excludedKeys, namedIn, type RestoreExclusions } from '../../domain/execution/exclusions.ts';
 import { renamedKey } from '../../domain/transforms/namespaces.ts';
 import { reduceManifest } from '../../domain/transforms/reduce-manifest.ts';
 import type { OpenPoint } from '../engine.ts';
@@ -12,7 +12,7 @@ import { compiledTransforms, type TransformedPoint, transformedPoint } from './t
 /** @throws InvalidTransformsError */
 export function wantedPoint(
   point: OpenPoint,
-  leavingOut: LeavingOut,
+  leavingOut: RestoreExclusions,
   transforms: readonly TransformSpec[],
 ): TransformedPoint {
   const chosen = chosenPoint(point, leavingOut, transforms);
@@ -22,10 +22,10 @@ export function wantedPoint(
 /** Applies the exclusions but not the transforms. @throws InvalidTransformsError */
 export function chosenPoint(
   point: OpenPoint,
-  leavingOut: LeavingOut,
+  leavingOut: RestoreExclusions,
   transforms: readonly TransformSpec[],
 ): OpenPoint {
-  const removed = keysLeftOut(point, leavingOut, renamedBy(transforms));
+  const removed = excludedKeys(point, leavingOut, renamedBy(transforms));
   if (removed.size === 0) return point;
   const reason = leavingOut.objects === undefined ? 'ExcludedByUser' : 'NotChosen';
   return {

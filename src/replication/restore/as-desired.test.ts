@@ -1,6 +1,6 @@
 import { describe, expect, test } from 'vitest';
 import { anObject } from '../../../test/support/objects.ts';
-import { asScaled, isAsDesired, withDesiredDigest } from './as-desired.ts';
+import { isAsDesired, withDesiredDigest, withLiveReplicas } from './as-desired.ts';
 
 const web = (replicas: number, metadata: object = {}) =>
   anObject('Deployment', 'shop/web', { metadata, spec: { replicas } });
@@ -36,5 +36,5 @@ test.each([
     creationTimestamp: '2026-01-01T00:00:00Z',
     managedFields: [{ ...scaled, time, fieldsV1 }],
   };
-  expect(asScaled(web(3), web(replicas, metadata))).toMatchObject({ spec: { replicas: expected } });
+  expect(withLiveReplicas(web(3), web(replicas, metadata))).toMatchObject({ spec: { replicas: expected } });
 });

@@ -3,7 +3,7 @@ import { partialCluster } from '../../../test/support/region.ts';
 import { tick } from '../../domain/time.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import { clusterLimits } from './cluster-limits.ts';
-import { INITIAL_CONCURRENCY, MOST, slots } from './concurrency.ts';
+import { INITIAL_CONCURRENCY, MAX_CONCURRENCY, slots } from './concurrency.ts';
 
 const configMaps: ResourceType = {
   group: '',
@@ -21,7 +21,7 @@ function slowCluster() {
   const open: (() => void)[] = [];
   const state = { refusals: 0, now: 0, most: 0 };
   const cluster = partialCluster('eu-north', {
-    refusals: () => state.refusals,
+    throttledResponses: () => state.refusals,
     get: () =>
       new Promise((resolve) => {
         open.push(() => resolve(undefined));
@@ -65,7 +65,7 @@ describe('a cluster with a concurrency limit', () => {
     do state.now += 10;
     while ((await answer(open)) > 0);
     await Promise.all(calls);
-    expect(state.most).toBe(MOST);
+    expect(state.most).toBe(MAX_CONCURRENCY);
   });
 
   test('gets fewer as soon as it throttles, and only one reduction for the requests in flight', async () => {
@@ -74,10 +74,10 @@ describe('a cluster with a concurrency limit', () => {
     const calls = Array.from({ length: 200 }, () => ask(limited));
     await settled();
     for (let round = 0; round < 4; round += 1) await answer(open);
-    expect(open).toHaveLength(MOST);
-    state.refusals += MOST;
+    expect(open).toHaveLength(MAX_CONCURRENCY);
+    state.refusals += MAX_CONCURRENCY;
     await answer(open);
-    expect(open).toHaveLength(MOST / 2);
+    expect(open).toHaveLength(MAX_CONCURRENCY / 2);
     while ((await answer(open)) > 0) state.now += 10;
     await Promise.all(calls);
   });

@@ -43,7 +43,7 @@ function limitedCluster(cluster: Cluster, limit: Limit): Cluster {
 
 /** A first-in, first-out semaphore with an adaptive size. */
 class Limit {
-  readonly #cluster: Pick<Cluster, 'refusals'>;
+  readonly #cluster: Pick<Cluster, 'throttledResponses'>;
   readonly #clock: Pick<Clock, 'tick'>;
   readonly #waiting = new Set<() => void>();
   #concurrency: Concurrency = INITIAL_CONCURRENCY;
@@ -52,7 +52,7 @@ class Limit {
   /** Counts the reductions of the limit. Calls that started before the last one are not measured. */
   #reductions = 0;
 
-  constructor(cluster: Pick<Cluster, 'refusals'>, clock: Pick<Clock, 'tick'>) {
+  constructor(cluster: Pick<Cluster, 'throttledResponses'>, clock: Pick<Clock, 'tick'>) {
     this.#cluster = cluster;
     this.#clock = clock;
   }
@@ -76,7 +76,7 @@ class Limit {
         return await call();
       } finally {
         if (reductions === this.#reductions) this.#recordLatency(between(start, this.#clock.tick()));
-        else this.#round.refusedBefore = this.#cluster.refusals();
+        else this.#round.refusedBefore = this.#cluster.throttledResponses();
       }
     });
   }
@@ -115,14 +115,14 @@ class Limit {
     this.#round.calls += 1;
     this.#round.latency += latency;
     const { calls, refusedBefore } = this.#round;
-    const refused = this.#cluster.refusals() - refusedBefore;
+    const refused = this.#cluster.throttledResponses() - refusedBefore;
     // React to throttling immediately, because the rest of the round would only confirm it.
     if (refused === 0 && calls < roundSize(this.#concurrency)) return;
     const before = this.#concurrency;
     const wanted = this.#round.wanted || this.#waiting.size > 0;
     this.#concurrency = nextConcurrency(before, { latency: this.#round.latency / calls, refused, wanted });
     if (this.#concurrency.limit < before.limit) this.#reductions += 1;
-    this.#round = { calls: 0, latency: 0, wanted: false, refusedBefore: this.#cluster.refusals() };
+    this.#round = { calls: 0, latency: 0, wanted: false, refusedBefore: this.#cluster.throttledResponses() };
     this.#admit();
   }
 }

@@ -3,7 +3,7 @@ import { describe, expect, test } from 'vitest';
 import {
   type Concurrency,
   INITIAL_CONCURRENCY,
-  MOST,
+  MAX_CONCURRENCY,
   nextConcurrency,
   type Round,
   roundSize,
@@ -38,7 +38,7 @@ describe('the concurrency limit', () => {
 
   test('does not fall just because more concurrent calls slow each other on a busy server', () => {
     const concurrency = saturated(saturated(saturated(saturated(INITIAL_CONCURRENCY))));
-    expect(slots(concurrency)).toBe(MOST);
+    expect(slots(concurrency)).toBe(MAX_CONCURRENCY);
   });
 
   test('falls when writes exceed the Kubernetes SLO, regardless of the average', () => {
@@ -55,8 +55,8 @@ describe('the concurrency limit', () => {
     const calmly = after(INITIAL_CONCURRENCY, ...times(30, calm));
     const [first] = slower;
     if (first === undefined) throw new Error('no round');
-    expect(slots(after(calmly, first))).toBeLessThan(MOST);
-    expect(slots(after(calmly, ...slower))).toBe(MOST);
+    expect(slots(after(calmly, first))).toBeLessThan(MAX_CONCURRENCY);
+    expect(slots(after(calmly, ...slower))).toBe(MAX_CONCURRENCY);
   });
 
   test('always stays between one and the maximum', () => {
@@ -69,7 +69,7 @@ describe('the concurrency limit', () => {
       fc.property(fc.array(round, { maxLength: 60 }), (rounds) => {
         const concurrency = after(INITIAL_CONCURRENCY, ...rounds);
         expect(slots(concurrency)).toBeGreaterThanOrEqual(1);
-        expect(slots(concurrency)).toBeLessThanOrEqual(MOST);
+        expect(slots(concurrency)).toBeLessThanOrEqual(MAX_CONCURRENCY);
         expect(roundSize(concurrency)).toBeGreaterThanOrEqual(slots(concurrency));
       }),
     );
@@ -77,10 +77,14 @@ describe('the concurrency limit', () => {
 
   test('never rises after throttling', () => {
     fc.assert(
-      fc.property(fc.integer({ min: 1, max: MOST }), fc.integer({ min: 1, max: 99 }), (limit, refused) => {
-        const concurrency: Concurrency = { limit, starting: false, usual: 1 };
-        expect(nextConcurrency(concurrency, { ...calm, refused }).limit).toBeLessThanOrEqual(limit);
-      }),
+      fc.property(
+        fc.integer({ min: 1, max: MAX_CONCURRENCY }),
+        fc.integer({ min: 1, max: 99 }),
+        (limit, refused) => {
+          const concurrency: Concurrency = { limit, starting: false, usual: 1 };
+          expect(nextConcurrency(concurrency, { ...calm, refused }).limit).toBeLessThanOrEqual(limit);
+        },
+      ),
     );
   });
 });

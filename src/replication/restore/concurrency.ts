@@ -32,10 +32,10 @@ export interface Round {
 }
 
 /** The size of a client's connection pool (src/kube/connection-pool.ts). More calls would only wait there. */
-export const MOST = 32;
+export const MAX_CONCURRENCY = 32;
 const INITIAL_LIMIT = 8;
 /** Fewer calls give no reliable measurement. */
-export const ROUND = 8;
+export const MIN_ROUND_SIZE = 8;
 /** The factor applied to the limit after throttling, as in TCP after packet loss. */
 const THROTTLE_FACTOR = 0.5;
 /** A gentler factor for rising latency, as in TCP Vegas, because the objects may simply be more expensive. */
@@ -50,7 +50,7 @@ const SLO_MILLIS = 1000;
 export const INITIAL_CONCURRENCY: Concurrency = { limit: INITIAL_LIMIT, starting: true, usual: undefined };
 
 export const slots = ({ limit }: Concurrency): number => Math.floor(limit);
-export const roundSize = (concurrency: Concurrency): number => Math.max(ROUND, slots(concurrency));
+export const roundSize = (concurrency: Concurrency): number => Math.max(MIN_ROUND_SIZE, slots(concurrency));
 
 export function nextConcurrency(concurrency: Concurrency, { latency, refused, wanted }: Round): Concurrency {
   const time = latency / slots(concurrency);
@@ -65,5 +65,5 @@ export function nextConcurrency(concurrency: Concurrency, { latency, refused, wa
   if (time > usual * RISING_THRESHOLD || latency > SLO_MILLIS) return lower(LATENCY_FACTOR);
   if (!wanted) return { ...concurrency, usual: average };
   const higher = concurrency.starting ? concurrency.limit * 2 : concurrency.limit + 1;
-  return { limit: Math.min(MOST, higher), starting: concurrency.starting, usual: average };
+  return { limit: Math.min(MAX_CONCURRENCY, higher), starting: concurrency.starting, usual: average };
 }

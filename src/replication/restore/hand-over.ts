@@ -3,12 +3,12 @@
  * so it runs only after the application is serving. Only `managedFields` changes.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { grouped } from '../../domain/graph/grouped.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
-import { handedOver } from '../objects/hand-over.ts';
+import { transferredManagedFields } from '../objects/hand-over.ts';
 import type { Target } from './target.ts';
 
 /** The maximum number of concurrent lists, and of concurrent writes per list. */
@@ -38,7 +38,7 @@ export async function handOver(
       }
     });
   const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
-  const parts = grouped(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
+  const parts = groupBy(objects, ({ apiVersion, kind, metadata: { namespace } }) =>
     JSON.stringify([apiVersion, kind, namespace]),
   );
   await forEach([...parts.values()], async (part) => {
@@ -90,7 +90,7 @@ async function handOverOne(
 ): Promise<void> {
   let live: KubeObject | undefined = found;
   for (let attempt = 1; live !== undefined; attempt += 1) {
-    const managedFields = handedOver(live, captured);
+    const managedFields = transferredManagedFields(live, captured);
     if (managedFields === undefined) return;
     const { resourceVersion } = live.metadata;
     try {

@@ -3,18 +3,18 @@
  * waits.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { accountOfToken } from '../../domain/graph/account-token.ts';
-import { operatedFor } from '../../domain/operated.ts';
+import { tokenServiceAccountOf } from '../../domain/graph/account-token.ts';
+import { owningCustomResource } from '../../domain/operator-managed.ts';
 import { KubeError, type KubeErrorCode } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { decideIn } from './decide-in.ts';
-import { forgottenBy } from './kept-fields.ts';
-import { isLeftBehind, restoreLiving, unreadableData } from './living-object.ts';
-import { accountMissing, beingDeleted, foreign, type Obstacle } from './obstacles.ts';
-import { besideDefault } from './only-default.ts';
-import { leftToOperator } from './operators.ts';
-import { completePlace } from './place.ts';
-import type { DesiredObject, Replay } from './replay.ts';
+import { beingDeleted, foreign, type RestoreBlocker, serviceAccountMissing } from './blockers.ts';
+import type { DesiredObject, RestoreContext } from './context.ts';
+import { decideInTarget } from './decide-in-target.ts';
+import { avoidSecondDefault } from './default-class.ts';
+import { completeNamespace } from './existing-namespace.ts';
+import { isLeftover, restoreExisting, unreadableData } from './existing-object.ts';
+import { awaitOperator } from './operators.ts';
+import { checkPrunedFields } from './pruned-fields.ts';
 import { complement, create, update } from './write.ts';
 
 /** The maximum number of attempts when the object appears between the lookup and the create. */
@@ -31,7 +31,7 @@ export const OBJECT_REFUSALS: ReadonlySet<KubeErrorCode> = new Set([
 
 /** @throws KubeError */
 export async function restoreObject(
-  replay: Replay,
+  replay: RestoreContext,
   key: string,
   captured: KubeObject,
   signal: AbortSignal,
@@ -48,7 +48,7 @@ export async function restoreObject(
 
 /** @throws KubeError */
 async function restoreOnce(
-  replay: Replay,
+  replay: RestoreContext,
   key: string,
   captured: KubeObject,
   signal: AbortSignal,
@@ -59,14 +59,14 @@ async function restoreOnce(
   const blocker = await checkServiceAccount(replay, key, captured, signal);
   if (blocker !== undefined) return blocker;
   const { type, apiVersion } = served;
-  const { captured: adjusted, note } = await besideDefault(target.cluster, captured, type, signal);
+  const { captured: adjusted, note } = await avoidSecondDefault(target.cluster, captured, type, signal);
   const desired = { key, captured: { ...adjusted, apiVersion }, type, capturedAs: captured.apiVersion };
   return withNote(await reconcileObject(replay, desired, signal), note);
 }
 
 /** @throws KubeError */
 async function reconcileObject(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
@@ -74,7 +74,7 @@ async function reconcileObject(
   const { key, captured, type } = desired;
   const { overwrites } = options;
   // An operator may have created the object since the target was listed.
-  const isOperatorManaged = operatedFor(captured, point) !== undefined;
+  const isOperatorManaged = owningCustomResource(captured, point) !== undefined;
   if (
     !isOperatorManaged &&
     overwrites === undefined &&
@@ -88,16 +88,21 @@ async function reconcileObject(
   const { cluster } = target;
   if (overwrites !== undefined) {
     if (existing !== undefined && existing.metadata.deletionTimestamp === undefined)
-      return restoreLiving(replay, desired, existing, overwrites.has(key), signal);
+      return restoreExisting(replay, desired, existing, overwrites.has(key), signal);
     const unreadable = unreadableData(key, point.manifest, cluster.name);
     if (unreadable !== undefined) return unreadable;
   }
-  if (existing !== undefined && isLeftBehind(replay, captured, existing))
-    return restoreLiving(replay, desired, existing, existing.kind !== 'PersistentVolumeClaim', signal);
-  const decision = await decideIn({ cluster, point, scenario }, key, { captured, existing, type }, signal);
+  if (existing !== undefined && isLeftover(replay, captured, existing))
+    return restoreExisting(replay, desired, existing, existing.kind !== 'PersistentVolumeClaim', signal);
+  const decision = await decideInTarget(
+    { cluster, point, scenario },
+    key,
+    { captured, existing, type },
+    signal,
+  );
   switch (decision.kind) {
     case 'create':
-      return (await leftToOperator(replay, key, captured, signal)) ?? createIn(replay, desired, signal);
+      return (await awaitOperator(replay, key, captured, signal)) ?? createIn(replay, desired, signal);
     case 'update':
       return update(replay, desired, decision.existing, signal);
     case 'complement':
@@ -114,7 +119,7 @@ async function reconcileObject(
 
 /** @throws KubeError */
 async function accept(
-  { target, point, scenario }: Replay,
+  { target, point, scenario }: RestoreContext,
   { captured }: DesiredObject,
   { existing, note }: { readonly existing: KubeObject; readonly note?: string },
   signal: AbortSignal,
@@ -122,7 +127,7 @@ async function accept(
   target.owners.learn(existing);
   if (captured.kind !== 'Namespace') return withNote({ kind: 'applied', object: existing }, note);
   const context = { cluster: target.cluster, point, scenario };
-  const completed = await completePlace(context, captured, existing, { dryRun: false }, signal);
+  const completed = await completeNamespace(context, captured, existing, { dryRun: false }, signal);
   return withNote({ kind: 'applied', object: completed.existing }, completed.note);
 }
 
@@ -137,26 +142,26 @@ function withNote(outcome: ApplyOutcome, note: string | undefined): ApplyOutcome
  * @throws KubeError
  */
 async function checkServiceAccount(
-  { target: { cluster } }: Replay,
+  { target: { cluster } }: RestoreContext,
   key: string,
   captured: KubeObject,
   signal: AbortSignal,
-): Promise<Obstacle | undefined> {
-  const name = accountOfToken(captured);
+): Promise<RestoreBlocker | undefined> {
+  const name = tokenServiceAccountOf(captured);
   const { namespace } = captured.metadata;
   if (name === undefined || namespace === undefined) return undefined;
   const type = await cluster.typeFor({ apiVersion: 'v1', kind: 'ServiceAccount' }, signal);
   const account = type && (await cluster.get(type, { namespace, name }, signal));
-  return account === undefined ? accountMissing(key, name, cluster.name) : undefined;
+  return account === undefined ? serviceAccountMissing(key, name, cluster.name) : undefined;
 }
 
 /** @throws KubeError */
 async function checkAndCreate(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
-  const pruned = await forgottenBy(replay.target, desired, signal);
+  const pruned = await checkPrunedFields(replay.target, desired, signal);
   return pruned ?? create(replay, desired, signal);
 }
 
@@ -166,7 +171,7 @@ async function checkAndCreate(
  * @returns undefined if a lookup is needed after all. @throws KubeError
  */
 async function createWithoutLookup(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {
@@ -174,13 +179,17 @@ async function createWithoutLookup(
     return await checkAndCreate(replay, desired, signal);
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || !OBJECT_REFUSALS.has(error.code)) throw error;
-    await replay.target.presence.appeared(desired.key, desired.captured.metadata.name);
+    await replay.target.presence.markPresent(desired.key, desired.captured.metadata.name);
     return undefined;
   }
 }
 
 /** @throws KubeError */
-async function createIn(replay: Replay, desired: DesiredObject, signal: AbortSignal): Promise<ApplyOutcome> {
+async function createIn(
+  replay: RestoreContext,
+  desired: DesiredObject,
+  signal: AbortSignal,
+): Promise<ApplyOutcome> {
   const { namespace } = desired.captured.metadata;
   try {
     return await checkAndCreate(replay, desired, signal);
@@ -189,7 +198,7 @@ async function createIn(replay: Replay, desired: DesiredObject, signal: AbortSig
     if (error.code === 'AlreadyExists' || error.code === 'Invalid') throw error;
     // The server's error for a missing or terminating namespace names neither the namespace nor its finalizers.
     const found = await replay.target.namespace(namespace, signal);
-    const obstacle = replay.target.namespaceObstacle(desired.key, namespace, found);
+    const obstacle = replay.target.namespaceBlocker(desired.key, namespace, found);
     if (obstacle === undefined) throw error;
     return obstacle;
   }

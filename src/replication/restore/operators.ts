@@ -5,12 +5,12 @@
  */
 import { fieldsAt } from '../../api/fields.ts';
 import { type KubeObject, parseRefKey } from '../../api/object.ts';
-import { FIRST_SIGN, operatedFor } from '../../domain/operated.ts';
+import { OPERATOR_STATUS_TIMEOUT, owningCustomResource } from '../../domain/operator-managed.ts';
 import { seconds } from '../../domain/time.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { isUser, makersOf } from '../objects/makers.ts';
+import { fieldManagersOf, isUserManager } from '../objects/field-managers.ts';
 import { normalize } from '../objects/normalize.ts';
-import type { Replay } from './replay.ts';
+import type { RestoreContext } from './context.ts';
 
 /** Counted from the owner's creation. Operators start within seconds but create their objects sequentially. */
 const ACTIVE_OPERATOR_TIMEOUT = seconds(30);
@@ -20,13 +20,13 @@ const ACTIVE_OPERATOR_TIMEOUT = seconds(30);
  * @returns undefined if it should be restored now
  * @throws KubeError
  */
-export async function leftToOperator(
-  { target, point, operatorTimers: timers }: Replay,
+export async function awaitOperator(
+  { target, point, operatorTimers: timers }: RestoreContext,
   key: string,
   captured: KubeObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome | undefined> {
-  const ownerKey = operatedFor(captured, point);
+  const ownerKey = owningCustomResource(captured, point);
   const owner = ownerKey === undefined ? undefined : parseRefKey(ownerKey);
   if (timers === undefined || ownerKey === undefined || owner === undefined) return undefined;
   // An object that is ordered before its owner is a dependency of that owner.
@@ -35,8 +35,10 @@ export async function leftToOperator(
   const type = await cluster.typeFor(owner, signal);
   const live = type && (await cluster.get(type, owner, signal));
   if (live === undefined) return undefined;
-  const timeout = isOperated(live, point.object(ownerKey)) ? ACTIVE_OPERATOR_TIMEOUT : FIRST_SIGN;
-  if (timers.passed(ownerKey) >= timeout) return undefined;
+  const timeout = isOperated(live, point.object(ownerKey))
+    ? ACTIVE_OPERATOR_TIMEOUT
+    : OPERATOR_STATUS_TIMEOUT;
+  if (timers.elapsed(ownerKey) >= timeout) return undefined;
   const cause = `waiting for the operator of ${ownerKey} to create it in ${cluster.name}`;
   const remedy = 'Antipode restores it if that does not happen soon';
   return { kind: 'awaited', key, message: `${key}: ${cause}; ${remedy}`, why: { cause, remedy } };
@@ -48,6 +50,6 @@ function isOperated(live: KubeObject, captured: KubeObject | undefined): boolean
   return (
     Object.keys(fieldsAt(live, 'status') ?? {}).length > 0 ||
     (live.metadata.finalizers ?? []).some((finalizer) => !restored.has(finalizer)) ||
-    makersOf(live).some((manager) => !isUser(manager))
+    fieldManagersOf(live).some((manager) => !isUserManager(manager))
   );
 }

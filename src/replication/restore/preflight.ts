@@ -8,8 +8,8 @@ import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { OpenPoint } from '../engine.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { decideIn } from './decide-in.ts';
-import { beingDeleted, foreign, type Obstacle, obstacleOf } from './obstacles.ts';
+import { beingDeleted, blockerFromError, foreign, type RestoreBlocker } from './blockers.ts';
+import { decideInTarget } from './decide-in-target.ts';
 import type { Target } from './target.ts';
 
 /** The maximum number of concurrent requests. */
@@ -41,19 +41,23 @@ export async function preflight(
   scenario: ScenarioIdentity,
   target: Target,
   signal: AbortSignal,
-): Promise<readonly Obstacle[]> {
+): Promise<readonly RestoreBlocker[]> {
   const inspection: Inspection = { target, point, scenario, namespaces: new Map() };
-  const found = await inParallel(groupsOf(point), PARALLEL, async (group): Promise<readonly Obstacle[]> => {
-    try {
-      return await inspect(group, inspection, signal);
-    } catch (error) {
-      if (signal.aborted || !(error instanceof KubeError)) throw error;
-      const blocker = obstacleOf(group.first.key, error);
-      return [blocker.kind === 'blocked' ? { ...blocker, isUnseen: true } : blocker];
-    }
-  });
+  const found = await inParallel(
+    groupsOf(point),
+    PARALLEL,
+    async (group): Promise<readonly RestoreBlocker[]> => {
+      try {
+        return await inspect(group, inspection, signal);
+      } catch (error) {
+        if (signal.aborted || !(error instanceof KubeError)) throw error;
+        const blocker = blockerFromError(group.first.key, error);
+        return [blocker.kind === 'blocked' ? { ...blocker, isUnreadable: true } : blocker];
+      }
+    },
+  );
   const position = new Map(point.manifest.objects.map(({ key }, index) => [key, index]));
-  const rank = ({ key }: Obstacle): number => position.get(key) ?? 0;
+  const rank = ({ key }: RestoreBlocker): number => position.get(key) ?? 0;
   return found.flat().toSorted((a, b) => rank(a) - rank(b));
 }
 
@@ -78,7 +82,7 @@ async function inspect(
   { first, entries, namespace }: Group,
   { target, point, scenario, namespaces }: Inspection,
   signal: AbortSignal,
-): Promise<readonly Obstacle[]> {
+): Promise<readonly RestoreBlocker[]> {
   // If the CRD is part of the point and not installed yet, no conflicting object can exist.
   const served = await target.serves(first.key, first.object, signal);
   if (served.kind === 'obstacle') return target.defines(first.object) ? [] : [served.obstacle];
@@ -87,17 +91,17 @@ async function inspect(
     namespaces.set(namespace, pending);
     const found = await pending;
     if (found === undefined && point.object(`Namespace/${namespace}`) !== undefined) {
-      target.presence.noneLike(first.key);
+      target.presence.markGroupAbsent(first.key);
       return [];
     }
-    const blocker = target.namespaceObstacle(first.key, namespace, found);
+    const blocker = target.namespaceBlocker(first.key, namespace, found);
     if (blocker !== undefined) return [blocker];
   }
   const existing = await existingOf({ first, entries, namespace }, served.type, target, signal);
   const { cluster } = target;
   const blockers = await inParallel(entries, PARALLEL, async ({ key, object }) => {
     const found = { captured: object, existing: existing.get(object.metadata.name), type: served.type };
-    const decision = await decideIn({ cluster, point, scenario }, key, found, signal);
+    const decision = await decideInTarget({ cluster, point, scenario }, key, found, signal);
     if (decision.kind === 'foreign') return [foreign(key, cluster.name, decision)];
     if (decision.kind === 'being-deleted')
       return [beingDeleted(key, 'an object with this name', decision.existing, cluster.name)];

@@ -5,7 +5,7 @@
 import type { KubeObject, OwnerReference } from '../../api/object.ts';
 import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../api/ownership.ts';
 import type { PointManifest } from '../../domain/protection/point.ts';
-import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/evidence.ts';
+import { DATA_ANNOTATION, NOT_MOVED_ANNOTATION } from '../../domain/volumes/pvc-data-state.ts';
 import { normalize } from '../objects/normalize.ts';
 
 /** An owner with its uid in the target. */

@@ -4,7 +4,7 @@
  * object believed to be absent is only ever created, never overwritten.
  */
 import { type KubeObject, objectKey } from '../../api/object.ts';
-import { isStandby } from '../../domain/standby/mark.ts';
+import { isStandby } from '../../domain/standby/annotation.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
 
@@ -50,7 +50,7 @@ export class Presence {
   }
 
   /** Records that the namespace of this refKey does not exist, so it has no objects of that kind. */
-  noneLike(key: string): void {
+  markGroupAbsent(key: string): void {
     this.#names.set(groupOfKey(key), Promise.resolve(new Set()));
   }
 
@@ -65,7 +65,7 @@ export class Presence {
   }
 
   /** Records that an object was written or found. */
-  async appeared(key: string, name: string): Promise<void> {
+  async markPresent(key: string, name: string): Promise<void> {
     (await this.#names.get(groupOfKey(key)))?.add(name);
   }
 

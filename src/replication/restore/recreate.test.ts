@@ -9,7 +9,7 @@ import type { Cluster, RemoveOptions, ResourceType } from '../../kube/cluster.ts
 import { KubeError } from '../../kube/errors.ts';
 import type { RestoreOptions } from '../apply-outcome.ts';
 import type { OpenPoint } from '../engine.ts';
-import { makeWay } from './recreate.ts';
+import { deleteForRecreate } from './recreate.ts';
 import { sessions } from './sessions.ts';
 
 const signal = new AbortController().signal;
@@ -61,7 +61,7 @@ async function settle(
     spec: { selector: { matchLabels: { app: 'old' } } },
   };
   const fields = ['spec.selector'];
-  const outcome = await makeWay({ replay, desired, existing, object: captured, fields }, signal);
+  const outcome = await deleteForRecreate({ replay, desired, existing, object: captured, fields }, signal);
   return { outcome, removed };
 }
 

@@ -11,11 +11,11 @@ import type { Cluster, Propagation } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import { normalize } from '../objects/normalize.ts';
-import { makingWay, obstacleOf, unchangeable } from './obstacles.ts';
-import type { DesiredObject, Replay } from './replay.ts';
+import { awaitingDeletion, blockerFromError, unchangeable } from './blockers.ts';
+import type { DesiredObject, RestoreContext } from './context.ts';
 
 export interface Unchangeable {
-  readonly replay: Replay;
+  readonly replay: RestoreContext;
   readonly desired: DesiredObject;
   /** The existing object, which Antipode owns. */
   readonly existing: KubeObject;
@@ -38,7 +38,10 @@ const NEVER_RECREATED: ReadonlySet<string> = new Set([
 ]);
 
 /** @returns `gone` if the old object has been deleted. @throws KubeError */
-export async function makeWay(conflict: Unchangeable, signal: AbortSignal): Promise<ApplyOutcome | 'gone'> {
+export async function deleteForRecreate(
+  conflict: Unchangeable,
+  signal: AbortSignal,
+): Promise<ApplyOutcome | 'gone'> {
   const { replay, desired, existing, fields } = conflict;
   const { cluster } = replay.target;
   const { key } = desired;
@@ -99,7 +102,7 @@ async function dryRunReplacement(
     await replay.target.cluster.create(object, signal, { dryRun: true });
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError)) throw error;
-    return error.code === 'AlreadyExists' ? undefined : obstacleOf(desired.key, error);
+    return error.code === 'AlreadyExists' ? undefined : blockerFromError(desired.key, error);
   }
   return undefined;
 }
@@ -127,5 +130,5 @@ async function deleteExisting(
   const remaining = await cluster.get(type, existing.metadata, signal);
   return remaining === undefined || remaining.metadata.uid !== uid
     ? 'gone'
-    : makingWay(key, remaining, cluster.name);
+    : awaitingDeletion(key, remaining, cluster.name);
 }

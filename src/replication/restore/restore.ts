@@ -5,21 +5,21 @@
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { waitsFor } from '../objects/object-order.ts';
+import { writePrerequisites } from '../objects/object-order.ts';
+import { blockerFromError, type RestoreBlocker } from './blockers.ts';
+import type { RestoreContext } from './context.ts';
 import { OBJECT_REFUSALS, restoreObject } from './object.ts';
-import { type Obstacle, obstacleOf } from './obstacles.ts';
-import type { Replay } from './replay.ts';
 
 /** Objects in progress per call: enough to saturate any cluster limit, and few enough to stop quickly. */
 const MAX_IN_PROGRESS = 64;
 
 /** See Engine.restore. Errors from the target are returned as outcomes, not thrown. */
 export async function restoreObjects(
-  replay: Replay,
+  replay: RestoreContext,
   keys: readonly string[],
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[]> {
-  const waits = waitsFor(keys, replay.point, (key) => replay.target.unitOf(key));
+  const waits = writePrerequisites(keys, replay.point, (key) => replay.target.unitOf(key));
   const started = new Map<string, Promise<ApplyOutcome | undefined>>();
   let isStopped = false;
   const restore = async (key: string): Promise<ApplyOutcome | undefined> => {
@@ -32,7 +32,7 @@ export async function restoreObjects(
       // An abort comes from the caller, so it is not an outcome.
       if (signal.aborted || !(error instanceof KubeError)) throw error;
       isStopped ||= !OBJECT_REFUSALS.has(error.code);
-      return obstacleOf(key, error);
+      return blockerFromError(key, error);
     }
   };
   // Prerequisites come earlier in `keys` and start first, so waiting for them cannot deadlock.
@@ -45,7 +45,7 @@ export async function restoreObjects(
 }
 
 /** @throws KubeError */
-async function restoreOne(replay: Replay, key: string, signal: AbortSignal): Promise<ApplyOutcome> {
+async function restoreOne(replay: RestoreContext, key: string, signal: AbortSignal): Promise<ApplyOutcome> {
   const captured = replay.point.object(key);
   if (captured === undefined)
     return { kind: 'refused', key, message: `${key} is not part of ${replay.point.manifest.name}` };
@@ -57,7 +57,7 @@ async function restoreOne(replay: Replay, key: string, signal: AbortSignal): Pro
 
 /** Adds owner references to the objects that had to be restored before this owner. @throws KubeError */
 async function adoptEarlier(
-  replay: Replay,
+  replay: RestoreContext,
   key: string,
   owner: ApplyOutcome,
   signal: AbortSignal,
@@ -75,7 +75,11 @@ async function adoptEarlier(
  * before the operator was killed, and nothing else would recreate it. A foreign dependent has already been reported.
  * @throws KubeError
  */
-async function adopt(replay: Replay, key: string, signal: AbortSignal): Promise<Obstacle | undefined> {
+async function adopt(
+  replay: RestoreContext,
+  key: string,
+  signal: AbortSignal,
+): Promise<RestoreBlocker | undefined> {
   const captured = replay.point.object(key);
   if (captured === undefined) return undefined;
   const outcome = await restoreObject(replay, key, captured, signal);

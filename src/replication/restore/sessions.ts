@@ -6,10 +6,10 @@
 import { between, type Clock, seconds, type Tick } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
-import { type ClaimData, claimData } from '../volumes/fill/claim-data.ts';
-import type { Maker } from '../volumes/kinds.ts';
+import { type PvcDataSources, pvcDataSources } from '../volumes/fill/pvc-data-sources.ts';
+import type { PointOwner } from '../volumes/kinds.ts';
 import { type SharedLists, sharedLists } from '../volumes/verify/shared-lists.ts';
-import { type Patience, patience } from './patience.ts';
+import { createOperatorTimers, type OperatorTimers } from './operator-timers.ts';
 import { Target } from './target.ts';
 
 export interface Session {
@@ -17,9 +17,9 @@ export interface Session {
   /** Why each object was deleted for recreation, by key. It is reported once the object has been recreated. */
   readonly recreating: Map<string, string>;
   /** Times the wait for operators in the target. */
-  readonly operatorTimers: Patience;
+  readonly operatorTimers: OperatorTimers;
   /** Returns the data sources for PVCs. */
-  claims(maker: Maker): ClaimData;
+  claims(maker: PointOwner): PvcDataSources;
   readonly lists: SharedLists;
 }
 
@@ -44,11 +44,11 @@ export function sessions(clock: Pick<Clock, 'tick'>): Sessions {
       const now = clock.tick();
       if (cached !== undefined && between(cached.since, now) < SESSION_TTL) return cached;
       const recreating = cached?.recreating ?? new Map<string, string>();
-      const timers = cached?.operatorTimers ?? patience(clock);
-      const dataByMaker = new Map<string, ClaimData>();
-      const claims = (maker: Maker): ClaimData => {
+      const timers = cached?.operatorTimers ?? createOperatorTimers(clock);
+      const dataByMaker = new Map<string, PvcDataSources>();
+      const claims = (maker: PointOwner): PvcDataSources => {
         const id = JSON.stringify(maker);
-        const data = dataByMaker.get(id) ?? claimData(point.manifest, maker, cluster);
+        const data = dataByMaker.get(id) ?? pvcDataSources(point.manifest, maker, cluster);
         dataByMaker.set(id, data);
         return data;
       };

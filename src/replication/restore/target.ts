@@ -8,15 +8,15 @@ import { SCENARIO_LABEL } from '../../api/ownership.ts';
 import { kindOf } from '../../domain/graph/kinds.ts';
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { OpenPoint } from '../engine.ts';
-import { definitionsIn } from '../objects/definitions.ts';
+import { crdKeysByKind } from '../objects/crds.ts';
 import {
   beingDeleted,
   namespaceMissing,
   notServed,
   notServedYet,
-  type Obstacle,
+  type RestoreBlocker,
   versionNotServed,
-} from './obstacles.ts';
+} from './blockers.ts';
 import { Owners } from './owners.ts';
 import { Presence } from './presence.ts';
 import { type ServedType, servedType } from './served-type.ts';
@@ -24,7 +24,7 @@ import { type ServedType, servedType } from './served-type.ts';
 export type Served =
   /** `apiVersion` is the version to write. It differs from the captured one only if the two are interchangeable. */
   | { readonly kind: 'served'; readonly type: ResourceType; readonly apiVersion: string }
-  | { readonly kind: 'obstacle'; readonly obstacle: Obstacle };
+  | { readonly kind: 'obstacle'; readonly obstacle: RestoreBlocker };
 
 export class Target {
   readonly cluster: Cluster;
@@ -60,7 +60,7 @@ export class Target {
   }
 
   /** Whether the target has a CRD for this kind that no recovery installed. @throws KubeError */
-  hasOwnDefinition({ resource, group }: ResourceType, signal: AbortSignal): Promise<boolean> {
+  hasOwnCrd({ resource, group }: ResourceType, signal: AbortSignal): Promise<boolean> {
     const name = `${resource}.${group}`;
     const cached = this.#definitions.get(name);
     if (cached !== undefined) return cached;
@@ -80,7 +80,7 @@ export class Target {
 
   /** Whether the point contains the CRD for the object's kind. */
   defines(object: KubeObject): boolean {
-    this.#defined ??= definitionsIn(
+    this.#defined ??= crdKeysByKind(
       this.#point.manifest.objects.map(({ key }) => key),
       this.#point,
     );
@@ -94,7 +94,11 @@ export class Target {
   }
 
   /** Returns why nothing can be created in a namespace, or undefined if it is usable. */
-  namespaceObstacle(key: string, namespace: string, found: KubeObject | undefined): Obstacle | undefined {
+  namespaceBlocker(
+    key: string,
+    namespace: string,
+    found: KubeObject | undefined,
+  ): RestoreBlocker | undefined {
     if (found === undefined) return namespaceMissing(key, namespace, this.cluster.name);
     return isTerminating(found)
       ? beingDeleted(key, `namespace ${namespace}`, found, this.cluster.name)
@@ -106,7 +110,7 @@ export class Target {
     what: string,
     object: KubeObject,
     found: Exclude<ServedType, { kind: 'served' }>,
-  ): Obstacle {
+  ): RestoreBlocker {
     const { name } = this.cluster;
     if (this.defines(object)) return notServedYet(key, what, name);
     return found.kind === 'otherwise'

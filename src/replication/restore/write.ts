@@ -11,20 +11,20 @@ import { FIELD_MANAGER } from '../../api/ownership.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
-import { takenBack } from '../objects/hand-over.ts';
+import { reclaimedManagedFields } from '../objects/hand-over.ts';
 import { normalize } from '../objects/normalize.ts';
-import type { PlacedClaim } from '../volumes/methods/method.ts';
-import { asScaled, isAsDesired, withDesiredDigest } from './as-desired.ts';
+import type { PreparedPvc } from '../volumes/methods/method.ts';
+import { isAsDesired, withDesiredDigest, withLiveReplicas } from './as-desired.ts';
+import { notProvided } from './blockers.ts';
+import type { DesiredObject, RestoreContext } from './context.ts';
 import { addressNote, nodePortNote, withFreePorts } from './node-ports.ts';
-import { notProvided } from './obstacles.ts';
 import { type Prepared, prepare, withDataNotes } from './prepare.ts';
-import { makeWay } from './recreate.ts';
-import type { DesiredObject, Replay } from './replay.ts';
+import { deleteForRecreate } from './recreate.ts';
 import type { Target } from './target.ts';
 
 /** @throws KubeError with code AlreadyExists if the object has appeared since the lookup */
 export async function create(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   signal: AbortSignal,
 ): Promise<ApplyOutcome> {
@@ -39,7 +39,7 @@ export async function create(
 
 /** Updates an owned object, but only if its desired state has changed. @throws KubeError */
 export async function update(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   existing: KubeObject,
   signal: AbortSignal,
@@ -53,7 +53,7 @@ export async function update(
     return applied(replay, desired, owned, plan);
   }
   await ownByApply(replay.target, desired.type, existing, signal, desired.captured);
-  const object = withDataNotes(asScaled(plan.object, existing), existing);
+  const object = withDataNotes(withLiveReplicas(plan.object, existing), existing);
   try {
     const options = { fieldManager: FIELD_MANAGER, force: true };
     const changed = await withFreePorts(boundTo(object, existing), (candidate) =>
@@ -63,17 +63,20 @@ export async function update(
   } catch (error) {
     if (signal.aborted || !(error instanceof KubeError) || error.unchangeable.length === 0) throw error;
     const fields = error.unchangeable;
-    const outcome = await makeWay({ replay, desired, existing, object: plan.object, fields }, signal);
+    const outcome = await deleteForRecreate(
+      { replay, desired, existing, object: plan.object, fields },
+      signal,
+    );
     return outcome === 'gone' ? create(replay, desired, signal) : outcome;
   }
 }
 
 async function prepared(
-  { target, scenario, point, volumes }: Replay,
+  { target, scenario, point, volumes }: RestoreContext,
   { key, captured }: DesiredObject,
   existing: KubeObject | undefined,
   signal: AbortSignal,
-): Promise<Prepared & Partial<PlacedClaim>> {
+): Promise<Prepared & Partial<PreparedPvc>> {
   const owners = await target.owners.of(captured, signal);
   const plan = prepare(captured, owners, scenario, point.manifest);
   const placed = await volumes?.placed(key, plan.object, existing, signal);
@@ -94,7 +97,7 @@ export async function ownByApply(
   signal: AbortSignal,
   captured?: KubeObject,
 ): Promise<void> {
-  const managedFields = takenBack(existing, captured);
+  const managedFields = reclaimedManagedFields(existing, captured);
   if (managedFields === undefined) return;
   const { resourceVersion } = existing.metadata;
   const patch = { metadata: { resourceVersion, managedFields } };
@@ -125,7 +128,7 @@ async function withOwners(
 
 /** Adds the source's fields to a cluster-created object, without taking ownership of it. @throws KubeError */
 export async function complement(
-  replay: Replay,
+  replay: RestoreContext,
   desired: DesiredObject,
   existing: KubeObject,
   signal: AbortSignal,
@@ -153,13 +156,13 @@ function boundTo(object: KubeObject, existing: KubeObject): KubeObject {
 
 /** Builds the outcome for an object that is now in the target, with any notes for the report. */
 async function applied(
-  { target, recreating }: Replay,
+  { target, recreating }: RestoreContext,
   { key, captured, capturedAs }: DesiredObject,
   object: KubeObject,
-  { lostOwners, note }: Pick<Prepared, 'lostOwners'> & Pick<PlacedClaim, 'note'>,
+  { lostOwners, note }: Pick<Prepared, 'lostOwners'> & Pick<PreparedPvc, 'note'>,
 ): Promise<ApplyOutcome> {
   target.owners.learn(object);
-  await target.presence.appeared(key, object.metadata.name);
+  await target.presence.markPresent(key, object.metadata.name);
   const missing = lostOwners.filter((owner) => !target.owners.isStillToCome(captured, owner));
   const notes = [
     recreating.get(key),

@@ -1,6 +1,6 @@
 import { expect, test } from 'vitest';
 import type { ResourceType } from '../../kube/cluster.ts';
-import { failedApiWarnings, refuseToForget } from './failed-apis.ts';
+import { assertCapturedKindsServed, failedApiWarnings } from './failed-apis.ts';
 import type { Kinds } from './reader.ts';
 
 const failed = [{ group: 'shop.test', version: 'v1', message: 'its server does not answer' }];
@@ -20,7 +20,7 @@ const kinds = (known: ResourceType | undefined): Kinds => ({
 const captured = ['Secret/shop/db', 'Widget.shop.test/shop/gadget'];
 const resources = { namespaces: ['shop'] };
 const check = (known: ResourceType | undefined, keys = captured, excluded: object = {}) =>
-  refuseToForget(kinds(known), keys, { ...resources, ...excluded }, 'eu-west');
+  assertCapturedKindsServed(kinds(known), keys, { ...resources, ...excluded }, 'eu-west');
 
 test('a captured kind that can no longer be discovered is reported with the remedy', () => {
   expect(() => check(undefined)).toThrow(/Widget\.shop\.test.*does not answer.*excludeKinds: \[Widget/s);

@@ -4,7 +4,7 @@
  */
 import { parseRefKey } from '../../api/object.ts';
 import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { exclusion } from '../../domain/graph/exclusion.ts';
+import { exclusionMatcher } from '../../domain/graph/exclusion.ts';
 import { kindName } from '../../domain/graph/kinds.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Kinds } from './reader.ts';
@@ -13,13 +13,13 @@ import type { Kinds } from './reader.ts';
  * @param captured the refKeys in an earlier point
  * @throws KubeError if any of their kinds cannot be discovered now
  */
-export function refuseToForget(
+export function assertCapturedKindsServed(
   { failed, lookup }: Kinds,
   captured: readonly string[],
   resources: DRScenarioSpec['resources'],
   cluster: string,
 ): void {
-  const excluded = exclusion(resources, lookup);
+  const excluded = exclusionMatcher(resources, lookup);
   const lost = new Map<string, string>();
   for (const key of captured) {
     const ref = parseRefKey(key);

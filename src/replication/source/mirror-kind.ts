@@ -3,12 +3,12 @@
  * been current. mirror.ts decides which kinds are mirrored.
  */
 import type { KubeObject } from '../../api/object.ts';
-import { grouped } from '../../domain/graph/grouped.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
 import { between, type Millis, type Tick } from '../../domain/time.ts';
 import type { Cluster, Informer, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
-import { isOfOneHistory, type Mark, provenAt } from './mirror-marks.ts';
-import { asKept, type SeenList } from './reader.ts';
+import { caughtUpAt, isSameVersionSequence, type Mark } from './mirror-marks.ts';
+import { compactSourceObject, type SourceList } from './reader.ts';
 
 /** The cached part of a kind: namespaces for a namespaced kind; names, or everything, for a cluster-scoped one. */
 export interface Coverage {
@@ -18,7 +18,7 @@ export interface Coverage {
 }
 
 /** The scope of one read: a namespace, a single object, or the whole kind. */
-export interface Part {
+export interface ReadScope {
   readonly type: ResourceType;
   readonly namespace: string | undefined;
   /** Undefined for a list. */
@@ -52,7 +52,7 @@ export function startKind(
   return {
     type,
     coverage,
-    informer: cluster.informer(type, { keep, transform: asKept }, stop.signal),
+    informer: cluster.informer(type, { keep, transform: compactSourceObject }, stop.signal),
     startedAfter,
     comparable: undefined,
     checks: new Map(),
@@ -70,7 +70,7 @@ function isSubset(part: ReadonlySet<string>, whole: ReadonlySet<string>): boolea
   return [...part].every((member) => whole.has(member));
 }
 
-export function covers({ everything, names, namespaces }: Coverage, { namespace, name }: Part): boolean {
+export function covers({ everything, names, namespaces }: Coverage, { namespace, name }: ReadScope): boolean {
   if (namespace !== undefined) return namespaces.has(namespace);
   return everything || (name !== undefined && names.has(name));
 }
@@ -78,18 +78,18 @@ export function covers({ everything, names, namespaces }: Coverage, { namespace,
 /** Checks that the kind's versions are comparable with a mark taken after the watch reached `position`. */
 export function checkHistory(kind: MirroredKind, position: string | undefined, mark: Mark): void {
   if (position === undefined || kind.comparable === false) return;
-  kind.comparable = isOfOneHistory(kind.startedAfter, position, mark);
+  kind.comparable = isSameVersionSequence(kind.startedAfter, position, mark);
 }
 
 /** Returns the latest time at which the cache of a namespace, or of the whole kind, is known to have been current. */
-export function trueAt(
+export function currentAsOf(
   { informer, comparable, checks }: MirroredKind,
   marks: readonly Mark[],
   namespace: string | undefined,
 ): Tick | undefined {
   const position = informer.position();
   if (position === undefined) return undefined;
-  const fromWatch = comparable === true ? provenAt(marks, position) : undefined;
+  const fromWatch = comparable === true ? caughtUpAt(marks, position) : undefined;
   const last = checks.get(namespace ?? '');
   // Events received since the check may predate it, so the check counts only while the cache is unchanged.
   const fromList = last?.content === informer.list() ? last.at : undefined;
@@ -115,7 +115,7 @@ const groups = new WeakMap<readonly KubeObject[], ReadonlyMap<string, readonly K
 function byNamespace(all: readonly KubeObject[]): ReadonlyMap<string, readonly KubeObject[]> {
   const known = groups.get(all);
   if (known !== undefined) return known;
-  const grouping = grouped(all, ({ metadata }) => metadata.namespace ?? '');
+  const grouping = groupBy(all, ({ metadata }) => metadata.namespace ?? '');
   groups.set(all, grouping);
   return grouping;
 }
@@ -127,9 +127,9 @@ function byNamespace(all: readonly KubeObject[]): ReadonlyMap<string, readonly K
 export function check(
   kind: MirroredKind,
   namespace: string | undefined,
-  listed: SeenList,
+  listed: SourceList,
   before: Tick,
-): SeenList {
+): SourceList {
   const cached = contentOf(kind, namespace);
   const items = listed.items.map((object) => {
     const known = kind.informer.get(object.metadata);

@@ -1,22 +1,22 @@
 import fc from 'fast-check';
 import { describe, expect, test } from 'vitest';
 import { tick } from '../../domain/time.ts';
-import { isOfOneHistory, type Mark, provenAt, withMark } from './mirror-marks.ts';
+import { caughtUpAt, isSameVersionSequence, type Mark, withMark } from './mirror-marks.ts';
 
 const mark = (at: number, version: string): Mark => ({ at: tick(at), version });
 const marks = [mark(10, '100'), mark(20, '200'), mark(30, '300')];
 
 describe('a watch position', () => {
   test('is current as of the latest mark that it has reached', () => {
-    expect(provenAt(marks, '250')).toBe(20);
-    expect(provenAt(marks, '300')).toBe(30);
-    expect(provenAt(marks, '9999')).toBe(30);
+    expect(caughtUpAt(marks, '250')).toBe(20);
+    expect(caughtUpAt(marks, '300')).toBe(30);
+    expect(caughtUpAt(marks, '9999')).toBe(30);
   });
 
   test('has no known time before the first mark, or if it is not comparable', () => {
-    expect(provenAt(marks, '99')).toBeUndefined();
-    expect(provenAt(marks, 'w/300')).toBeUndefined();
-    expect(provenAt([], '300')).toBeUndefined();
+    expect(caughtUpAt(marks, '99')).toBeUndefined();
+    expect(caughtUpAt(marks, 'w/300')).toBeUndefined();
+    expect(caughtUpAt([], '300')).toBeUndefined();
   });
 
   test('is never current as of a time before which it has missed a write', () => {
@@ -26,7 +26,7 @@ describe('a watch position', () => {
         // At each step, a mark is taken and then some writes follow.
         let version = 1;
         const made = writes.map((count, at) => mark(at, String((version += count))));
-        const proven = provenAt(made, String(position));
+        const proven = caughtUpAt(made, String(position));
         const unheard = made.filter((one) => Number(one.version) > position).map(({ at }) => at);
         expect(unheard.every((at) => proven === undefined || at > proven)).toBe(true);
       }),
@@ -36,12 +36,12 @@ describe('a watch position', () => {
 
 describe('a kind', () => {
   test('shares the version sequence of the marks when its position lies between them', () => {
-    expect(isOfOneHistory(mark(10, '100'), '100', mark(20, '200'))).toBe(true);
-    expect(isOfOneHistory(mark(10, '100'), '150', mark(20, '200'))).toBe(true);
+    expect(isSameVersionSequence(mark(10, '100'), '100', mark(20, '200'))).toBe(true);
+    expect(isSameVersionSequence(mark(10, '100'), '150', mark(20, '200'))).toBe(true);
   });
 
   test.each(['99', '201', 'etag-1'])('at %s is kept by another server', (position) => {
-    expect(isOfOneHistory(mark(10, '100'), position, mark(20, '200'))).toBe(false);
+    expect(isSameVersionSequence(mark(10, '100'), position, mark(20, '200'))).toBe(false);
   });
 });
 

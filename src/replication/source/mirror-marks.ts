@@ -38,7 +38,7 @@ export function withMark(marks: readonly Mark[], next: Mark): readonly Mark[] | 
  * The latest moment as of which a watch at `position` has delivered everything;
  * undefined when no mark is old enough.
  */
-export function provenAt(marks: readonly Mark[], position: string): Tick | undefined {
+export function caughtUpAt(marks: readonly Mark[], position: string): Tick | undefined {
   return marks.findLast(({ version }) => isAtMost(version, position))?.at;
 }
 
@@ -48,7 +48,7 @@ export function provenAt(marks: readonly Mark[], position: string): Tick | undef
  * @param before a mark taken before the kind was first listed
  * @param position the kind's version before the mark `after` was taken
  */
-export function isOfOneHistory(before: Mark, position: string, after: Mark): boolean {
+export function isSameVersionSequence(before: Mark, position: string, after: Mark): boolean {
   return isAtMost(before.version, position) && isAtMost(position, after.version);
 }
 

@@ -44,7 +44,7 @@ function source() {
     list: () => state.heard.secrets,
     get: ({ name }) => state.heard.secrets.find(({ metadata }) => metadata.name === name),
     position: () => state.heard.position,
-    refusal: () => state.refusal,
+    lastError: () => state.refusal,
     synced: async () => undefined,
     staleness: () => millis(0),
   };
@@ -86,9 +86,9 @@ function source() {
   /** A synced mirror with comparable versions and a fresh mark. */
   const filled = async (): Promise<void> => {
     lease();
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     hear('100');
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
   };
   return { clock, state, mirror, lease, hear, look, filled };
 }
@@ -114,7 +114,7 @@ describe('a read', () => {
     state.secrets = [secret('a', '90'), secret('b', '120')];
     state.version = 120;
     await clock.advance(seconds(61));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     const seen = await look();
     expect(seen).toMatchObject({ age: 0, asked: ['list'] });
     expect(seen.items.map(({ metadata }) => metadata.resourceVersion)).toEqual(['90', '120']);
@@ -125,7 +125,7 @@ describe('a read', () => {
     await filled();
     state.version = 130;
     await clock.advance(seconds(61));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect((await look()).asked).toEqual(['list']);
     await clock.advance(seconds(20));
     expect(await look()).toMatchObject({ age: 20, asked: [] });
@@ -140,7 +140,7 @@ describe('a read', () => {
     await filled();
     state.version = 200;
     await clock.advance(seconds(120));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     hear('150');
     expect((await look()).asked).toEqual(['list']);
     hear('200');
@@ -152,7 +152,7 @@ describe('a read', () => {
     await filled();
     state.isUnreachable = true;
     await clock.advance(seconds(61));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     await expect(look()).rejects.toThrow('no answer');
   });
 
@@ -175,11 +175,11 @@ describe('a kind', () => {
   test('of another server is never trusted to be current by its versions', async () => {
     const { look, lease, mirror, hear } = source();
     lease();
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     hear('7');
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     hear('900');
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect((await look()).asked).toEqual(['list']);
   });
 
@@ -189,9 +189,9 @@ describe('a kind', () => {
     const { look, filled, state, mirror, clock } = source();
     await filled();
     state.refusal = refusal;
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     await clock.advance(seconds(20));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect(mirror.unwatched()).toEqual(['Secret']);
     expect((await look()).asked).toEqual(['list']);
     expect(state.stopped).toBe(1);
@@ -199,7 +199,7 @@ describe('a kind', () => {
     state.refusal = undefined;
     for (const pause of [60, 10, 10]) {
       await clock.advance(seconds(pause));
-      await mirror.tend(signal);
+      await mirror.maintain(signal);
     }
     expect(mirror.unwatched()).toEqual([]);
   });
@@ -208,9 +208,9 @@ describe('a kind', () => {
     const { filled, state, mirror, clock } = source();
     await filled();
     state.refusal = new KubeError('NotFound', 'cannot list Node', { cluster: 'eu-west', status: 404 });
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     await clock.advance(seconds(20));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect([mirror.unwatched(), state.stopped]).toEqual([[], 1]);
   });
 
@@ -218,13 +218,13 @@ describe('a kind', () => {
     const { filled, state, mirror, clock } = source();
     await filled();
     state.refusal = refusal;
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     await clock.advance(seconds(10));
     state.refusal = undefined;
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     await clock.advance(seconds(10));
     state.refusal = refusal;
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect([mirror.unwatched(), state.stopped]).toEqual([[], 0]);
   });
 
@@ -233,7 +233,7 @@ describe('a kind', () => {
     await filled();
     lease('mail');
     hear(undefined);
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     const [, both] = state.started;
     expect([both?.keep?.(secret('x', '1', 'mail')), both?.keep?.(secret('x', '1', 'other'))]).toEqual([
       true,
@@ -241,7 +241,7 @@ describe('a kind', () => {
     ]);
     expect(state.stopped).toBe(0);
     hear('100');
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect(state.stopped).toBe(1);
     expect((await look()).asked).toEqual([]);
   });
@@ -250,7 +250,7 @@ describe('a kind', () => {
     const { filled, mirror, state, clock } = source();
     await filled();
     await clock.advance(minutes(61));
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect(state.stopped).toBe(1);
     expect(mirror.isWanted()).toBe(false);
   });
@@ -259,7 +259,7 @@ describe('a kind', () => {
     const { filled, mirror, state } = source();
     await filled();
     state.version = 50;
-    await mirror.tend(signal);
+    await mirror.maintain(signal);
     expect([state.stopped, state.started.length]).toEqual([1, 2]);
   });
 });

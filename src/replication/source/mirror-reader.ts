@@ -8,13 +8,13 @@ import type { Clock, Millis, Tick } from '../../domain/time.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { inParallel } from '../../kube/parallel.ts';
 import type { Key } from '../../kube/reconciler.ts';
-import { getFrom, listFrom } from './asking.ts';
+import { getFrom, listFrom } from './direct-reader.ts';
 import type { Mirror } from './mirror.ts';
-import { areSame, check, contentOf, isFresh, objectOf, type Part } from './mirror-kind.ts';
-import { type Kinds, kindsOf, type SeenList, type SourceReader } from './reader.ts';
+import { areSame, check, contentOf, isFresh, objectOf, type ReadScope } from './mirror-kind.ts';
+import { type Kinds, kindsOf, type SourceList, type SourceReader } from './reader.ts';
 
 /** One read and its result. */
-export interface Read extends Part {
+export interface Read extends ReadScope {
   /** Empty if a single object was requested and does not exist. */
   readonly found: readonly KubeObject[];
 }
@@ -60,16 +60,16 @@ export async function mirrorReader(
 
 interface ReaderState extends ReaderOptions {
   readonly mirror: Mirror;
-  readonly requests: Map<string, Promise<SeenList>>;
+  readonly requests: Map<string, Promise<SourceList>>;
   readonly reads: Map<string, Read>;
   asOf: Tick;
 }
 
-export const partKey = ({ type, namespace = '', name = '' }: Part): string =>
+export const partKey = ({ type, namespace = '', name = '' }: ReadScope): string =>
   `${kindName(type.group, type.kind)} ${namespace} ${name}`;
 
 /** Reads each part only once, so that one capture sees a consistent result. */
-function once(state: ReaderState, part: Part, read: () => Promise<SeenList>): Promise<SeenList> {
+function once(state: ReaderState, part: ReadScope, read: () => Promise<SourceList>): Promise<SourceList> {
   const key = partKey(part);
   const cached = state.requests.get(key);
   if (cached !== undefined) return cached;
@@ -86,10 +86,10 @@ async function list(
   type: ResourceType,
   namespace: string | undefined,
   signal: AbortSignal,
-): Promise<SeenList> {
+): Promise<SourceList> {
   const { mirror, clock, freshness } = state;
   const kind = mirror.kind({ type, namespace, name: undefined });
-  const currentAt = kind && mirror.trueAt(kind, namespace);
+  const currentAt = kind && mirror.currentAsOf(kind, namespace);
   const position = kind?.informer.position();
   if (kind !== undefined && position !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
     notLaterThan(state, currentAt);
@@ -102,10 +102,15 @@ async function list(
 }
 
 /** Returns a list of one object or none. */
-async function get(state: ReaderState, type: ResourceType, key: Key, signal: AbortSignal): Promise<SeenList> {
+async function get(
+  state: ReaderState,
+  type: ResourceType,
+  key: Key,
+  signal: AbortSignal,
+): Promise<SourceList> {
   const { mirror, clock, freshness } = state;
   const kind = mirror.kind({ type, namespace: key.namespace, name: key.name });
-  const currentAt = kind && mirror.trueAt(kind, key.namespace);
+  const currentAt = kind && mirror.currentAsOf(kind, key.namespace);
   if (kind !== undefined && isFresh(currentAt, clock.tick(), freshness)) {
     notLaterThan(state, currentAt);
     return single(objectOf(kind, key));
@@ -116,7 +121,7 @@ async function get(state: ReaderState, type: ResourceType, key: Key, signal: Abo
   return single(object);
 }
 
-const single = (object: KubeObject | undefined): SeenList => ({
+const single = (object: KubeObject | undefined): SourceList => ({
   items: object === undefined ? [] : [object],
   resourceVersion: '',
 });
@@ -140,6 +145,6 @@ export async function areUnchanged(
 }
 
 /** Returns a fingerprint of the source's served and failed APIs. If it changes, different kinds must be read. */
-export function kindsText({ all, failed }: Kinds): string {
+export function kindsFingerprint({ all, failed }: Kinds): string {
   return JSON.stringify([all.map(({ verbs, ...type }) => ({ ...type, verbs: verbs.toSorted() })), failed]);
 }

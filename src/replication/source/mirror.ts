@@ -15,10 +15,10 @@ import {
   checkHistory,
   covers,
   coversAll,
+  currentAsOf,
   type MirroredKind,
-  type Part,
+  type ReadScope,
   startKind,
-  trueAt,
 } from './mirror-kind.ts';
 import { type Mark, withMark } from './mirror-marks.ts';
 
@@ -26,7 +26,7 @@ import { type Mark, withMark } from './mirror-marks.ts';
  * The interval between marks. Bookmarks arrive every minute with versions up to five seconds old, so the cache of a
  * quiet kind is known to be at most 75 s old.
  */
-export const MARK_EVERY: Millis = seconds(10);
+export const MARK_INTERVAL: Millis = seconds(10);
 /** A denied watch counts only after this long, which includes a retry, because a starting server denies everything. */
 const DENIAL_GRACE_PERIOD: Millis = seconds(20);
 /** A kind that cannot be watched is listed on every capture. The watch is retried after this interval. */
@@ -40,21 +40,21 @@ export interface MirrorDeps {
 /** The parts that one scenario reads, and when that registration expires. */
 interface Lease {
   readonly until: Tick;
-  readonly parts: ReadonlyMap<string, Part>;
+  readonly parts: ReadonlyMap<string, ReadScope>;
 }
 
 export interface Mirror {
   readonly cluster: Cluster;
   /** Returns the mirrored kind if it covers this part. */
-  kind(part: Part): MirroredKind | undefined;
-  /** See {@link trueAt}. */
-  trueAt(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
+  kind(part: ReadScope): MirroredKind | undefined;
+  /** See {@link currentAsOf}. */
+  currentAsOf(kind: MirroredKind, namespace: string | undefined): Tick | undefined;
   /** Registers the parts that a scenario reads. The lease expires after `hold` unless it is renewed. */
-  lease(scenario: string, parts: ReadonlyMap<string, Part>, hold: Millis): void;
+  lease(scenario: string, parts: ReadonlyMap<string, ReadScope>, hold: Millis): void;
   /** Returns the kinds that cannot be watched, which every capture must list. */
   unwatched(): readonly string[];
   /** Runs one maintenance round: takes a mark, then starts and stops watches. @throws the signal's reason */
-  tend(signal: AbortSignal): Promise<void>;
+  maintain(signal: AbortSignal): Promise<void>;
   /** Whether any scenario reads from it. */
   isWanted(): boolean;
   stop(): void;
@@ -67,7 +67,7 @@ interface State extends MirrorDeps {
   readonly next: Map<string, MirroredKind>;
   readonly leases: Map<string, Lease>;
   /** Kinds whose watch has been denied in every round since the given time. */
-  readonly doubted: Map<string, Tick>;
+  readonly deniedSince: Map<string, Tick>;
   /** Kinds that cannot be watched. */
   readonly refused: Map<string, Refused>;
   marks: readonly Mark[];
@@ -87,7 +87,7 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
     kinds: new Map(),
     next: new Map(),
     leases: new Map(),
-    doubted: new Map(),
+    deniedSince: new Map(),
     refused: new Map(),
     marks: [],
   };
@@ -99,13 +99,13 @@ export function createMirror(cluster: Cluster, deps: MirrorDeps): Mirror {
       const isSame = kind?.type.version === part.type.version && kind.type.resource === part.type.resource;
       return isSame && covers(kind.coverage, part) ? kind : undefined;
     },
-    trueAt: (kind, namespace) => trueAt(kind, state.marks, namespace),
+    currentAsOf: (kind, namespace) => currentAsOf(kind, state.marks, namespace),
     lease: (scenario, parts, hold) => {
       const until = tick(deps.clock.tick() + hold);
       state.leases.set(scenario, { until, parts });
     },
     unwatched: () => [...state.refused].flatMap(([id, { isServed }]) => (isServed ? [id] : [])).toSorted(),
-    tend: (signal) => maintain(state, signal),
+    maintain: (signal) => maintain(state, signal),
     isWanted: () => state.leases.size > 0,
     stop: () => stopAll(state),
   };
@@ -197,11 +197,11 @@ function isRefusal(error: KubeError | undefined): boolean {
 }
 
 function isPersistentlyDenied(
-  { doubted: deniedSince, clock }: State,
+  { deniedSince, clock }: State,
   id: string,
   { informer }: MirroredKind,
 ): boolean {
-  if (!isRefusal(informer.refusal())) {
+  if (!isRefusal(informer.lastError())) {
     deniedSince.delete(id);
     return false;
   }
@@ -213,19 +213,19 @@ function isPersistentlyDenied(
 /** Whether a denied watch works again. A successful list is not enough, because list alone may be allowed. */
 function hasRecovered({ kinds, refused, clock }: State, id: string): boolean {
   const kind = kinds.get(id);
-  if (kind === undefined || isRefusal(kind.informer.refusal())) return false;
+  if (kind === undefined || isRefusal(kind.informer.lastError())) return false;
   return between(refused.get(id)?.at ?? clock.tick(), clock.tick()) >= DENIAL_GRACE_PERIOD;
 }
 
 function refuse(state: State, id: string, { informer }: MirroredKind): void {
-  const { doubted: deniedSince, refused, cluster, clock, log } = state;
+  const { deniedSince, refused, cluster, clock, log } = state;
   const isReported = refused.get(id)?.isServed === true;
-  const isServed = informer.refusal()?.code !== 'NotFound';
+  const isServed = informer.lastError()?.code !== 'NotFound';
   deniedSince.delete(id);
   refused.set(id, { at: clock.tick(), isServed });
   if (isReported || !isServed) return;
   log.warn(
-    { cluster: cluster.name, kind: id, error: informer.refusal()?.message },
+    { cluster: cluster.name, kind: id, error: informer.lastError()?.message },
     'a kind cannot be watched, so every capture lists it: grant the operator permission to list and watch it cluster-wide',
   );
 }

@@ -1,9 +1,9 @@
 /** Manages the mirrors of all source clusters. Each runs for as long as a scenario reads from it. */
 import { type Millis } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { follow } from '../../kube/deadline.ts';
+import { linkAbort } from '../../kube/deadline.ts';
 import { describeError } from '../../kube/log.ts';
-import { createMirror, MARK_EVERY, type Mirror, type MirrorDeps } from './mirror.ts';
+import { createMirror, MARK_INTERVAL, type Mirror, type MirrorDeps } from './mirror.ts';
 
 export interface Mirrors {
   /** Returns a cluster's mirror. A recreated client, for example for another server, gets a new one. */
@@ -22,7 +22,11 @@ interface MirrorEntry {
  * @param signal ends all watches
  * @param interval the interval between maintenance rounds. Default: {@link MARK_INTERVAL}
  */
-export function createMirrors(deps: MirrorDeps, signal: AbortSignal, interval: Millis = MARK_EVERY): Mirrors {
+export function createMirrors(
+  deps: MirrorDeps,
+  signal: AbortSignal,
+  interval: Millis = MARK_INTERVAL,
+): Mirrors {
   const entries = new Map<string, MirrorEntry>();
   const of = (cluster: Cluster): MirrorEntry => {
     const found = entries.get(cluster.name);
@@ -57,10 +61,10 @@ async function run(
   signal: AbortSignal,
 ): Promise<void> {
   const { mirror, stop } = entry;
-  const unfollow = follow(signal, stop);
+  const unfollow = linkAbort(signal, stop);
   try {
     while (mirror.isWanted()) {
-      await mirror.tend(stop.signal);
+      await mirror.maintain(stop.signal);
       await clock.sleep(interval, stop.signal);
     }
   } catch (error) {

@@ -3,12 +3,12 @@
  * directly on the API (direct-reader.ts) and on a mirror (mirror-reader.ts).
  */
 import type { KubeObject } from '../../api/object.ts';
-import { withoutElection } from '../../domain/graph/elections.ts';
 import { type KindLookup, kindName } from '../../domain/graph/kinds.ts';
+import { withoutElection } from '../../domain/graph/leader-election.ts';
 import type { Cluster, FailedApi, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
-import { slim } from '../objects/managers.ts';
-import { checkStarted } from './started.ts';
+import { compactObject } from '../objects/managed-fields.ts';
+import { checkStarted } from './server-ready.ts';
 
 /** The kinds that a source serves. */
 export interface Kinds {
@@ -18,7 +18,7 @@ export interface Kinds {
   readonly failed: readonly FailedApi[];
 }
 
-export interface SeenList {
+export interface SourceList {
   readonly items: readonly KubeObject[];
   /** Everything up to this version is in `items`. */
   readonly resourceVersion: string;
@@ -27,13 +27,15 @@ export interface SeenList {
 export interface SourceReader {
   readonly kinds: Kinds;
   /** Lists a kind in one namespace, or cluster-wide if `namespace` is undefined. @throws KubeError */
-  list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<SeenList>;
+  list(type: ResourceType, namespace: string | undefined, signal: AbortSignal): Promise<SourceList>;
   /** @returns undefined when there is none. @throws KubeError */
   get(type: ResourceType, key: Key, signal: AbortSignal): Promise<KubeObject | undefined>;
 }
 
 export function listOptions(namespace: string | undefined) {
-  return namespace === undefined ? { transform: asKept } : { namespace, transform: slim };
+  return namespace === undefined
+    ? { transform: compactSourceObject }
+    : { namespace, transform: compactObject };
 }
 
 /** @throws KubeError */
@@ -47,4 +49,4 @@ export async function kindsOf(source: Cluster, signal: AbortSignal): Promise<Kin
 }
 
 /** Returns the in-memory form of a source object: compacted, and without the source's leader election state. */
-export const asKept = (object: KubeObject): KubeObject => withoutElection(slim(object));
+export const compactSourceObject = (object: KubeObject): KubeObject => withoutElection(compactObject(object));

@@ -8,24 +8,24 @@ import { kindName } from '../../domain/graph/kinds.ts';
 import type { ResourceType } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { inParallel } from '../../kube/parallel.ts';
-import { isDenied } from './asking.ts';
-import type { Part } from './mirror-kind.ts';
+import { isDenied } from './direct-reader.ts';
+import type { ReadScope } from './mirror-kind.ts';
 import type { SourceReader } from './reader.ts';
 
 /** The maximum number of concurrent reads. It is below one client's concurrency share on a small API server. */
 const PARALLEL = 8;
 
-export interface Found {
+export interface SourceObject {
   readonly object: KubeObject;
   readonly type: ResourceType;
 }
 
 /** Receives forbidden reads. Without this callback they are errors. */
-export type OnDenied = (part: Part) => void;
+export type OnDenied = (part: ReadScope) => void;
 
 export interface Listed {
   /** By refKey. */
-  readonly objects: ReadonlyMap<string, Found>;
+  readonly objects: ReadonlyMap<string, SourceObject>;
   /** The resource version of each list, by keys such as `Deployment.apps/shop`. */
   readonly resourceVersions: Readonly<Record<string, string>>;
   /** The selected namespaces that exist in the source. */
@@ -48,7 +48,7 @@ export async function listNamespaces(
     name,
     found: await readOne(source, { group: '', kind: 'Namespace', name }, signal),
   }));
-  const objects = new Map<string, Found>();
+  const objects = new Map<string, SourceObject>();
   for (const { found } of read) if (found !== undefined) objects.set(keyOf(found), found);
   const present = read.filter(({ found }) => found !== undefined).map(({ name }) => name);
   const listed = await listKinds(source, source.kinds.all.filter(wanted), present, signal);
@@ -65,7 +65,7 @@ export async function listKinds(
   signal: AbortSignal,
   onDenied?: OnDenied,
 ): Promise<Pick<Listed, 'objects' | 'resourceVersions'>> {
-  const objects = new Map<string, Found>();
+  const objects = new Map<string, SourceObject>();
   const lists = types
     .filter((type) => type.namespaced && isCopyable(type))
     .flatMap((type) => namespaces.map((namespace) => ({ type, namespace })));
@@ -113,7 +113,7 @@ export async function listClusterWide(
   type: ResourceType,
   signal: AbortSignal,
   onDenied: OnDenied,
-): Promise<readonly Found[]> {
+): Promise<readonly SourceObject[]> {
   const list = await listOne(source, type, undefined, signal, onDenied);
   return (list?.items ?? []).map((object) => ({ object, type }));
 }
@@ -124,7 +124,7 @@ export async function readAll(
   refs: readonly ObjectRef[],
   signal: AbortSignal,
   onDenied: OnDenied,
-): Promise<readonly Found[]> {
+): Promise<readonly SourceObject[]> {
   const read = await inParallel(refs, PARALLEL, (ref) => readOne(source, ref, signal, onDenied));
   return read.filter((found) => found !== undefined);
 }
@@ -134,7 +134,7 @@ async function readOne(
   ref: ObjectRef,
   signal: AbortSignal,
   onDenied?: OnDenied,
-): Promise<Found | undefined> {
+): Promise<SourceObject | undefined> {
   const type = source.kinds.lookup(ref.group, ref.kind);
   if (type === undefined || !type.verbs.includes('get')) return undefined;
   const { name, namespace } = ref;
@@ -174,7 +174,7 @@ export const keyOf = ({ object }: { readonly object: KubeObject }): string => ob
 /** Whether all previously forbidden reads are still forbidden. @throws KubeError */
 export async function areStillDenied(
   source: SourceReader,
-  forbidden: readonly Part[],
+  forbidden: readonly ReadScope[],
   signal: AbortSignal,
 ): Promise<boolean> {
   const still = await inParallel(forbidden, PARALLEL, async ({ type, namespace, name }) => {

@@ -14,8 +14,8 @@ import {
   parseDuration,
 } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { directReader } from './asking.ts';
-import { kindsText, mirrorReader, partKey, type Read } from './mirror-reader.ts';
+import { directReader } from './direct-reader.ts';
+import { kindsFingerprint, mirrorReader, partKey, type Read } from './mirror-reader.ts';
 import type { Mirrors } from './mirrors.ts';
 import type { SourceReader } from './reader.ts';
 
@@ -25,7 +25,7 @@ export interface ViewDeps {
   readonly mirrors?: Mirrors | undefined;
 }
 
-export interface Looker {
+export interface ViewRequest {
   /** The scenario's namespace. */
   readonly namespace: string;
   readonly name: string;
@@ -48,11 +48,11 @@ export interface View {
 }
 
 /** Returns a fingerprint of the view. If it changes, different kinds must be read or different warnings reported. */
-export const viewText = ({ reader: { kinds }, unwatched }: View): string =>
-  JSON.stringify([kindsText(kinds), unwatched]);
+export const viewFingerprint = ({ reader: { kinds }, unwatched }: View): string =>
+  JSON.stringify([kindsFingerprint(kinds), unwatched]);
 
 /** @throws KubeError */
-export async function viewOf(deps: ViewDeps, request: Looker, signal: AbortSignal): Promise<View> {
+export async function viewOf(deps: ViewDeps, request: ViewRequest, signal: AbortSignal): Promise<View> {
   const { clock, mirrors } = deps;
   const { source, spec } = request;
   // Take the time before the first read, so that no object that existed at this time can be missed.

@@ -7,17 +7,24 @@ import { arrayAt, textAt } from '../../api/fields.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { type Clock, elapsed, fromRfc3339, minutes } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { createUnlessThere } from '../../kube/create-unless-there.ts';
+import { createIfAbsent } from '../../kube/create-if-absent.ts';
 import { KubeError } from '../../kube/errors.ts';
 import type { Log } from '../../kube/log.ts';
 import { type Store, StoreError } from '../../store/store.ts';
-import { backupKey, claimKey, MANIFESTS, manifestKey, nameOfKey, nameStem } from '../points/layout.ts';
+import {
+  backupKey,
+  MANIFESTS,
+  manifestKey,
+  nameOfKey,
+  nameStem,
+  ownershipMarkerKey,
+} from '../points/layout.ts';
 import { erasePoint } from '../points/publish.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
 import { veleroType } from './location.ts';
 import { VeleroProblem } from './problem.ts';
-import { noteClaims } from './restore/moved-claims.ts';
-import { API_VERSION, isMarked, marks, selectorFor, type VeleroSettings } from './settings.ts';
+import { recordTransferResults } from './restore/data-mover-pvcs.ts';
+import { API_VERSION, hasOwnerLabels, ownerLabels, selectorFor, type VeleroSettings } from './settings.ts';
 import { isEnd, stageOf } from './stage.ts';
 
 export interface CleanDeps {
@@ -45,7 +52,7 @@ export async function removePoint(
   const isRequested =
     source &&
     (await attempt(deps, name, () => requestDeletion(name, scenario, source, deps, signal), signal));
-  if (isRequested === true) await deps.store.remove(claimKey(name), signal);
+  if (isRequested === true) await deps.store.remove(ownershipMarkerKey(name), signal);
   if (isRequested === false) await erasePoint(deps.store, name, signal);
 }
 
@@ -132,7 +139,7 @@ export async function removeWave(
   { store, settings: { namespace } }: CleanDeps,
   signal: AbortSignal,
 ): Promise<void> {
-  await noteClaims(name, target, store, signal);
+  await recordTransferResults(name, target, store, signal);
   for (const key of await store.list(`velero/restores/${name}/`, signal)) await store.remove(key, signal);
   // Delete only the files. A deletion through Velero would also delete the recovery point's snapshots.
   await erasePoint(store, name, signal);
@@ -147,7 +154,7 @@ export async function removeWave(
  * backup and are kept. Velero recreates such objects for as long as the files exist.
  * @throws KubeError, VeleroProblem, StoreError
  */
-export async function forgetCopiesOfNone(
+export async function removeStaleBackupCopies(
   scenario: ScenarioIdentity,
   recovery: Cluster,
   deps: CleanDeps,
@@ -158,7 +165,7 @@ export async function forgetCopiesOfNone(
   const { namespace } = deps.settings;
   const { items } = await recovery.list(type, { namespace, labelSelector }, signal);
   const published = await publishedOf(scenario, deps.store, signal);
-  for (const { metadata } of items.filter((item) => isMarked(item, scenario, 'Point')))
+  for (const { metadata } of items.filter((item) => hasOwnerLabels(item, scenario, 'Point')))
     if (!published.has(metadata.name))
       await recovery.remove(type, { namespace, name: metadata.name }, signal);
 }
@@ -190,7 +197,7 @@ async function requestDeletion(
 ): Promise<boolean> {
   const backups = await veleroType(source, 'Backup', signal);
   const backup = await source.get(backups, { namespace, name }, signal);
-  if (backup === undefined || !isMarked(backup, scenario, 'Point')) return false;
+  if (backup === undefined || !hasOwnerLabels(backup, scenario, 'Point')) return false;
   const requests = await veleroType(source, 'DeleteBackupRequest', signal);
   const before = await source.get(requests, { namespace, name }, signal);
   if (before !== undefined) {
@@ -202,7 +209,7 @@ async function requestDeletion(
     log.warn({ backup: name, cluster: source.name, errors }, 'Velero could not delete a backup; retrying');
     await source.remove(requests, { namespace, name }, signal);
   }
-  const labels = marks(scenario, 'Point');
+  const labels = ownerLabels(scenario, 'Point');
   const metadata = { name, namespace, labels };
   const request = {
     apiVersion: API_VERSION,
@@ -210,7 +217,7 @@ async function requestDeletion(
     metadata,
     spec: { backupName: name },
   };
-  await createUnlessThere(request, source, signal);
+  await createIfAbsent(request, source, signal);
   return true;
 }
 

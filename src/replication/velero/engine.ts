@@ -9,13 +9,13 @@ import type { Log } from '../../kube/log.ts';
 import type { Store } from '../../store/store.ts';
 import type { ApplyOutcome } from '../apply-outcome.ts';
 import type { CaptureResult, Engine } from '../engine.ts';
-import { nothingKnown } from '../points/survey.ts';
+import { createManifestCache } from '../points/list.ts';
 import { capture } from './backup/capture.ts';
 import { checkLocation } from './location.ts';
 import { VeleroProblem } from './problem.ts';
 import { collectGarbage, prune, removeOne } from './prune.ts';
 import { restore } from './restore/restore.ts';
-import type { WaveAnswer } from './restore/run-wave.ts';
+import type { WaveResult } from './restore/run-wave.ts';
 import type { Waves } from './restore/waves.ts';
 import type { VeleroSettings } from './settings.ts';
 
@@ -32,10 +32,10 @@ export interface VeleroEngineDeps {
 
 export function veleroEngine(engineDeps: VeleroEngineDeps, settings: VeleroSettings): Engine {
   const { native } = engineDeps;
-  const { keepStandby: _, ...shared } = native;
+  const { reconcileStandby: _, ...shared } = native;
   const busy = new Set<string>();
-  const waves = new Map<string, Waves<WaveAnswer>>();
-  const deps = { ...engineDeps, settings, busy, waves, manifests: nothingKnown() };
+  const waves = new Map<string, Waves<WaveResult>>();
+  const deps = { ...engineDeps, settings, busy, waves, manifests: createManifestCache() };
   return {
     ...shared,
     capture: (scenario, spec, regions, signal) =>

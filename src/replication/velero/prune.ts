@@ -5,21 +5,27 @@ import type { Cluster, Clusters } from '../../kube/cluster.ts';
 import { KubeError } from '../../kube/errors.ts';
 import { StoreError } from '../../store/store.ts';
 import type { Pruned, PruneRequest } from '../kept-points.ts';
-import { mayRemove, type Owner } from '../points/claims.ts';
 import { surveyWithHolds } from '../points/holds.ts';
+import type { ManifestCache } from '../points/list.ts';
 import { missingPoints } from '../points/missing.ts';
+import { mayRemove, type Owner } from '../points/ownership-marker.ts';
 import { collectHalfWritten } from '../points/points.ts';
 import { pruneSurveyed } from '../points/prune.ts';
-import type { Known } from '../points/survey.ts';
 import type { ScenarioIdentity } from '../scenario.ts';
-import { type CleanDeps, forgetCopiesOfNone, removeOldWaves, removeOrphans, removePoint } from './clean.ts';
+import {
+  type CleanDeps,
+  removeOldWaves,
+  removeOrphans,
+  removePoint,
+  removeStaleBackupCopies,
+} from './clean.ts';
 import { VeleroProblem } from './problem.ts';
 
 export interface PruneDeps extends CleanDeps {
   readonly clusters: Pick<Clusters, 'region'>;
   readonly clock: Clock;
   readonly busy: ReadonlySet<string>;
-  readonly manifests: Known;
+  readonly manifests: ManifestCache;
   readonly objective?: string | undefined;
 }
 
@@ -93,7 +99,7 @@ export async function collectGarbage(
   if (region.name !== deps.settings.recoveryRegion) return undefined;
   return orProblem(async () => {
     await removeOldWaves(scenario, region, deps.busy, deps, signal);
-    await forgetCopiesOfNone(scenario, region, deps, signal);
+    await removeStaleBackupCopies(scenario, region, deps, signal);
   }, signal);
 }
 

@@ -1,7 +1,7 @@
 import fc from 'fast-check';
 import { expect, test } from 'vitest';
 import { drScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
-import { isMarked, marks, settingsOf, waveName } from './settings.ts';
+import { hasOwnerLabels, ownerLabels, settingsOf, waveName } from './settings.ts';
 
 const specWith = (store: object) =>
   drScenarioSpec.parse({
@@ -39,12 +39,12 @@ test('owner labels distinguish scenarios and purposes', () => {
   const object = {
     apiVersion: 'velero.io/v1',
     kind: 'Backup',
-    metadata: { name: 'b', labels: marks(shop, 'Point') },
+    metadata: { name: 'b', labels: ownerLabels(shop, 'Point') },
   };
 
-  expect(isMarked(object, shop, 'Point')).toBe(true);
-  expect(isMarked(object, { ...shop, uid: 'uid-2' }, 'Point')).toBe(true);
-  expect(isMarked(object, shop, 'Wave')).toBe(false);
-  expect(isMarked(object, { ...shop, name: 'cart' }, 'Point')).toBe(false);
-  expect(isMarked({ ...object, metadata: { name: 'b' } }, shop, 'Point')).toBe(false);
+  expect(hasOwnerLabels(object, shop, 'Point')).toBe(true);
+  expect(hasOwnerLabels(object, { ...shop, uid: 'uid-2' }, 'Point')).toBe(true);
+  expect(hasOwnerLabels(object, shop, 'Wave')).toBe(false);
+  expect(hasOwnerLabels(object, { ...shop, name: 'cart' }, 'Point')).toBe(false);
+  expect(hasOwnerLabels({ ...object, metadata: { name: 'b' } }, shop, 'Point')).toBe(false);
 });

@@ -51,7 +51,7 @@ export function settingsOf({ replication, source, recovery }: DRScenarioSpec): V
   };
 }
 
-export function marks(scenario: ScenarioIdentity, purpose: Purpose): Readonly<Record<string, string>> {
+export function ownerLabels(scenario: ScenarioIdentity, purpose: Purpose): Readonly<Record<string, string>> {
   return {
     [SCENARIO_LABEL]: scenarioLabel(scenario),
     [SCENARIO_UID_LABEL]: scenario.uid,
@@ -62,13 +62,13 @@ export function marks(scenario: ScenarioIdentity, purpose: Purpose): Readonly<Re
 
 /** Returns the label selector that matches {@link ownerLabels}. */
 export function selectorFor(scenario: ScenarioIdentity, purpose: Purpose): string {
-  return Object.entries(marks(scenario, purpose))
+  return Object.entries(ownerLabels(scenario, purpose))
     .map(([label, value]) => `${label}=${value}`)
     .join(',');
 }
 
 /** Whether the object was created for a scenario of this name, including an earlier one that was since recreated. */
-export function isMarked(object: KubeObject, scenario: ScenarioIdentity, purpose: Purpose): boolean {
+export function hasOwnerLabels(object: KubeObject, scenario: ScenarioIdentity, purpose: Purpose): boolean {
   const { labels = {} } = object.metadata;
   return labels[SCENARIO_LABEL] === scenarioLabel(scenario) && labels[PURPOSE_LABEL] === purpose;
 }

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import type { KubeObject } from '../../api/object.ts';
 import { minutes } from '../../domain/time.ts';
-import { describeStage, isEnd, patience, stageOf } from './stage.ts';
+import { describeStage, isEnd, stageOf, stageTimeout } from './stage.ts';
 
 const withStatus = (status: object, kind = 'Backup'): KubeObject => ({
   apiVersion: 'velero.io/v1',
@@ -69,7 +69,7 @@ test('a data transfer may take hours, and an object the snapshot timeout plus te
   const running = stageOf(withStatus({ phase: 'InProgress' }));
   const moving = stageOf(withStatus({ phase: 'WaitingForPluginOperations' }));
 
-  expect(patience(running, minutes(20))).toBe(minutes(30));
-  expect(patience(moving, minutes(5))).toBeGreaterThan(minutes(4 * 60));
-  expect(patience(stageOf(withStatus({})), minutes(5))).toBe(minutes(1));
+  expect(stageTimeout(running, minutes(20))).toBe(minutes(30));
+  expect(stageTimeout(moving, minutes(5))).toBeGreaterThan(minutes(4 * 60));
+  expect(stageTimeout(stageOf(withStatus({})), minutes(5))).toBe(minutes(1));
 });

@@ -99,7 +99,7 @@ export function describeStage(stage: Stage): string {
 /** A running Velero server picks up new requests within seconds. */
 const PICKUP_TIMEOUT: Millis = minutes(1);
 /** How long a backup may wait for others. */
-export const QUEUED: Millis = minutes(60);
+export const QUEUE_TIMEOUT: Millis = minutes(60);
 /** The time allowed per object, in addition to the snapshot timeout. */
 const ITEM_TIMEOUT: Millis = minutes(10);
 /** Velero's own default for moving the data of one volume, in hours; written into every Backup and Restore. */
@@ -110,7 +110,7 @@ export const ITEM_OPERATION_HOURS = 4;
  * @param snapshots how long snapshots may take: spec.replication.volumes.snapshotTimeout
  * @param queued how long it may wait for others
  */
-export function patience(stage: Stage, snapshots: Millis, queued: Millis = QUEUED): Millis {
+export function stageTimeout(stage: Stage, snapshots: Millis, queued: Millis = QUEUE_TIMEOUT): Millis {
   switch (stage.kind) {
     case 'untaken':
       return PICKUP_TIMEOUT;

@@ -5,7 +5,7 @@ import { silent } from '../../../test/support/silent-log.ts';
 import type { KubeObject } from '../../api/object.ts';
 import { millis, minutes, seconds } from '../../domain/time.ts';
 import type { Cluster } from '../../kube/cluster.ts';
-import { type Patience, untilEnded } from './until-ended.ts';
+import { untilEnded, type WaitOptions } from './until-ended.ts';
 
 const { signal } = new AbortController();
 const type = {
@@ -32,9 +32,9 @@ function following(readStatus: () => object | undefined, atMost?: number, calls:
     },
     ...calls,
   });
-  const options: Patience = {
+  const options: WaitOptions = {
     snapshots: minutes(5),
-    ...(atMost === undefined ? {} : { atMost: millis(atMost) }),
+    ...(atMost === undefined ? {} : { maxWait: millis(atMost) }),
   };
   const followed = { cluster, type, namespace: 'velero', name: 'b' };
   const end = untilEnded(followed, options, { clock, log: silent }, signal);

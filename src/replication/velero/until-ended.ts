@@ -7,9 +7,9 @@ import { between, type Clock, type Millis, millis, minutes } from '../../domain/
 import type { Cluster, ResourceType } from '../../kube/cluster.ts';
 import type { Log } from '../../kube/log.ts';
 import { pollUntil } from '../../kube/poll.ts';
-import { idleMoves } from './data-moves.ts';
+import { describeIdleTransfers } from './data-transfers.ts';
 import { VeleroProblem } from './problem.ts';
-import { describeStage, isEnd, patience, type Stage, stageOf } from './stage.ts';
+import { describeStage, isEnd, type Stage, stageOf, stageTimeout } from './stage.ts';
 
 export interface Followed {
   readonly cluster: Cluster;
@@ -18,15 +18,15 @@ export interface Followed {
   readonly name: string;
 }
 
-export interface Patience {
+export interface WaitOptions {
   /** How long snapshots may take. */
   readonly snapshots: Millis;
   /** How long it may stay in the queue. Default: an hour. */
   readonly queued?: Millis | undefined;
   /** Returns after this time even if it has not finished. By default there is no limit. */
-  readonly atMost?: Millis;
+  readonly maxWait?: Millis;
   /** Also returns in any stage that satisfies this predicate. */
-  readonly enough?: (stage: Stage) => boolean;
+  readonly stopAt?: (stage: Stage) => boolean;
 }
 
 export interface Ended {
@@ -47,7 +47,7 @@ const MOVER_PICKUP_TIMEOUT = minutes(5);
  */
 export async function untilEnded(
   followed: Followed,
-  { snapshots, queued, atMost, enough = isEnd }: Patience,
+  { snapshots, queued, maxWait, stopAt: stopAt = isEnd }: WaitOptions,
   { clock, log }: { readonly clock: Clock; readonly log: Log },
   signal: AbortSignal,
 ): Promise<Ended> {
@@ -58,7 +58,7 @@ export async function untilEnded(
   return pollUntil({ clock, interval: pollInterval }, signal, async () => {
     const object = await readObject(followed, signal);
     const stage = stageOf(object);
-    if (isEnd(stage) || enough(stage)) return { stage, object };
+    if (isEnd(stage) || stopAt(stage)) return { stage, object };
     const now = clock.tick();
     const progress = describeStage(stage);
     if (progress !== lastProgress) {
@@ -70,12 +70,12 @@ export async function untilEnded(
       lastProgress = progress;
     }
     const stalledFor = between(progressedAt, now);
-    if (stalledFor > patience(stage, snapshots, queued)) throw timeoutProblem(followed, stage);
+    if (stalledFor > stageTimeout(stage, snapshots, queued)) throw timeoutProblem(followed, stage);
     if (stalledFor > MOVER_PICKUP_TIMEOUT && between(moverCheckedAt, now) > MOVER_PICKUP_TIMEOUT) {
       moverCheckedAt = now;
       await failIfMoverIdle(followed, stage, signal);
     }
-    return atMost !== undefined && between(startedAt, now) > atMost ? { stage, object } : undefined;
+    return maxWait !== undefined && between(startedAt, now) > maxWait ? { stage, object } : undefined;
   });
 }
 
@@ -91,7 +91,7 @@ async function failIfMoverIdle(
 ): Promise<void> {
   if (stage.kind !== 'running' || stage.part !== 'volumes') return;
   const kind = type.kind === 'Restore' ? 'Restore' : 'Backup';
-  const idle = await idleMoves({ kind, namespace, name }, cluster, signal);
+  const idle = await describeIdleTransfers({ kind, namespace, name }, cluster, signal);
   if (idle !== undefined)
     throw new VeleroProblem('Silent', `${kind} ${namespace}/${name} in ${cluster.name} is waiting: ${idle}`);
 }

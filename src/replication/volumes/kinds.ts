@@ -2,7 +2,7 @@
 import { at, textAt } from '../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../api/object.ts';
 import {
-  bounded,
+  boundedName,
   distinctName,
   PURPOSE_LABEL,
   RECOVERY_POINT_ANNOTATION,
@@ -12,18 +12,18 @@ import {
 import type { PointManifest } from '../../domain/protection/point.ts';
 import type { Cluster, ListOptions, ResourceType } from '../../kube/cluster.ts';
 import type { Key } from '../../kube/reconciler.ts';
-import { isOwn, type Owner } from '../points/claims.ts';
+import { isOwn, type Owner } from '../points/ownership-marker.ts';
 
 export const SNAPSHOT_GROUP = 'snapshot.storage.k8s.io';
-export const GROUP_GROUP = 'groupsnapshot.storage.k8s.io';
+export const GROUP_SNAPSHOT_GROUP = 'groupsnapshot.storage.k8s.io';
 export const SNAPSHOT_API = `${SNAPSHOT_GROUP}/v1`;
 
 export const SNAPSHOT = { group: SNAPSHOT_GROUP, kind: 'VolumeSnapshot' } as const;
 export const CONTENT = { group: SNAPSHOT_GROUP, kind: 'VolumeSnapshotContent' } as const;
 export const SNAPSHOT_CLASS = { group: SNAPSHOT_GROUP, kind: 'VolumeSnapshotClass' } as const;
-export const GROUP = { group: GROUP_GROUP, kind: 'VolumeGroupSnapshot' } as const;
-export const GROUP_CONTENT = { group: GROUP_GROUP, kind: 'VolumeGroupSnapshotContent' } as const;
-export const GROUP_CLASS = { group: GROUP_GROUP, kind: 'VolumeGroupSnapshotClass' } as const;
+export const GROUP = { group: GROUP_SNAPSHOT_GROUP, kind: 'VolumeGroupSnapshot' } as const;
+export const GROUP_CONTENT = { group: GROUP_SNAPSHOT_GROUP, kind: 'VolumeGroupSnapshotContent' } as const;
+export const GROUP_CLASS = { group: GROUP_SNAPSHOT_GROUP, kind: 'VolumeGroupSnapshotClass' } as const;
 export const STORAGE_CLASS = { group: 'storage.k8s.io', kind: 'StorageClass' } as const;
 export const CSI_DRIVER = { group: 'storage.k8s.io', kind: 'CSIDriver' } as const;
 export const VOLUME = { group: '', kind: 'PersistentVolume' } as const;
@@ -34,7 +34,7 @@ export const NODE = { group: '', kind: 'Node' } as const;
 export const POD = { group: '', kind: 'Pod' } as const;
 export const EVENT = { group: '', kind: 'Event' } as const;
 export const CONFIG_MAP = { group: '', kind: 'ConfigMap' } as const;
-export const CLAIM = { group: '', kind: 'PersistentVolumeClaim' } as const;
+export const PVC = { group: '', kind: 'PersistentVolumeClaim' } as const;
 
 export interface KindName {
   readonly group: string;
@@ -42,7 +42,7 @@ export interface KindName {
 }
 
 /** The scenario and store that own a recovery point. Objects created for the point are labelled with both. */
-export interface Maker {
+export interface PointOwner {
   readonly owner: Owner;
   /** Identifies the store. Several operators and stores may share a cluster. */
   readonly store: string;
@@ -62,19 +62,23 @@ export type Purpose = 'point' | 'check' | 'restore' | 'volsync' | 'backup' | 'pr
 const POINT_LABEL = 'antipode.dev/volume-point';
 const LABEL_LIMIT = 63;
 
-export interface Marks {
+export interface OwnerMetadata {
   readonly labels: Readonly<Record<string, string>>;
   readonly annotations: Readonly<Record<string, string>>;
 }
 
 /** Returns the labels and annotations for an object that is created for a recovery point. */
-export function marksOf({ owner, store }: Maker, purpose: Purpose, point: string): Marks {
+export function ownerMetadataFor(
+  { owner, store }: PointOwner,
+  purpose: Purpose,
+  point: string,
+): OwnerMetadata {
   const { objective } = owner;
   return {
     labels: {
       [SCENARIO_LABEL]: scenarioLabel(owner),
       [PURPOSE_LABEL]: purpose,
-      [POINT_LABEL]: bounded(point, LABEL_LIMIT),
+      [POINT_LABEL]: boundedName(point, LABEL_LIMIT),
     },
     annotations: {
       [RECOVERY_POINT_ANNOTATION]: point,
@@ -86,13 +90,13 @@ export function marksOf({ owner, store }: Maker, purpose: Purpose, point: string
 }
 
 /** Selects objects by purpose, for one recovery point or all. It also matches other scenarios with the same name. */
-export function selectorOf({ owner }: Pick<Maker, 'owner'>, purpose: Purpose, point?: string): string {
+export function selectorOf({ owner }: Pick<PointOwner, 'owner'>, purpose: Purpose, point?: string): string {
   const all = `${SCENARIO_LABEL}=${scenarioLabel(owner)},${PURPOSE_LABEL}=${purpose}`;
-  return point === undefined ? all : `${all},${POINT_LABEL}=${bounded(point, LABEL_LIMIT)}`;
+  return point === undefined ? all : `${all},${POINT_LABEL}=${boundedName(point, LABEL_LIMIT)}`;
 }
 
 /** Returns the recovery point that an object belongs to; undefined if another operator or store created it. */
-export function pointOf({ metadata }: KubeObject, { owner, store }: Maker): string | undefined {
+export function pointOf({ metadata }: KubeObject, { owner, store }: PointOwner): string | undefined {
   const { annotations = {} } = metadata;
   const uid = annotations[UID_ANNOTATION];
   const objective = annotations[OBJECTIVE_ANNOTATION];
@@ -106,15 +110,17 @@ export function pointOf({ metadata }: KubeObject, { owner, store }: Maker): stri
 }
 
 /** Whether an object was created for an earlier scenario with the same name, which has since been deleted. */
-export const isOfFormer = ({ metadata: { annotations } }: KubeObject, { owner }: Maker): boolean =>
-  annotations?.[UID_ANNOTATION] !== owner.uid;
+export const isFromDeletedScenario = (
+  { metadata: { annotations } }: KubeObject,
+  { owner }: PointOwner,
+): boolean => annotations?.[UID_ANNOTATION] !== owner.uid;
 
 /** The maximum length of a Kubernetes object name. */
 const NAME_LIMIT = 253;
 
 /** Returns the deterministic VolumeSnapshot name for a recovery point and PVC. */
 export function snapshotName(point: string, pvc: { readonly name: string }): string {
-  return bounded(`${pvc.name}-${point}`, NAME_LIMIT);
+  return boundedName(`${pvc.name}-${point}`, NAME_LIMIT);
 }
 
 /** Names the VolumeSnapshot that a PVC is restored from. In the source region the original has the plain name. */
@@ -124,7 +130,7 @@ export function restoredName(
   pvc: { readonly name: string },
 ): string {
   return region === sourceRegion
-    ? bounded(`restored-${pvc.name}-${point}`, NAME_LIMIT)
+    ? boundedName(`restored-${pvc.name}-${point}`, NAME_LIMIT)
     : snapshotName(point, pvc);
 }
 

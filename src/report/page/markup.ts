@@ -1,5 +1,5 @@
 /** An HTML template tag that escapes every value. */
-import { visible } from '../words.ts';
+import { visible } from '../text.ts';
 
 const isMarkup: unique symbol = Symbol('markup');
 /** Text that is HTML already. */

@@ -1,6 +1,6 @@
 /** The report's sections on the critical path and network measurements. */
 import type { ExecutionRecord } from '../report.ts';
-import { moment } from '../words.ts';
+import { moment } from '../text.ts';
 import { against } from './marks.ts';
 import { html, type Markup } from './markup.ts';
 

@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
 import { anEnded, plan, report } from '../../../test/support/report/execution.ts';
 import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
-import { recordOf } from '../report-of.ts';
+import { recordOf } from '../build-report.ts';
 import { reportPage } from './page.ts';
 
 const SIGNED = { json: 'antipode/reports/dr.shop/fire.json', keyId: 'sha256:ab' };

@@ -6,9 +6,9 @@
 import { createHash } from 'node:crypto';
 import { isFields } from '../../api/fields.ts';
 import { counted } from '../../domain/counted.ts';
+import { isCheck } from '../build-report.ts';
 import type { ExecutionRecord, ReportObjective } from '../report.ts';
-import { isCheck } from '../report-of.ts';
-import { headline, moment, whoAsked } from '../words.ts';
+import { describeRequester, headline, moment } from '../text.ts';
 import { against, mark } from './marks.ts';
 import { html, type Markup, toText, trusted } from './markup.ts';
 import { criticalPathList, networkTable } from './measured.ts';
@@ -70,7 +70,7 @@ function requestSummary(report: ExecutionRecord): Markup {
     ['Objects', execution.objects?.join('\n')],
     ['Excluded', execution.leaveOut?.join('\n')],
     ['Reason', html`“<bdi>${execution.reason}</bdi>”`],
-    ['Requester', whoAsked(report)],
+    ['Requester', describeRequester(report)],
     ['When', `${moment(report.requestedAt)}; ended ${moment(report.finishedAt)}`],
     ['Result', outcome.message],
     ['Users', outcome.serving],

@@ -2,7 +2,7 @@
 import { type StepSpan, spanOf } from '../../domain/execution/step-span.ts';
 import { elapsed, formatDuration, fromRfc3339, type Instant, millis } from '../../domain/time.ts';
 import type { ReportStep } from '../report.ts';
-import { moment } from '../words.ts';
+import { moment } from '../text.ts';
 import { mark } from './marks.ts';
 import { html, type Markup } from './markup.ts';
 

@@ -8,7 +8,7 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import { type Fields, fieldsAt, textAt } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { FIELD_MANAGER } from '../../../src/api/ownership.ts';
-import { CLAIMS, MANIFESTS } from '../../../src/replication/points/layout.ts';
+import { MANIFESTS, OWNERSHIP_MARKERS } from '../../../src/replication/points/layout.ts';
 import { pointDigest } from '../../../src/replication/points/publish.ts';
 import { RELEASED, releasedObjects } from '../../support/released.ts';
 import { aNamespace, apply, aRegionHealth } from '../support/antipode.ts';
@@ -61,7 +61,7 @@ export async function putReleased(lab: Lab, storeDir: string): Promise<void> {
 async function putStore(storeDir: string, objective: string): Promise<ReadonlyMap<string, string>> {
   await cp(join(RELEASED, VERSION, 'store'), storeDir, { recursive: true });
   const digests = new Map<string, string>();
-  for (const folder of [CLAIMS, MANIFESTS])
+  for (const folder of [OWNERSHIP_MARKERS, MANIFESTS])
     for (const name of await readdir(join(storeDir, folder))) {
       const file = join(storeDir, folder, name);
       const before = await readFile(file, 'utf8');

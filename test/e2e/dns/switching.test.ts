@@ -3,10 +3,14 @@ import { afterAll, beforeAll, describe, expect, test } from 'vitest';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import type { Lab } from '../../../hack/lab/types.ts';
 import { authority } from '../../../src/dns/authoritative.ts';
-import { type AnnounceResult, externalDnsAnnouncer, serviceName } from '../../../src/dns/external-dns.ts';
+import {
+  externalDnsPublisher,
+  type PublishRecordResult,
+  serviceName,
+} from '../../../src/dns/external-dns.ts';
 import { classifyAnswers } from '../../../src/domain/dns/classify-answers.ts';
 import type { DnsRecord, Side } from '../../../src/domain/dns/desired.ts';
-import { explainStillness } from '../../../src/domain/dns/owner.ts';
+import { explainUnswitchedRecord } from '../../../src/domain/dns/owner.ts';
 import { seconds } from '../../../src/domain/time.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { connect } from '../connect.ts';
@@ -38,8 +42,8 @@ const recordOf = (label: string, recovery: readonly string[] = ['198.51.100.1'])
   recovery: { addresses: [...recovery] },
 });
 
-const announce = (record: DnsRecord, side: Side, namespace = NAMESPACE): Promise<AnnounceResult> =>
-  externalDnsAnnouncer(objective).announce(
+const announce = (record: DnsRecord, side: Side, namespace = NAMESPACE): Promise<PublishRecordResult> =>
+  externalDnsPublisher(objective).announce(
     {
       scenario: { namespace, name: 'shop' },
       record,
@@ -116,7 +120,7 @@ describe('a name', () => {
       return found.length > 0 ? found : undefined;
     });
 
-    expect(explainStillness(claims, result.resource, 'addresses')).toContain(
+    expect(explainUnswitchedRecord(claims, result.resource, 'addresses')).toContain(
       'held by external-dns owner "region-a"',
     );
     expect(classifyAnswers(result.desired, await ask(record.hostname)).message).toContain(

@@ -13,7 +13,7 @@ import type { Lab } from '../../../hack/lab/types.ts';
 import { systemClock } from '../../../src/clock.ts';
 import { type Clock, millis, tick } from '../../../src/domain/time.ts';
 import type { FailedApi } from '../../../src/kube/cluster.ts';
-import { READ_AGAIN } from '../../../src/replication/capture/stored.ts';
+import { REVERIFY_INTERVAL } from '../../../src/replication/capture/stored.ts';
 import type { CaptureResult, Engine, PublishedPoint } from '../../../src/replication/engine.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
 import { archiveKey } from '../../../src/replication/points/layout.ts';
@@ -319,7 +319,7 @@ test('a point that was damaged in the store is replaced within the hour, althoug
   body[middle] = (body[middle] ?? 0) ^ 1;
   await writeFile(archive, body);
 
-  passed += READ_AGAIN;
+  passed += REVERIFY_INTERVAL;
   const after = await verified(await capture());
 
   expect(after.manifest.name).not.toBe(before.manifest.name);

@@ -356,7 +356,7 @@ test('case 17, zone affinity: a volume of the source is not copied, its claim ge
   const volumes = point.manifest.objects.filter(({ key }) => key.startsWith('PersistentVolume/'));
   expect(volumes).toEqual([]);
   const budget = { clock, time: seconds(300) };
-  const { findings } = await engine.rehearse(point, its.scenario, target, undefined, budget, signal);
+  const { findings } = await engine.dryRun(point, its.scenario, target, undefined, budget, signal);
   expect(findings).toContainEqual({
     object: `StorageClass.storage.k8s.io/${className}`,
     reason: 'RecoveryRefuses',

@@ -124,7 +124,7 @@ const sealed = `Barrel.${group}/${shop}/sealed`;
 
 test('what is in the way is known beforehand, with every remedy but to delete a definition', async () => {
   const budget = { clock, time: seconds(60) };
-  const { done, total, findings, notes } = await engine.rehearse(
+  const { done, total, findings, notes } = await engine.dryRun(
     point,
     scenario,
     target,

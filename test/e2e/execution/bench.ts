@@ -21,7 +21,7 @@ import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.t
 import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
 import { publishStatus, resourceOf } from '../../../src/controllers/resources.ts';
 import { authority } from '../../../src/dns/authoritative.ts';
-import { externalDnsAnnouncer } from '../../../src/dns/external-dns.ts';
+import { externalDnsPublisher } from '../../../src/dns/external-dns.ts';
 import { hostResolver } from '../../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
 import { seconds } from '../../../src/domain/time.ts';
@@ -139,7 +139,7 @@ export async function setUp(
     clusters: { objective, region: () => ({ kind: 'available', cluster: recovery }) },
     engine: () => engine,
     storePlace: () => ({ filesystem: { path: store } }),
-    announcer: externalDnsAnnouncer(objective),
+    announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock: systemClock }),

@@ -18,7 +18,7 @@ import {
   drExecutionStatus,
 } from '../../../src/api/v1alpha1/dr-execution.ts';
 import { resourceOf } from '../../../src/controllers/resources.ts';
-import { gateName } from '../../../src/fencing/policy.ts';
+import { fenceName } from '../../../src/fencing/policy.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { ADMISSION_POLICIES, PODS, PVCS } from '../../../src/kube/resource-types.ts';
 import { connect } from '../connect.ts';
@@ -68,7 +68,7 @@ const gateGenerations = () =>
   Promise.all(
     world.regions.map(
       async (one) =>
-        (await one.get(ADMISSION_POLICIES, { name: gateName(KEY) }, signal))?.metadata.generation ?? 0,
+        (await one.get(ADMISSION_POLICIES, { name: fenceName(KEY) }, signal))?.metadata.generation ?? 0,
     ),
   );
 

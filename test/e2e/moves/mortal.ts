@@ -9,7 +9,7 @@ import { drExecutionReconciler } from '../../../src/controllers/dr-execution/con
 import type { ExecutionDeps } from '../../../src/controllers/dr-execution/deps.ts';
 import { createHookRuns } from '../../../src/controllers/dr-execution/hook-runs.ts';
 import { authority } from '../../../src/dns/authoritative.ts';
-import { externalDnsAnnouncer } from '../../../src/dns/external-dns.ts';
+import { externalDnsPublisher } from '../../../src/dns/external-dns.ts';
 import { hostResolver } from '../../../src/dns/resolve-host.ts';
 import { OPEN_TO_ALL } from '../../../src/domain/access.ts';
 import { seconds } from '../../../src/domain/time.ts';
@@ -144,7 +144,7 @@ function depsOf(
     clusters: { objective, region },
     engine: () => engine,
     storePlace: () => ({ filesystem: { path: world.storeDir } }),
-    announcer: externalDnsAnnouncer(objective),
+    announcer: externalDnsPublisher(objective),
     authority: authority({ timeout: seconds(1) }),
     resolveHost: hostResolver({ timeout: seconds(1) }),
     hooks: createHookRuns({ hooks: { add: ignore }, executions: { add: ignore }, clock }),

@@ -1,7 +1,7 @@
 /** Fencing policies written by a released version are still recognised, enforced and replaced. */
 import { expect, onTestFinished, test } from 'vitest';
-import { closeGate, openGate, readGate } from '../../../src/fencing/fence.ts';
-import { gateName } from '../../../src/fencing/policy.ts';
+import { fenceRegion, readFence, unfenceRegion } from '../../../src/fencing/fence.ts';
+import { fenceName } from '../../../src/fencing/policy.ts';
 import { releasedObjects } from '../../support/released.ts';
 import { connect } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
@@ -14,7 +14,7 @@ const TIMEOUT = { timeout: 60_000 };
 test('a region fenced by d3d676b stays fenced until a later epoch opens it', async () => {
   // The policy names the namespace `shop`, which other tests use in the regions.
   const { objective: region } = await getLab();
-  const name = gateName(scenario);
+  const name = fenceName(scenario);
   const cluster = await connect(region);
   onTestFinished(async () => {
     await region.kubectl(['delete', 'validatingadmissionpolicy,validatingadmissionpolicybinding', name]);
@@ -36,17 +36,19 @@ test('a region fenced by d3d676b stays fenced until a later epoch opens it', asy
   const place = { cluster, scenario, assertLeading: () => undefined };
   const createJob = () => region.kubectl(['-n', 'shop', 'create', 'job', 'writer', '--image=writer']);
 
-  const placement = await readGate(place, signal);
+  const placement = await readFence(place, signal);
   if (placement?.left === undefined) throw new Error('the released policy was not recognised');
   const { active, left, epoch } = placement;
   expect([active.region, left.region, epoch]).toEqual(['eu-north', 'eu-west', 3]);
-  await expect.poll(() => closeGate(place, placement, left, signal), TIMEOUT).toMatchObject({ kind: 'done' });
+  await expect
+    .poll(() => fenceRegion(place, placement, left, signal), TIMEOUT)
+    .toMatchObject({ kind: 'done' });
   await expect(createJob()).rejects.toThrow(name);
 
   const back = { ...placement, active: left, left: active };
-  expect(await openGate(place, { ...back, epoch: epoch - 1 }, signal)).toMatchObject({ kind: 'failed' });
+  expect(await unfenceRegion(place, { ...back, epoch: epoch - 1 }, signal)).toMatchObject({ kind: 'failed' });
   await expect
-    .poll(() => openGate(place, { ...back, epoch: epoch + 1 }, signal), TIMEOUT)
+    .poll(() => unfenceRegion(place, { ...back, epoch: epoch + 1 }, signal), TIMEOUT)
     .toMatchObject({ kind: 'done' });
   expect(await createJob()).toContain('created');
 });

@@ -10,7 +10,7 @@ import type { Lab, LabCluster } from '../../../hack/lab/types.ts';
 import type { Fields } from '../../../src/api/fields.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import { nativeEngine } from '../../../src/replication/native.ts';
-import { asItRan } from '../../../src/replication/points/as-it-ran.ts';
+import { withRunningTemplates } from '../../../src/replication/points/running-templates.ts';
 import { directoryStore } from '../../support/store/directory-store.ts';
 import { apply, clock, connect, restoreAll, silent, specFor } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
@@ -89,7 +89,7 @@ it('what ran is started: of a wrong template, while it is paused, and beside a c
 
   const captured = await engine.capture(scenario, specFor([NAMESPACE]), regions, signal);
   if (captured.kind !== 'captured') throw new Error(JSON.stringify(captured));
-  const point = asItRan(await engine.open(captured.point.manifest.name, signal));
+  const point = withRunningTemplates(await engine.open(captured.point.manifest.name, signal));
   await restoreAll(engine, point, scenario, target, signal);
 
   await allRun(lab.recovery);

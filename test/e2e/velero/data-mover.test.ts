@@ -89,7 +89,7 @@ const restoreOf = (point: OpenPoint, namespace: string) =>
 
 async function evidenceOf(point: OpenPoint, namespace: string) {
   const key = keyOf(namespace);
-  return (await world.engine.prove(point, [key], world.regions.recovery, signal)).get(key);
+  return (await world.engine.verifyVolumes(point, [key], world.regions.recovery, signal)).get(key);
 }
 
 test('it meets the contract of replication methods', async () => {

@@ -70,7 +70,7 @@ test('the data of a claim comes back as it was when it was captured, byte for by
     expect.objectContaining({ claim: CLAIM_KEY, strategy: 'SnapshotHandle' }),
   ]);
   await waitFor({ what: 'proof of the data', seconds: 120 }, async () => {
-    const evidence = await engine.prove(point, [CLAIM_KEY], regions.recovery, signal);
+    const evidence = await engine.verifyVolumes(point, [CLAIM_KEY], regions.recovery, signal);
     return evidence.get(CLAIM_KEY)?.kind === 'proven' ? true : undefined;
   });
   expect(await readFile(join(await csi.recovery.volumePath(NAMESPACE, 'data'), 'rows'), 'utf8')).toBe(

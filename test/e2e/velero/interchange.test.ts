@@ -118,7 +118,7 @@ test('the native engine restores what velero backup create has made, in the orde
     expect.objectContaining({ claim: CLAIM_KEY, strategy: 'SnapshotHandle' }),
   ]);
   await waitFor({ what: 'proof of the data', seconds: 120 }, async () => {
-    const evidence = await native.prove(point, [CLAIM_KEY], regions.recovery, signal);
+    const evidence = await native.verifyVolumes(point, [CLAIM_KEY], regions.recovery, signal);
     return evidence.get(CLAIM_KEY)?.kind === 'proven' ? true : undefined;
   });
   expect(await readFile(join(await csi.recovery.volumePath(STOCK, 'data'), 'rows'), 'utf8')).toBe('before');

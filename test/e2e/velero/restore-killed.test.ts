@@ -13,7 +13,7 @@ import { type KubeObject, objectKey } from '../../../src/api/object.ts';
 import { isOurs } from '../../../src/api/ownership.ts';
 import type { Engine, OpenPoint } from '../../../src/replication/engine.ts';
 import { objectDigest } from '../../../src/replication/objects/digest.ts';
-import { marks } from '../../../src/replication/velero/settings.ts';
+import { ownerLabels } from '../../../src/replication/velero/settings.ts';
 import { apply, restoreAll } from '../engine/support.ts';
 import { getLab } from '../lab.ts';
 import { killAtEachWrite, killedAtWrite, untilKilled } from '../support/killed-process.ts';
@@ -98,7 +98,7 @@ async function deploy(cluster: LabCluster): Promise<void> {
 
 /** One that a person has made, and one of a scenario of the same name that was deleted since. */
 function restoresOfOthers() {
-  const former = marks({ ...scenario, uid: 'another' }, 'Wave');
+  const former = ownerLabels({ ...scenario, uid: 'another' }, 'Wave');
   return Object.entries({ 'by-hand': {}, former }).map(([name, labels]) => ({
     apiVersion: 'velero.io/v1',
     kind: 'Restore',

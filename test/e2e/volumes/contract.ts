@@ -54,7 +54,7 @@ export async function expectMethodContract(method: MethodName, setup: MethodSetu
 
   // A PVC that only has the same name is never taken for the restored one.
   const point = await engine.open(manifest.name, signal);
-  const evidence = async () => (await engine.prove(point, [key], recovery, signal)).get(key)?.kind;
+  const evidence = async () => (await engine.verifyVolumes(point, [key], recovery, signal)).get(key)?.kind;
   await applyTo(csi.recovery.cluster, [
     { apiVersion: 'v1', kind: 'Namespace', metadata: { name: namespace } },
     aClaim(claim),

@@ -7,7 +7,7 @@ import { aClaim, applyTo, untilBound } from '../../../hack/harness/csi-claims.ts
 import { STORAGE_CLASS_WFFC } from '../../../hack/harness/csi-objects.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
 import { lossOf } from '../../../hack/harness/writer-rows.ts';
-import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/checks.ts';
+import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/verification-leftovers.ts';
 import { quiet } from '../connect.ts';
 import { getLab } from '../lab.ts';
 import { expectMethodContract } from './contract.ts';
@@ -140,7 +140,7 @@ test('case 9, a volume restored empty: a claim of ours without the data of the p
   const { point, outcomes } = await restore(world, manifest.name, scenario);
 
   expect(outcomes.find(({ kind }) => kind !== 'applied')).toMatchObject({ kind: 'refused' });
-  const evidence = await world.engine.prove(point, [keyOf(namespace, 'db')], world.recovery, signal);
+  const evidence = await world.engine.verifyVolumes(point, [keyOf(namespace, 'db')], world.recovery, signal);
   expect(evidence.get(keyOf(namespace, 'db'))).toMatchObject({
     kind: 'refuted',
     message: expect.stringContaining('was not made from the snapshot of this recovery point'),
@@ -156,7 +156,12 @@ test('case 10, a snapshot deleted while being restored: the claim is never taken
   const { point } = await restore(world, manifest.name, scenarioOf(namespace));
 
   await waitFor({ what: 'the loss of the snapshot to be told', seconds: 120 }, async () => {
-    const evidence = await world.engine.prove(point, [keyOf(namespace, 'db')], world.recovery, signal);
+    const evidence = await world.engine.verifyVolumes(
+      point,
+      [keyOf(namespace, 'db')],
+      world.recovery,
+      signal,
+    );
     const found = evidence.get(keyOf(namespace, 'db'));
     expect(found?.kind).toBe('pending');
     return found?.kind === 'pending' && /deleted while|no snapshot/.test(found.message) ? true : undefined;

@@ -68,7 +68,7 @@ async function restored(its: VolumesWorld, { namespace, names }: Setting, name: 
   await restoreAll(engine, point, scenarioOf(namespace), recovery, signal);
   const keys = names.map((claim) => `PersistentVolumeClaim/${namespace}/${claim}`);
   const proven = await waitFor({ what: `${name} to be proven`, seconds: 120, every: 100 }, async () => {
-    const [proof] = await Promise.allSettled([engine.prove(point, keys, recovery, signal)]);
+    const [proof] = await Promise.allSettled([engine.verifyVolumes(point, keys, recovery, signal)]);
     // Whoever is dead does not ask again.
     if (proof.status === 'rejected' && proof.reason instanceof KilledError) return proof.reason;
     if (proof.status === 'rejected') throw proof.reason;

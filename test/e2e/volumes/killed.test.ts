@@ -9,8 +9,8 @@ import { afterAll, beforeAll, expect, test } from 'vitest';
 import { ADD_ON_TIMEOUT_MS } from '../../../hack/harness/add-on.ts';
 import { applyTo } from '../../../hack/harness/csi-claims.ts';
 import { waitFor } from '../../../hack/harness/wait.ts';
-import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/checks.ts';
-import { CLAIM, CONTENT, GROUP, GROUP_CONTENT, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
+import { CHECK_NAMESPACE } from '../../../src/replication/volumes/clean/verification-leftovers.ts';
+import { CONTENT, GROUP, GROUP_CONTENT, PVC, SNAPSHOT } from '../../../src/replication/volumes/kinds.ts';
 import { getLab } from '../lab.ts';
 import { killAtEachWrite, killedAtWrite, type Moment, untilKilled } from '../support/killed-process.ts';
 import { countFor, countMarked, snapshotsOf } from './left.ts';
@@ -127,7 +127,7 @@ async function untilNothingIsLeft(
     looks: [0, 0, 0, 0],
     inStorage: needed,
   };
-  const looks = [CLAIM, SNAPSHOT, CONTENT, GROUP_CONTENT];
+  const looks = [PVC, SNAPSHOT, CONTENT, GROUP_CONTENT];
   // The controllers try again what failed at ever longer intervals, and what comes late goes with a later cycle.
   await waitFor({ what: `${what}: nothing to be left`, seconds: 240, every: 500 }, async () => {
     for (const region of [source, recovery])

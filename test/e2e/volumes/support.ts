@@ -14,7 +14,7 @@ import { type DRScenarioSpec, drScenarioSpec } from '../../../src/api/v1alpha1/d
 import { systemClock } from '../../../src/clock.ts';
 import { retentionPolicy } from '../../../src/domain/protection/retention.ts';
 import { millis } from '../../../src/domain/time.ts';
-import type { Evidence } from '../../../src/domain/volumes/evidence.ts';
+import type { PvcDataState } from '../../../src/domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../src/kube/cluster.ts';
 import type { Log } from '../../../src/kube/log.ts';
 import type { ApplyOutcome } from '../../../src/replication/apply-outcome.ts';
@@ -182,11 +182,11 @@ export async function untilEvidence(
   { engine, recovery }: VolumesWorld,
   point: OpenPoint,
   claim: string,
-  kind: Evidence['kind'],
+  kind: PvcDataState['kind'],
   seconds = 120,
-): Promise<Evidence> {
+): Promise<PvcDataState> {
   return waitFor({ what: `${claim} to be ${kind}`, seconds, every: 100 }, async () => {
-    const evidence = (await engine.prove(point, [claim], recovery, signal)).get(claim);
+    const evidence = (await engine.verifyVolumes(point, [claim], recovery, signal)).get(claim);
     if (evidence?.kind === kind) return evidence;
     throw new Error(JSON.stringify(evidence));
   });

@@ -6,7 +6,7 @@ import { createClusterHandler } from '../../../src/console/cluster/handler.ts';
 import type { ReadPage } from '../../../src/console/pages.ts';
 import { serveConsole } from '../../../src/console/serve.ts';
 import type { Clock } from '../../../src/domain/time.ts';
-import { connectionForOthers } from '../../../src/kube/in-cluster.ts';
+import { unauthenticatedConnection } from '../../../src/kube/in-cluster.ts';
 import { unobservedClient } from '../../../src/kube/observers.ts';
 import { createTransport } from '../../../src/kube/transport.ts';
 import { startServer } from '../kube/api-server.ts';
@@ -24,12 +24,15 @@ export async function startClusterConsole({ answer, readPage, clock }: Around) {
   const directory = await mkdtemp(join(tmpdir(), 'antipode-console-'));
   const caFile = join(directory, 'ca.crt');
   await writeFile(caFile, SERVER_CERTIFICATE);
-  const transport = createTransport(connectionForOthers({ host: '127.0.0.1', port: `${api.port}` }, caFile), {
-    cluster: 'objective',
-    clock,
-    random: () => 0,
-    observer: unobservedClient,
-  });
+  const transport = createTransport(
+    unauthenticatedConnection({ host: '127.0.0.1', port: `${api.port}` }, caFile),
+    {
+      cluster: 'objective',
+      clock,
+      random: () => 0,
+      observer: unobservedClient,
+    },
+  );
   const handler = createClusterHandler({ transport, readPage, version: '1.2.3' });
   const running = await serveConsole({ host: '127.0.0.1', port: 0 }, () => handler);
   return {

@@ -93,7 +93,7 @@ export function engineOf(answers: {
     points: async () => answers.points ?? [],
     open: answers.open ?? (async () => answers.point ?? openPoint()),
     preflight: async () => answers.preflight ?? [],
-    prove: async () => new Map(),
+    verifyVolumes: async () => new Map(),
     restore: async (_point, keys) => answers.restore?.(keys) ?? [],
   });
 }

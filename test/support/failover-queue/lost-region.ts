@@ -3,9 +3,9 @@ import type { Fields } from '../../../src/api/fields.ts';
 import type { KubeObject } from '../../../src/api/object.ts';
 import { API_VERSION } from '../../../src/api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionSpec } from '../../../src/api/v1alpha1/dr-execution.ts';
-import { failoverTurns } from '../../../src/controllers/failover-queue/turns.ts';
+import { createFailoverQueue } from '../../../src/controllers/failover-queue/queue.ts';
 import { AUTOMATIC_LABEL } from '../../../src/domain/execution/admit.ts';
-import type { FailoverLimits } from '../../../src/domain/failover-queue/line.ts';
+import type { FailoverLimits } from '../../../src/domain/failover-queue/order.ts';
 import { executionName } from '../../../src/domain/protection/automatic-failover.ts';
 import { type Millis, toRfc3339 } from '../../../src/domain/time.ts';
 import { scenarioSpec } from '../dr-execution/world.ts';
@@ -43,7 +43,7 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
     executions: { add: (key: string) => void woken.push(key.replace(/^dr\/(.*)-failover-.*/, '$1')) },
     turns: { add: () => undefined },
   };
-  let turns = failoverTurns(deps);
+  let turns = createFailoverQueue(deps);
   const statusOf = (name: string) => ({
     acceptedSpec: { ...automaticSpec, priority: priorities[name] },
     activeRegion: 'eu-west',
@@ -52,7 +52,7 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
     scenarios.set(name, objectOf('DRScenario', name, { status: { ...statusOf(name), ...status } }));
   for (const name of Object.keys(priorities)) showScenario(name);
   const asking =
-    (how: 'toPrepare' | 'toBegin') =>
+    (how: 'requestPreparation' | 'requestStart') =>
     (name: string, spec: Partial<DRExecutionSpec> = {}, automatic = true) =>
       turns[how](
         { namespace: 'dr', name: executionName(name, since) },
@@ -71,15 +71,15 @@ export function lostRegion(limits: FailoverLimits, priorities: Readonly<Record<s
     showScenario,
     look,
     startedAt: toRfc3339(since),
-    toPrepare: asking('toPrepare'),
-    toBegin: asking('toBegin'),
+    toPrepare: asking('requestPreparation'),
+    toBegin: asking('requestStart'),
     show: (name: string, status: Fields, spec: Fields = {}) =>
       executions.set(
         name,
         objectOf('DRExecution', executionName(name, since), { spec: { scenario: name, ...spec }, status }),
       ),
     restart: () => {
-      turns = failoverTurns(deps);
+      turns = createFailoverQueue(deps);
     },
     during: (time: Millis) => look().then(() => clock.advance(time)),
   };

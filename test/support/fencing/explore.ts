@@ -17,9 +17,18 @@
  * `wayOut`: without further moves or faults, every state can reach a stable one with Pods in exactly one region.
  * That may need an administrator's decision only in the two cases in which `oneActive` waits for one.
  */
-import { betweenMoves, LOOK } from './keeping.ts';
-import { beginnings, duringMove } from './moving.ts';
-import { isShut, mishaps, REGIONS, type Rules, regionIn, type Turn, type World, written } from './world.ts';
+import { betweenMoves, RECONCILE } from './between-moves.ts';
+import { beginnings, duringMove } from './during-moves.ts';
+import {
+  isRegionFenced,
+  REGIONS,
+  type Rules,
+  regionIn,
+  type Transition,
+  type World,
+  withFault,
+  written,
+} from './world.ts';
 
 export interface Size {
   readonly moves: number;
@@ -65,7 +74,7 @@ export function explore(size: Size, given: Rules): Explored {
       happened.add(what);
       if (next.mishapsLeft === world.mishapsLeft && next.movesLeft === world.movesLeft)
         reached.sources.push(state);
-      const isAtRest = what === LOOK && reached === state && world.gone === undefined;
+      const isAtRest = what === RECONCILE && reached === state && world.gone === undefined;
       if (isAtRest && pointsToFencedRegion(world) && !needsAdministrator(world))
         return broken('namesServed', state);
       if (isAtRest && world.home.hasPods !== world.away.hasPods && world.late === undefined)
@@ -81,12 +90,12 @@ const needsAdministrator = (world: World): boolean =>
   world.areNamesLeftToPeople || world.isFailoverUnfinished;
 
 const pointsToFencedRegion = (world: World): boolean =>
-  Object.values(world.names).some((region) => isShut(regionIn(world, region), region));
+  Object.values(world.names).some((region) => isRegionFenced(regionIn(world, region), region));
 
 const historyOf = ({ cause }: State): readonly string[] =>
   cause === undefined ? [] : [...historyOf(cause[1]), cause[0]];
 
-function transitionsFrom(world: World, rules: Rules): readonly Turn[] {
+function transitionsFrom(world: World, rules: Rules): readonly Transition[] {
   const { run, gone, late } = world;
   const arrived = late && { ...(written(world, late, rules) ?? world), late: undefined };
   return [
@@ -94,7 +103,7 @@ function transitionsFrom(world: World, rules: Rules): readonly Turn[] {
       ? [...betweenMoves(world, rules), ...beginnings(world, rules)]
       : duringMove(world, run, rules)),
     ...(gone === undefined
-      ? mishaps(world, () => REGIONS.map((region) => [`${region} is gone`, { ...world, gone: region }]))
+      ? withFault(world, () => REGIONS.map((region) => [`${region} is gone`, { ...world, gone: region }]))
       : [[`${gone} is back`, { ...world, gone: undefined }] as const]),
     ...(arrived === undefined ? [] : [['the delayed write arrives', arrived] as const]),
   ];

@@ -3,8 +3,8 @@ import type { StepStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
 import type { MovePlan, Placement } from '../../../src/api/v1alpha1/placement.ts';
 import type { Request } from '../../../src/domain/execution/control.ts';
 import type { reduce } from '../../../src/domain/execution/reducer.ts';
+import type { mayUnfence } from '../../../src/domain/fencing/decisions.ts';
 import { isOpenIn, type mayReplace } from '../../../src/domain/fencing/epochs.ts';
-import type { mayOpen } from '../../../src/domain/fencing/keep.ts';
 
 export const REGIONS = ['home', 'away'] as const;
 export const STARTED_AT = '2026-01-01T00:00:00.000Z';
@@ -12,7 +12,7 @@ export const STARTED_AT = '2026-01-01T00:00:00.000Z';
 /** The functions that a test can replace to provoke a violation. */
 export interface Rules {
   readonly mayReplace: typeof mayReplace;
-  readonly mayOpen: typeof mayOpen;
+  readonly mayOpen: typeof mayUnfence;
   readonly reduce: typeof reduce;
 }
 
@@ -29,7 +29,7 @@ export interface Run {
   readonly isSourceLost: boolean;
 }
 
-export interface GateWrite {
+export interface FenceWrite {
   readonly region: string;
   readonly gate: Placement;
 }
@@ -42,7 +42,7 @@ export interface World {
   /** The region that is unreachable and marked Failed. Its Pods keep running. */
   readonly gone: string | undefined;
   /** A write from a former leader, which may arrive at any time. */
-  readonly late: GateWrite | undefined;
+  readonly late: FenceWrite | undefined;
   readonly run: Run | undefined;
   readonly steps: readonly StepStatus[];
   readonly control: Request;
@@ -59,33 +59,33 @@ export interface World {
 }
 
 /** A description of a possible event, and the resulting state. */
-export type Turn = readonly [what: string, next: World];
+export type Transition = readonly [what: string, next: World];
 
 export const regionIn = (world: World, region: string): Region =>
   region === 'home' ? world.home : world.away;
 
-export const isShut = ({ gate }: Region, region: string): boolean =>
+export const isRegionFenced = ({ gate }: Region, region: string): boolean =>
   gate !== undefined && !isOpenIn(gate, region);
 
 export function changed(world: World, region: string, change: Partial<Region>): World {
   const next = { ...regionIn(world, region), ...change };
-  const hasPods = next.hasPods || (next.wantsPods && !isShut(next, region));
+  const hasPods = next.hasPods || (next.wantsPods && !isRegionFenced(next, region));
   return { ...world, [region]: { ...next, hasPods } };
 }
 
 /** Returns undefined if the region is unreachable or its fence rejects the write. */
-export function written(world: World, { region, gate }: GateWrite, rules: Rules): World | undefined {
+export function written(world: World, { region, gate }: FenceWrite, rules: Rules): World | undefined {
   const isTaken = world.gone !== region && rules.mayReplace(regionIn(world, region).gate, gate);
   return isTaken ? changed(world, region, { gate }) : undefined;
 }
 
 /** Offers the transitions only while the fault budget lasts, and charges each one to it. */
-export const mishaps = (world: World, turns: () => readonly Turn[]): readonly Turn[] =>
+export const withFault = (world: World, turns: () => readonly Transition[]): readonly Transition[] =>
   world.mishapsLeft === 0
     ? []
     : turns().map(([what, next]) => [what, { ...next, mishapsLeft: world.mishapsLeft - 1 }]);
 
-export const delayed = (world: World, by: string, late: GateWrite | undefined): readonly Turn[] =>
+export const delayed = (world: World, by: string, late: FenceWrite | undefined): readonly Transition[] =>
   late === undefined || world.late !== undefined
     ? []
     : [[`the write of ${by} to ${late.region} is delayed`, { ...world, late }]];

@@ -10,7 +10,7 @@ export type ReadinessRow = readonly [string, KubeObject, string];
 export const context: ReadinessContext = {
   bindingMode: (storageClass) =>
     ({ fast: 'Immediate' as const, lazy: 'WaitForFirstConsumer' as const })[storageClass],
-  isAnswered: (_, service) => ({ up: true, down: false })[service],
+  hasReadyEndpoint: (_, service) => ({ up: true, down: false })[service],
   shown: () => [],
   rules: [],
 };
@@ -35,11 +35,11 @@ export const plain = (kind: string, spec: object, status: object) =>
 export const all3 = { replicas: 3, updatedReplicas: 3, availableReplicas: 3, readyReplicas: 3 };
 
 /** The verdict for an object that its controller has not observed yet. */
-export const UNSEEN = 'progressing: its controller has not seen it yet';
+export const NOT_OBSERVED = 'progressing: its controller has not seen it yet';
 
 /** A custom resource built like `live`. */
 export const custom = (status: object) => live('Cluster', {}, status, 'db.example/v1');
 
 /** Formats a verdict for comparison with the test tables. */
-export const inWords = (readiness: Readiness): string =>
+export const formatVerdict = (readiness: Readiness): string =>
   readiness.kind === 'ready' ? 'ready' : `${readiness.kind}: ${readiness.message}`;

@@ -62,7 +62,7 @@ function showScenario(metrics: Metrics, clock: Clock): void {
       lastExecution,
       conditions: [{ type: 'Fenced', status: 'False', reason }],
     });
-  metrics.proof(SCENARIO, { interval: minutes(60), provenAt: ago(minutes(50)), succeeded: false });
+  metrics.drTest(SCENARIO, { interval: minutes(60), provenAt: ago(minutes(50)), succeeded: false });
 }
 
 function count(metrics: Metrics): void {

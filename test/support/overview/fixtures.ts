@@ -9,9 +9,13 @@ export const NOW: Instant = instant(Date.UTC(2026, 5, 1, 12));
 export const ago = (seconds: number): string => toRfc3339(instant(NOW - seconds * 1000));
 
 /** Shorthand for a condition. Its message is derived from the reason. */
-export type Told = readonly [type: string, reason: string, status?: 'True' | 'False' | 'Unknown'];
+export type ConditionShorthand = readonly [
+  type: string,
+  reason: string,
+  status?: 'True' | 'False' | 'Unknown',
+];
 
-const DEFAULT_CONDITIONS: readonly Told[] = [
+const DEFAULT_CONDITIONS: readonly ConditionShorthand[] = [
   ['Accepted', 'SpecAccepted', 'True'],
   ['Protected', 'RecoveryPointVerified', 'True'],
   ['Feasible', 'Feasible', 'True'],
@@ -35,7 +39,7 @@ export const proven = { at: ago(86_400), execution: 'audit', recoveryPoint: 'p1'
  */
 export function aScenario(
   status: DRScenarioStatus = {},
-  conditionOverrides: readonly Told[] = [],
+  conditionOverrides: readonly ConditionShorthand[] = [],
   name = 'shop',
 ): ScenarioObject {
   const conditions = [

@@ -1,6 +1,6 @@
 /** For tests: an execution that has ended, with all that a report can tell of one. */
 import type { DRExecutionStatus } from '../../../src/api/v1alpha1/dr-execution.ts';
-import type { EndedExecution } from '../../../src/report/report-of.ts';
+import type { EndedExecution } from '../../../src/report/build-report.ts';
 import { anObject } from '../objects.ts';
 
 const at = (second: number): string => `2026-03-01T12:00:${String(second).padStart(2, '0')}.000Z`;

@@ -2,7 +2,7 @@
 import { at, textAt } from '../../../src/api/fields.ts';
 import { drScenarioSpec } from '../../../src/api/v1alpha1/dr-scenario.ts';
 import { instant, type Millis, minutes, tick } from '../../../src/domain/time.ts';
-import { readySyncs } from '../../../src/replication/volumes/volsync/volsync.ts';
+import { prepareSyncs } from '../../../src/replication/volumes/volsync/volsync.ts';
 import { type MemoryCluster, memoryCluster } from '../memory-cluster.ts';
 import { anObject, ownedBy } from '../objects.ts';
 
@@ -41,7 +41,7 @@ export function volSyncWorld(): VolSyncWorld {
   const listen = (key: string, cluster: MemoryCluster): void => {
     const object = cluster.objects.get(key);
     if (object?.kind === 'ReplicationDestination' && object['status'] === undefined)
-      cluster.say(key, listening);
+      cluster.setStatus(key, listening);
     if (at(object, 'spec', 'deletionPolicy') === 'Delete') deletable.push(key);
   };
   return {
@@ -87,7 +87,7 @@ export async function sync(
   const claims = [{ claim, reason: '', drivers: { source: 'csi.example.com', recovery: 'csi.example.com' } }];
   const both = { source: world.source.cluster, recovery: world.recovery.cluster };
   const request = { point, claims, spec, regions: both, maker, clock, timeout: minutes(5) };
-  return (await readySyncs(request, signal))?.start(signal);
+  return (await prepareSyncs(request, signal))?.start(signal);
 }
 
 /** Simulates VolSync finishing a sync. */
@@ -104,7 +104,7 @@ export function complete({ source, recovery }: VolSyncWorld): void {
   });
   recovery.put(content, image);
   const echo = (object: unknown) => ({ lastManualSync: textAt(object, 'spec', 'trigger', 'manual') });
-  source.say(ORIGIN, echo(source.objects.get(ORIGIN)));
+  source.setStatus(ORIGIN, echo(source.objects.get(ORIGIN)));
   const latestImage = { apiGroup: SNAPSHOTS, kind: 'VolumeSnapshot', name: 'image' };
-  recovery.say(DESTINATION, { ...echo(destination), latestImage });
+  recovery.setStatus(DESTINATION, { ...echo(destination), latestImage });
 }

@@ -9,7 +9,7 @@ import { textAt } from '../../../../src/api/fields.ts';
 import type { ApiClient } from '../api-client.ts';
 import type { Container, Pod, Volume } from './pod.ts';
 
-export interface Place {
+export interface ContainerContext {
   readonly pod: Pod;
   readonly container: Container;
   readonly directory: string;
@@ -20,14 +20,17 @@ const MESSAGE_BYTES = 4096;
 
 const secretSchema = z.object({ data: z.record(z.string(), z.string()).default({}) });
 
-function localPath({ container: { workingDir }, directory }: Place, path = ''): string | undefined {
+function localPath(
+  { container: { workingDir }, directory }: ContainerContext,
+  path = '',
+): string | undefined {
   return workingDir !== undefined && path.startsWith(`${workingDir}/`)
     ? join(directory, path.slice(workingDir.length))
     : undefined;
 }
 
 /** @throws Error while a Secret is missing or a PVC is not bound */
-export async function mountVolumes(api: ApiClient, place: Place): Promise<void> {
+export async function mountVolumes(api: ApiClient, place: ContainerContext): Promise<void> {
   const { spec, metadata } = place.pod;
   mkdirSync(place.directory, { recursive: true });
   for (const { name, mountPath } of place.container.volumeMounts ?? []) {
@@ -61,7 +64,7 @@ async function mount(api: ApiClient, namespace: string, volume: Volume, target: 
 }
 
 /** What the container wrote to its `terminationMessagePath`, if anything. */
-export function terminationMessage(place: Place): string | undefined {
+export function terminationMessage(place: ContainerContext): string | undefined {
   const path = localPath(place, place.container.terminationMessagePath);
   if (path === undefined || !existsSync(path)) return undefined;
   return readFileSync(path).subarray(-MESSAGE_BYTES).toString() || undefined;

@@ -11,7 +11,7 @@ const namespaceSchema = z.object({
 });
 
 /** @throws Error if an API request fails */
-export async function forbidEgress(api: ApiClient, namespace: string): Promise<boolean> {
+export async function isEgressForbidden(api: ApiClient, namespace: string): Promise<boolean> {
   const [system, policies] = await Promise.all([
     api.ok('GET', '/api/v1/namespaces/kube-system'),
     api.ok('GET', `/apis/networking.k8s.io/v1/namespaces/${namespace}/networkpolicies`),

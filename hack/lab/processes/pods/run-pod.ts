@@ -3,14 +3,14 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { setTimeout as pause } from 'node:timers/promises';
 import type { ApiClient } from '../api-client.ts';
-import { noteTrouble } from '../cloud.ts';
+import { logFailure } from '../cloud.ts';
 import type { Component, Launcher } from '../component.ts';
 import { commandOf, environmentOf, withoutNetwork } from './container.ts';
 import { withImage } from './image.ts';
-import { mountVolumes, type Place, terminationMessage } from './mounts.ts';
+import { type ContainerContext, mountVolumes, terminationMessage } from './mounts.ts';
 import { type ContainerState, containersOf, type Pod, reportedStates } from './pod.ts';
 import { lost, podStatus, terminated, WAITING } from './pod-status.ts';
-import { forbidEgress } from './policies.ts';
+import { isEgressForbidden } from './policies.ts';
 
 export interface PodHost {
   readonly api: ApiClient;
@@ -58,12 +58,12 @@ export function podDirectory({ directory }: PodHost, { metadata }: Pod): string 
 
 async function runContainer(
   host: PodHost,
-  place: Place,
+  place: ContainerContext,
   signal: AbortSignal,
   onStarted: () => Promise<void>,
 ): Promise<ReturnType<typeof terminated>> {
   const { namespace } = place.pod.metadata;
-  const isolated = await retryUntilDone(host, signal, () => forbidEgress(host.api, namespace));
+  const isolated = await retryUntilDone(host, signal, () => isEgressForbidden(host.api, namespace));
   await retryUntilDone(host, signal, () => mountVolumes(host.api, place));
   if (isolated === undefined) return NOT_STARTED;
   let component: Component;
@@ -91,7 +91,7 @@ async function runContainer(
 
 function launch(
   { launcher, apiPort }: PodHost,
-  { pod, container, directory }: Place,
+  { pod, container, directory }: ContainerContext,
   [executable = '', ...args]: readonly string[],
   signal: AbortSignal,
 ): Component {
@@ -127,7 +127,7 @@ async function retryUntilDone<T>(
     try {
       return await work();
     } catch (error) {
-      noteTrouble(logPath, 'Pods', error);
+      logFailure(logPath, 'Pods', error);
       await pause(RETRY_MS, undefined, { signal }).catch(() => undefined);
     }
   }

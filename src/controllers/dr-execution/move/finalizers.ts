@@ -11,7 +11,11 @@ import { type Execution } from '../gather.ts';
 import { scenarioOf } from '../scenario-of.ts';
 
 /** @throws KubeError */
-export async function hold(execution: Execution, objective: Cluster, signal: AbortSignal): Promise<void> {
+export async function addMoveFinalizers(
+  execution: Execution,
+  objective: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
   const scenario = await scenarioOf(execution, objective, signal);
   if (scenario !== undefined) await setFinalizer(objective, drScenarioKind, scenario.object, true, signal);
   await setFinalizer(objective, drExecutionKind, execution.object, true, signal);
@@ -22,7 +26,7 @@ export async function hold(execution: Execution, objective: Cluster, signal: Abo
  * @returns false while the scenario has not recorded the new placement
  * @throws KubeError
  */
-export async function release(
+export async function removeMoveFinalizer(
   execution: Execution,
   objective: Cluster,
   signal: AbortSignal,

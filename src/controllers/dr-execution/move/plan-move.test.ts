@@ -1,9 +1,9 @@
 import { expect, test } from 'vitest';
 import { openPoint, scenarioSpec, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import { drExecutionSpec } from '../../../api/v1alpha1/dr-execution.ts';
-import type { GateStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import type { FenceStatus } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import type { Unfinished } from '../../../domain/execution/earlier.ts';
+import type { Unfinished } from '../../../domain/execution/resume.ts';
 import { instant } from '../../../domain/time.ts';
 import { transformedPoint } from '../../../replication/points/transformed-point.ts';
 import { planMove } from './plan-move.ts';
@@ -22,7 +22,7 @@ interface Before {
   readonly placement?: Placement;
   readonly unfinished?: Unfinished;
   /** The state of the target's fence. */
-  readonly state?: GateStatus['state'];
+  readonly state?: FenceStatus['state'];
 }
 
 test.each<[string, string, string, Before]>([

@@ -5,7 +5,7 @@ import type { MovePlan, Side } from '../../../api/v1alpha1/placement.ts';
 import { isPlannedMove } from '../../../domain/execution/move-kinds.ts';
 import { pendingStep, type StepKind } from '../../../domain/execution/step-kinds.ts';
 import { membersOf, selectsAll, sideOf } from '../../../domain/fencing/side.ts';
-import { renaming } from '../../../domain/renaming.ts';
+import { namespaceMapper } from '../../../domain/namespace-mapping.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import type { AdmissionWorld } from '../gather-admission.ts';
 
@@ -47,7 +47,7 @@ export function planMove(
       namespaces,
       selectsAll(spec.resources) ? undefined : membersOf(point.captured.objects, namespaces),
     ),
-    to: arrivingAt(left?.left ?? sideOf(target, [], []), namespaces.map(renaming(spec)), point),
+    to: targetSide(left?.left ?? sideOf(target, [], []), namespaces.map(namespaceMapper(spec)), point),
     ...(isPlanned && { planned: true }),
     ...(fenceOf(spec.source.region)?.closable === true && { closable: true }),
     ...((clears || resumes) && { returns: true }),
@@ -64,7 +64,7 @@ export function planMove(
 }
 
 /** Computes the target side. In a shared namespace, only the arriving objects and earlier members belong to it. */
-export function arrivingAt(
+export function targetSide(
   before: Side,
   namespaces: readonly string[],
   { manifest }: TransformedPoint,

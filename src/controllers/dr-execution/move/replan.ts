@@ -1,17 +1,17 @@
 /** Replans a planned move from its final capture, whose units may differ from those of the original point. Pure. */
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { MovePlan } from '../../../api/v1alpha1/placement.ts';
-import { nameNeeds } from '../../../domain/execution/name-needs.ts';
+import { dnsDependenciesOf } from '../../../domain/execution/dns-dependencies.ts';
 import { MAX_STEPS, planSteps } from '../../../domain/execution/plan.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
-import { TOO_MANY } from '../../../domain/fencing/keep.ts';
+import { TOO_MANY_MEMBERS } from '../../../domain/fencing/decisions.ts';
 import { membersOf } from '../../../domain/fencing/side.ts';
 import { firstFew } from '../../../domain/first-few.ts';
 import { emptyVolumes, isDataRequested } from '../../../domain/protection/data-at-risk.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import type { ActWorld } from '../gather.ts';
-import { arrivingAt } from './plan-move.ts';
+import { targetSide } from './plan-move.ts';
 
 export type Replanned =
   | { readonly kind: 'replanned'; readonly plan: ExecutionPlan; readonly steps: readonly StepStatus[] }
@@ -25,15 +25,15 @@ export function replan(
 ): Replanned {
   const { name, capturedAt, volumesWithoutData } = last.manifest;
   const wanted = wantedPoint(last, { ...plan, leaveOut: execution.spec.leaveOut }, plan.transforms ?? []);
-  const to = arrivingAt(move.to, move.to.namespaces, wanted);
+  const to = targetSide(move.to, move.to.namespaces, wanted);
   const empty = volumesWithoutData.filter((claim) =>
     isDataRequested(claim, acceptedSpec.replication.volumes),
   );
   const problem =
-    emptyVolumes(empty, acceptedSpec) ?? describeUnfenced(move, last) ?? (to.tooMany && TOO_MANY);
+    emptyVolumes(empty, acceptedSpec) ?? describeUnfenced(move, last) ?? (to.tooMany && TOO_MANY_MEMBERS);
   if (problem !== undefined) return { kind: 'failed', message: problem };
   const { units, edges } = wanted.manifest;
-  const needs = nameNeeds(acceptedSpec.dns.records, wanted, 'AfterReady');
+  const needs = dnsDependenciesOf(acceptedSpec.dns.records, wanted, 'AfterReady');
   const planned = planSteps({ name: `recovery point ${name}`, units, edges }, [], needs);
   if (planned.kind === 'unplannable') return { kind: 'failed', message: planned.message };
   const restores = planned.steps.filter(({ kind }) => kind === 'Restore');

@@ -4,7 +4,7 @@
  * Hooks run in the background (hook-runs.ts), and may run again if another process resumes the execution.
  */
 import type { HookSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { drillNamespace } from '../../../domain/dr-test/names.ts';
+import { drTestNamespace } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { keepsPodsRunning, podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import type { HookOutcome } from '../../../replication/hooks/run-hooks.ts';
@@ -87,7 +87,7 @@ const hooksIn = ({ hooks = [], transforms = [], drill }: Plan): readonly HookSpe
     namespace:
       drill === undefined
         ? recoveryNamespace(hook.namespace, transforms)
-        : drillNamespace(drill.id, hook.namespace),
+        : drTestNamespace(drill.id, hook.namespace),
   }));
 
 interface Template {

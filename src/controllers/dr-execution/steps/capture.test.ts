@@ -1,12 +1,12 @@
 import { expect, test } from 'vitest';
 import { openPoint } from '../../../../test/support/dr-execution/world.ts';
 import type { CaptureResult } from '../../../replication/engine.ts';
-import { captureAnew } from './capture.ts';
+import { captureFresh } from './capture.ts';
 
 const fresh: CaptureResult = { kind: 'captured', point: openPoint() };
 const resumed: CaptureResult = { ...fresh, isResumed: true };
 const lastCopyOf = (...results: CaptureResult[]) =>
-  captureAnew(
+  captureFresh(
     async () => results.shift() ?? resumed,
     async () => undefined,
   );

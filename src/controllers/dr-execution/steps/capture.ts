@@ -5,18 +5,18 @@ import { inStoreOf } from '../../../domain/protection/point-store.ts';
 import { seconds } from '../../../domain/time.ts';
 import { livePods } from '../../../fencing/pods.ts';
 import { type CaptureResult } from '../../../replication/engine.ts';
-import { breakOff, readBeside } from '../../background-read.ts';
-import { refusedCapture } from '../../dr-scenario/capture/capture-by.ts';
-import type { LastCopy } from '../deps.ts';
+import { cancelRead, readInBackground } from '../../background-read.ts';
+import { refusedCapture } from '../../dr-scenario/capture/capture-with-spec.ts';
+import type { FinalCapture } from '../deps.ts';
 import { replan } from '../move/replan.ts';
 import { engineFor } from '../open-point.ts';
-import { type AtGate, gateStep } from './fencing.ts';
+import { type FenceContext, fenceStep } from './fencing.ts';
 import type { StepContext } from './step.ts';
 
 /** Recovery point names have a resolution of one second. */
 const NAME_RESOLUTION = seconds(1);
 
-export const capture = gateStep({
+export const capture = fenceStep({
   side: 'from',
   stage: 'over',
   work: async (fence, context, signal) => {
@@ -26,13 +26,13 @@ export const capture = gateStep({
       what: `the final capture of ${fence.side.region}`,
       read: (readSignal: AbortSignal) => takeFinalCapture(fence, context, readSignal),
     };
-    const reading = await readBeside(cache.lastCopy, request, deps, signal);
+    const reading = await readInBackground(cache.finalCapture, request, deps, signal);
     if (reading.kind === 'reading')
       return { kind: 'waiting', message: reading.problem?.message ?? 'objects and data are being copied' };
     const copied = reading.value;
     const replanned = copied.kind === 'failed' ? copied : replan(world, fence.move, copied.point);
     if (replanned.kind === 'failed') {
-      breakOff(cache.lastCopy);
+      cancelRead(cache.finalCapture);
       return { kind: 'failed', message: replanned.message };
     }
     const { plan, steps } = replanned;
@@ -48,10 +48,10 @@ export const capture = gateStep({
 
 /** @throws KubeError, StoreError */
 async function takeFinalCapture(
-  { cluster, scenario, side }: AtGate,
+  { cluster, scenario, side }: FenceContext,
   { world, deps }: StepContext,
   signal: AbortSignal,
-): Promise<LastCopy> {
+): Promise<FinalCapture> {
   const engine = engineFor(world, deps);
   const spec = specForFencedRegion(inStoreOf(world.acceptedSpec, world.plan.store));
   const target = deps.clusters.region(world.plan.recoveryRegion);
@@ -59,7 +59,7 @@ async function takeFinalCapture(
   const regions = { source: cluster, recovery, isSourceFenced: true };
   // Otherwise the engine might confirm the latest point, with its older timestamp, instead of capturing.
   engine.forget(scenario);
-  const result = await captureAnew(
+  const result = await captureFresh(
     () => engine.capture({ ...scenario, uid: world.plan.scenarioUid }, spec, regions, signal),
     () => deps.clock.sleep(NAME_RESOLUTION, signal),
   );
@@ -88,7 +88,7 @@ const specForFencedRegion = (spec: DRScenarioSpec): DRScenarioSpec => ({
  * Captures, and retries once if the result is incomplete. The move interrupts the scenario's own capture, so the
  * engine may resume that one, which lacks the last writes, or find its name taken. Neither justifies a rollback.
  */
-export async function captureAnew(
+export async function captureFresh(
   attempt: () => Promise<CaptureResult>,
   pause: () => Promise<void>,
 ): Promise<CaptureResult> {

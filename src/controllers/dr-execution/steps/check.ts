@@ -1,14 +1,14 @@
 /** The check step of a DR test. A check is retried until it passes or times out. */
 
 import { checkTimeout } from '../../../domain/dr-test/check-timeout.ts';
-import { drillNamespace } from '../../../domain/dr-test/names.ts';
+import { drTestNamespace } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { millis } from '../../../domain/time.ts';
-import { ask, mayPass } from '../../../dr-test/check.ts';
+import { isRetryableCheckError, runCheck } from '../../../dr-test/check.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { rights } from './prepare-dr-test.ts';
+import { drTestRbacHint } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
 
 export const check: StepActions = {
@@ -24,15 +24,15 @@ async function attemptCheck(context: RestoreContext, signal: AbortSignal): Promi
     return { kind: 'failed', message: 'the plan has no such check' };
   const place = {
     target,
-    namespaceOf: (namespace: string) => drillNamespace(drill.id, namespace),
+    namespaceOf: (namespace: string) => drTestNamespace(drill.id, namespace),
     object: (key: string) => point.object(key),
   };
   const remaining = millis(checkTimeout(wanted) - age);
-  const result = await ask(wanted, remaining, place, signal).catch((error: unknown) => {
+  const result = await runCheck(wanted, remaining, place, signal).catch((error: unknown) => {
     if (!(error instanceof KubeError)) throw error;
-    return mayPass(error)
+    return isRetryableCheckError(error)
       ? { kind: 'not-yet' as const, message: error.message }
-      : { kind: 'bad' as const, message: `${error.message}. ${rights(target.name)}` };
+      : { kind: 'bad' as const, message: `${error.message}. ${drTestRbacHint(target.name)}` };
   });
   if (result.kind === 'good') return { kind: 'done', message: result.message };
   const isOver = result.kind === 'bad' || remaining <= 0;

@@ -1,8 +1,8 @@
 /** The cleanup step of a DR test. It removes the test's resources from the recovery region, whatever the result. */
 
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { removeDrill } from '../../../dr-test/remove.ts';
-import { lastLook } from './last-look.ts';
+import { removeDrTest } from '../../../dr-test/remove.ts';
+import { takeFinalMeasurements } from './final-measurements.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export const cleanup: StepActions = {
@@ -18,8 +18,8 @@ async function remove(context: StepContext, signal: AbortSignal): Promise<Observ
   const access = deps.clusters.region(recoveryRegion);
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   // A step without a message is on its first attempt, so nothing has been removed yet.
-  if (step.message === undefined) await lastLook(context, signal);
-  const remaining = await removeDrill(access.cluster, drill.id, signal);
+  if (step.message === undefined) await takeFinalMeasurements(context, signal);
+  const remaining = await removeDrTest(access.cluster, drill.id, signal);
   return remaining === undefined
     ? { kind: 'done', message: `all DR test resources are removed from ${recoveryRegion}` }
     : { kind: 'waiting', message: `waiting for deletion of ${remaining}` };

@@ -5,16 +5,16 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { clearingFor, clear as clearRegion } from '../../../fencing/divergence/clear.ts';
 import { keptUntil } from '../../../fencing/divergence/kept-volumes.ts';
 import { liveObjects } from '../../../fencing/divergence/objects.ts';
-import { closeGate } from '../../../fencing/fence.ts';
-import { type AtGate, gateStep } from './fencing.ts';
+import { fenceRegion } from '../../../fencing/fence.ts';
+import { type FenceContext, fenceStep } from './fencing.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { awaiting, describe, isObstacle, named } from './obstacle.ts';
+import { awaiting, describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
-export const clear = gateStep({
+export const clear = fenceStep({
   side: 'to',
   stage: 'before',
   work: async (fence, context, signal) => {
-    const fenced = await closeGate(fence, fence.placement, fence.side, signal);
+    const fenced = await fenceRegion(fence, fence.placement, fence.side, signal);
     return fenced.kind === 'done'
       ? inRegion(context, signal, (restoring) => clearLeftovers(fence, restoring, signal))
       : fenced;
@@ -23,7 +23,7 @@ export const clear = gateStep({
 
 /** @throws KubeError */
 async function clearLeftovers(
-  fence: AtGate,
+  fence: FenceContext,
   context: RestoreContext,
   signal: AbortSignal,
 ): Promise<Observation> {
@@ -32,7 +32,7 @@ async function clearLeftovers(
   const clearing = clearingFor(point, cache.returning?.departed, namespaces);
   const until = keptUntil(world.acceptedSpec, deps.clock.now());
   const awaited = await clearRegion(fence, clearing, { point: point.manifest.name, until }, signal);
-  if (awaited.length > 0) return { kind: 'waiting', message: named(awaited) };
+  if (awaited.length > 0) return { kind: 'waiting', message: joinMessages(awaited) };
   // Restore the PVCs now. Once the region is unfenced, a controller would recreate a missing PVC empty.
   const liveNamespaces = await liveObjects(
     target,
@@ -46,10 +46,11 @@ async function clearLeftovers(
     pvcs.length === 0 ? [] : await engine.restore(point, pvcs, identity, target, options, signal);
   // A permanent conflict fails the restore step of its unit later, and does not block the others.
   const transient = outcomes
-    .filter(isObstacle)
+    .filter(isUnapplied)
     .filter(({ kind }) => kind !== 'foreign' && kind !== 'refused');
   if (transient.length > 0 && transient.every(({ kind }) => kind === 'awaited')) return awaiting(transient);
-  if (transient.length > 0) return { kind: 'blocked', message: named(transient.map(describe)) };
+  if (transient.length > 0)
+    return { kind: 'blocked', message: joinMessages(transient.map(describeUnapplied)) };
   const stale = await liveObjects(target, clearing.stale, signal);
   const notes = [
     ...stale.map(

@@ -2,13 +2,13 @@ import { describe, expect, test } from 'vitest';
 import { clockOf, depsOf, scenarioSpec, worldOf } from '../../../../test/support/dr-execution/world.ts';
 import type { StepStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DnsRecordSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import type { AnnounceResult } from '../../../dns/external-dns.ts';
+import type { PublishRecordResult } from '../../../dns/external-dns.ts';
 import type { Resolution } from '../../../domain/dns/alias.ts';
 import type { ServerReply, ServerView } from '../../../domain/dns/classify-answers.ts';
-import type { Claim } from '../../../domain/dns/owner.ts';
+import type { TxtOwnership } from '../../../domain/dns/owner.ts';
 import { millis } from '../../../domain/time.ts';
 import { emptyCache } from '../deps.ts';
-import { switchName } from './dns.ts';
+import { switchDnsRecord } from './dns.ts';
 
 const hostname = 'shop.example.com';
 const step: StepStatus = { id: `dns/${hostname}`, kind: 'DNS', phase: 'Running' };
@@ -29,9 +29,9 @@ const unreachable: ServerReply = { kind: 'silent', message: 'does not answer' };
 
 function runStep(
   world: {
-    readonly says?: AnnounceResult;
+    readonly says?: PublishRecordResult;
     readonly replies?: readonly ServerReply[];
-    readonly claims?: readonly Claim[];
+    readonly claims?: readonly TxtOwnership[];
     /** Overrides for the scenario's record. Default: a record with IP addresses. */
     readonly record?: Partial<DnsRecordSpec>;
     /** The addresses of hostnames. All other hostnames fail to resolve. */
@@ -66,7 +66,7 @@ function runStep(
     age: millis(when.age ?? 0),
   };
   const running = when.applied === true ? { ...step, appliedAt: '2026-01-01T00:00:00Z' } : step;
-  return switchName(when.name ?? hostname, running, context, new AbortController().signal);
+  return switchDnsRecord(when.name ?? hostname, running, context, new AbortController().signal);
 }
 
 describe('switching a DNS record', () => {

@@ -11,13 +11,13 @@ import {
   type ServerView,
 } from '../../../domain/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
-import { explainStillness } from '../../../domain/dns/owner.ts';
+import { explainUnswitchedRecord } from '../../../domain/dns/owner.ts';
 import type { ExecutionPlan } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { between, type Millis, seconds } from '../../../domain/time.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
-import { unlessMoved } from './moved-name.ts';
+import { unlessSwitched } from './dns-rollback-guard.ts';
 import type { StepActions } from './step.ts';
 
 /**
@@ -35,9 +35,9 @@ export const dns: StepActions = {
     const { plan, acceptedSpec: spec, execution } = world;
     const scenario = { namespace: execution.namespace, name: execution.spec.scenario };
     const hostname = subjectOf(step);
-    const tried = switchName(hostname, step, { scenario, spec, plan, deps, cache, age }, signal);
+    const tried = switchDnsRecord(hostname, step, { scenario, spec, plan, deps, cache, age }, signal);
     return plan.move?.planned === true && step.appliedAt === undefined
-      ? unlessMoved(tried, { scenario, hostname, region: plan.recoveryRegion }, deps.objective, signal)
+      ? unlessSwitched(tried, { scenario, hostname, region: plan.recoveryRegion }, deps.objective, signal)
       : tried;
   },
   where: () => 'DNS',
@@ -57,7 +57,7 @@ export interface SwitchContext {
  * Publishes the record on every check. That writes only if the Service differs, so it also reverts external edits.
  * Addresses come from the currently accepted spec, so a correction during the failover takes effect.
  */
-export async function switchName(
+export async function switchDnsRecord(
   hostname: string,
   step: StepStatus,
   context: SwitchContext,
@@ -95,7 +95,7 @@ export async function switchName(
   }
   if (age < EXPLAIN_AFTER) return { kind: unfinished, message: classification.message };
   const claims = await deps.authority.claims(hostname, spec.dns, signal);
-  const why = explainStillness(claims, resource, answerOf(views));
+  const why = explainUnswitchedRecord(claims, resource, answerOf(views));
   return { kind: unfinished, message: `${classification.message}; ${why}` };
 }
 

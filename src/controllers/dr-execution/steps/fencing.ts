@@ -2,13 +2,13 @@
 import type { MovePlan, Placement, Side } from '../../../api/v1alpha1/placement.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { placementAt, type Stage } from '../../../domain/fencing/epochs.ts';
-import { closeGate, type GatePlace, openGate } from '../../../fencing/fence.ts';
+import { type FenceTarget, fenceRegion, unfenceRegion } from '../../../fencing/fence.ts';
 import { nudgeControllers, wakePods } from '../../../fencing/pods.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { regionFacts } from '../gather.ts';
 import type { StepActions, StepContext } from './step.ts';
 
-export interface AtGate extends GatePlace {
+export interface FenceContext extends FenceTarget {
   readonly move: MovePlan;
   readonly side: Side;
   readonly placement: Placement;
@@ -19,10 +19,10 @@ interface FenceStep {
   readonly stage: Stage;
   /** The result if the region is marked Failed. The step does not wait for it to return. Default: failed. */
   readonly whenLost?: 'done';
-  readonly work: (fence: AtGate, context: StepContext, signal: AbortSignal) => Promise<Observation>;
+  readonly work: (fence: FenceContext, context: StepContext, signal: AbortSignal) => Promise<Observation>;
 }
 
-export const gateStep = ({ side: which, stage, whenLost, work }: FenceStep): StepActions => ({
+export const fenceStep = ({ side: which, stage, whenLost, work }: FenceStep): StepActions => ({
   where: (plan) => (which === 'from' ? plan.sourceRegion : plan.recoveryRegion),
   act: async (context, signal) => {
     const {
@@ -62,18 +62,18 @@ export const gateStep = ({ side: which, stage, whenLost, work }: FenceStep): Ste
 });
 
 const applyFence: FenceStep['work'] = (fence, _, signal) =>
-  closeGate(fence, fence.placement, fence.side, signal);
+  fenceRegion(fence, fence.placement, fence.side, signal);
 
 const liftFence =
   (wake: typeof wakePods | typeof nudgeControllers): FenceStep['work'] =>
   async (fence, _, signal) => {
-    const opened = await openGate(fence, fence.placement, signal);
+    const opened = await unfenceRegion(fence, fence.placement, signal);
     if (opened.kind === 'done') await wake(fence.cluster, fence.placement, signal);
     return opened;
   };
 
-export const close = gateStep({ side: 'from', stage: 'over', work: applyFence });
+export const close = fenceStep({ side: 'from', stage: 'over', work: applyFence });
 /** Parked Jobs and Pods are started later, by the restore step of their unit. */
-export const open = gateStep({ side: 'to', stage: 'over', work: liftFence(nudgeControllers) });
-export const withdraw = gateStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
-export const reopen = gateStep({ side: 'from', stage: 'back', work: liftFence(wakePods) });
+export const open = fenceStep({ side: 'to', stage: 'over', work: liftFence(nudgeControllers) });
+export const withdraw = fenceStep({ side: 'to', stage: 'back', whenLost: 'done', work: applyFence });
+export const reopen = fenceStep({ side: 'from', stage: 'back', work: liftFence(wakePods) });

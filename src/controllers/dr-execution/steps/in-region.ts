@@ -1,5 +1,5 @@
 /** Provides the cluster and the transformed recovery point to the steps that act on the recovery region. */
-import { drillIdentity } from '../../../domain/dr-test/names.ts';
+import { drTestIdentity } from '../../../domain/dr-test/names.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import type { CompiledReadiness } from '../../../domain/graph/user-rules/compile.ts';
 import { compiledReadiness } from '../../../domain/graph/user-rules/compiled.ts';
@@ -10,8 +10,8 @@ import type { TransformedPoint } from '../../../replication/points/transformed-p
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import type { Cache } from '../deps.ts';
 import type { RunningWorld } from '../gather.ts';
-import type { Look } from '../look.ts';
 import { engineFor, openPoint } from '../open-point.ts';
+import type { PassReader } from '../pass-reader.ts';
 import type { StepContext } from './step.ts';
 
 export interface RestoreContext extends StepContext {
@@ -19,7 +19,7 @@ export interface RestoreContext extends StepContext {
   readonly identity: ScenarioIdentity;
   readonly target: Cluster;
   /** The cached reader for the target. */
-  readonly seen: Look;
+  readonly reader: PassReader;
   readonly point: TransformedPoint;
   readonly options: RestoreOptions;
   /** The user-defined readiness rules. */
@@ -48,7 +48,7 @@ export async function inRegion(
     engine: engineFor(world, deps),
     identity: identityOf(world),
     target: access.cluster,
-    seen: context.look(access.cluster),
+    reader: context.readerFor(access.cluster),
     point: opened.point,
     options: {
       conflicts,
@@ -63,7 +63,7 @@ export async function inRegion(
 const identityOf = ({ execution, plan }: RunningWorld): ScenarioIdentity =>
   plan.drill === undefined
     ? { namespace: execution.namespace, name: execution.spec.scenario, uid: plan.scenarioUid }
-    : drillIdentity(plan.drill.id);
+    : drTestIdentity(plan.drill.id);
 
 /** Compiles the rules once per process. @throws InvalidRulesError if another operator version froze the plan */
 function rulesOf({ readiness = [] }: RunningWorld['plan'], cache: Cache): readonly CompiledReadiness[] {

@@ -2,16 +2,16 @@
 
 import { parseRefKey } from '../../../api/object.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { isolate, type Room } from '../../../dr-test/isolate.ts';
+import { type DrTestSandbox, isolate } from '../../../dr-test/isolate.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { isDrillPoint } from '../../../replication/points/dr-test-point.ts';
+import { isDrTestPoint } from '../../../replication/points/dr-test-point.ts';
 import { getOne } from '../../../replication/volumes/kinds.ts';
 import type { RestoreContext } from './in-region.ts';
-import { describe, isObstacle, named } from './obstacle.ts';
+import { describeUnapplied, isUnapplied, joinMessages } from './unapplied.ts';
 
 /** @throws KubeError */
-export async function prepareDrill(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
+export async function prepareDrTest(context: RestoreContext, signal: AbortSignal): Promise<Observation> {
   const { engine, identity, target, point } = context;
   const sandbox = sandboxOf(context);
   if (sandbox === undefined) return { kind: 'failed', message: 'the plan has no DR test settings' };
@@ -20,17 +20,20 @@ export async function prepareDrill(context: RestoreContext, signal: AbortSignal)
     isolation = await isolate(sandbox, target, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || error.denial !== 'rbac') throw error;
-    return { kind: 'failed', message: `${error.message}. ${rights(target.name)}` };
+    return { kind: 'failed', message: `${error.message}. ${drTestRbacHint(target.name)}` };
   }
   if (isolation.kind === 'waiting') return isolation;
   if (isolation.kind === 'open') return { kind: 'failed', message: isolation.message };
-  const unapplied = (await engine.preflight(point, identity, target, signal)).filter(isObstacle);
+  const unapplied = (await engine.preflight(point, identity, target, signal)).filter(isUnapplied);
   if (unapplied.length > 0)
-    return { kind: 'blocked', message: `${target.name} is not ready: ${named(unapplied.map(describe))}` };
+    return {
+      kind: 'blocked',
+      message: `${target.name} is not ready: ${joinMessages(unapplied.map(describeUnapplied))}`,
+    };
   const isolationNote =
     sandbox.probeImage === undefined ? 'their isolation was not checked' : 'their isolation is verified';
-  const notes = isDrillPoint(point)
-    ? await describeMissingClasses([...point.without.keys()], target, signal)
+  const notes = isDrTestPoint(point)
+    ? await describeMissingClasses([...point.omitted.keys()], target, signal)
     : [];
   return {
     kind: 'done',
@@ -64,17 +67,18 @@ async function describeMissingClasses(
 }
 
 /** The remedy for any missing RBAC permission during a DR test. */
-export const rights = (region: string): string => `Set recovery.tests=true in the Helm release in ${region}`;
+export const drTestRbacHint = (region: string): string =>
+  `Set recovery.tests=true in the Helm release in ${region}`;
 
-function sandboxOf({ world, point, deps }: RestoreContext): Room | undefined {
+function sandboxOf({ world, point, deps }: RestoreContext): DrTestSandbox | undefined {
   const { plan, execution } = world;
-  if (plan.drill === undefined || !isDrillPoint(point)) return undefined;
+  if (plan.drill === undefined || !isDrTestPoint(point)) return undefined;
   const { id, withoutIsolation } = plan.drill;
   const { namespace, name, object } = execution;
   return {
     id,
-    namespaces: point.places,
-    maker: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
+    namespaces: point.namespaceLabels,
+    owner: { namespace, name, uid: object.metadata.uid ?? '', objective: deps.objectiveUid },
     probeImage: withoutIsolation ? undefined : deps.probeImage,
   };
 }

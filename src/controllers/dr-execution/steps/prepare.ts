@@ -4,15 +4,19 @@
  */
 
 import { counted } from '../../../domain/counted.ts';
-import { conflictsOf, type InTheWay, isAtWork } from '../../../domain/execution/conflicts.ts';
-import { isPutBack } from '../../../domain/execution/plan-kind.ts';
+import {
+  conflictsOf,
+  isServiceOrWorkload,
+  type PermanentConflict,
+} from '../../../domain/execution/conflicts.ts';
+import { isInPlaceRestore } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
 import { minutes } from '../../../domain/time.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { describe, isObstacle, named, type Obstacle } from './obstacle.ts';
-import { prepareDrill } from './prepare-dr-test.ts';
+import { prepareDrTest } from './prepare-dr-test.ts';
 import type { StepActions } from './step.ts';
-import { stopElsewhere } from './stop-elsewhere.ts';
+import { stopEarlierCopies } from './stop-earlier-copies.ts';
+import { describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
 
 /** How long to wait for stopped workloads to terminate. Their node may be down, which must not block recovery. */
 const STOP_TIMEOUT = minutes(1);
@@ -22,7 +26,7 @@ export const prepare: StepActions = {
     inRegion(context, signal, (restoring) =>
       context.world.plan.drill === undefined
         ? detectConflicts(restoring, signal)
-        : prepareDrill(restoring, signal),
+        : prepareDrTest(restoring, signal),
     ),
   where: ({ recoveryRegion }) => recoveryRegion,
 };
@@ -32,43 +36,45 @@ async function detectConflicts(context: RestoreContext, signal: AbortSignal): Pr
   const { engine, identity, target, point, age } = context;
   const { plan } = context.world;
   const { moved = [] } = plan;
-  const found = (await engine.preflight(point, identity, target, signal)).filter(isObstacle);
+  const found = (await engine.preflight(point, identity, target, signal)).filter(isUnapplied);
   // A Restore targets the region where the application runs, so existing objects are the application's own.
-  const unapplied = isPutBack(plan) ? found.filter(({ kind }) => kind !== 'foreign') : found;
+  const unapplied = isInPlaceRestore(plan) ? found.filter(({ kind }) => kind !== 'foreign') : found;
   const units = new Set(point.manifest.units.flatMap(({ objects }) => objects));
   const general = unapplied.filter(({ key }) => !units.has(key));
-  const fatal = general.filter(isPermanent).map(describe);
+  const fatal = general.filter(isPermanent).map(describeUnapplied);
   if (fatal.length > 0)
     return {
       kind: 'failed',
-      message: `nothing was changed because ${target.name} is not ready: ${named(fatal)}`,
+      message: `nothing was changed because ${target.name} is not ready: ${joinMessages(fatal)}`,
     };
   // Nothing may start until the owners of the existing Services and workloads are known.
-  const hasUnknownOwner = (outcome: Obstacle) =>
-    outcome.kind === 'blocked' && outcome.isUnseen === true && isAtWork(point.object(outcome.key));
-  const blocking = [...general, ...unapplied.filter(hasUnknownOwner)].map(describe);
+  const hasUnknownOwner = (outcome: Unapplied) =>
+    outcome.kind === 'blocked' &&
+    outcome.isUnreadable === true &&
+    isServiceOrWorkload(point.object(outcome.key));
+  const blocking = [...general, ...unapplied.filter(hasUnknownOwner)].map(describeUnapplied);
   if (blocking.length > 0)
-    return { kind: 'blocked', message: `${target.name} is not ready: ${named(blocking)}` };
+    return { kind: 'blocked', message: `${target.name} is not ready: ${joinMessages(blocking)}` };
   const permanent = unapplied
     .filter(isPermanent)
-    .map((outcome) => ({ ...outcome, message: describe(outcome) }));
+    .map((outcome) => ({ ...outcome, message: describeUnapplied(outcome) }));
   const conflicts = conflictsOf(permanent, point, target.name);
   const isStarted = (unit: string) => !conflicts.failed.has(unit) && !conflicts.held.has(unit);
-  const { running, unstoppable } = await stopElsewhere(moved, isStarted, context, signal);
+  const { running, unstoppable } = await stopEarlierCopies(moved, isStarted, context, signal);
   if (running.length > 0 && age < STOP_TIMEOUT)
     return {
       kind: 'waiting',
-      message: `waiting for the workloads of an earlier execution to stop: ${named(running)}`,
+      message: `waiting for the workloads of an earlier execution to stop: ${joinMessages(running)}`,
     };
   const notes = unstoppable.map(
     (key) =>
       `${key} was started by an earlier execution and cannot be stopped automatically: stop it manually`,
   );
   if (permanent.length === 0) return { kind: 'done', message: `no conflicts in ${target.name}`, notes };
-  const message = `${counted(permanent.length, 'object')} cannot be restored in ${target.name}; only dependent units are blocked: ${named(permanent.map((outcome) => outcome.message))}`;
+  const message = `${counted(permanent.length, 'object')} cannot be restored in ${target.name}; only dependent units are blocked: ${joinMessages(permanent.map((outcome) => outcome.message))}`;
   return { kind: 'done', message, notes, conflicts };
 }
 
 /** Whether waiting cannot resolve the conflict. Transient ones are retried by the restore step of their unit. */
-const isPermanent = (outcome: Obstacle): outcome is Obstacle & InTheWay =>
+const isPermanent = (outcome: Unapplied): outcome is Unapplied & PermanentConflict =>
   outcome.kind === 'foreign' || outcome.kind === 'refused';

@@ -31,8 +31,8 @@ export async function readinessContext(
   ]);
   return {
     bindingMode: (storageClass) => modes.get(storageClass),
-    isAnswered: (namespace, service) => answered.get(`${namespace}/${service}`),
-    shown: (key) => inPoint(manifest, key)?.shown ?? [],
+    hasReadyEndpoint: (namespace, service) => answered.get(`${namespace}/${service}`),
+    shown: (key) => manifestEntry(manifest, key)?.shown ?? [],
     rules,
   };
 }
@@ -41,7 +41,7 @@ export async function readinessContext(
 const manifestIndexes = new WeakMap<Objects, ReadonlyMap<string, PointObject>>();
 
 /** Returns the manifest entry of an object, by its key in the target. */
-export function inPoint(manifest: Objects, key: string): PointObject | undefined {
+export function manifestEntry(manifest: Objects, key: string): PointObject | undefined {
   const known =
     manifestIndexes.get(manifest) ?? new Map(manifest.objects.map((object) => [object.key, object]));
   manifestIndexes.set(manifest, known);

@@ -1,18 +1,18 @@
 /** The last step of an execution. It runs the hooks that belong to no unit, and collects data for the report. */
 import { isMove } from '../../../domain/execution/plan-kind.ts';
 import type { Observation } from '../../../domain/execution/reducer.ts';
-import { describeLack } from '../../../domain/feasibility/missing-dependencies/lack.ts';
+import { describeMissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
 import { PointDamagedError } from '../../../replication/engine.ts';
 import type { TransformedPoint } from '../../../replication/points/transformed-point.ts';
 import { StoreError } from '../../../store/store.ts';
 import { ReadTimeoutError } from '../../background-read.ts';
-import { standingLacks } from '../../standing-lacks.ts';
+import { unmetDependencies } from '../../unmet-dependencies.ts';
 import type { ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
 import { engineFor, type Opened, openPoint } from '../open-point.ts';
 import { afterAll } from './after-restore.ts';
-import { hooksOf } from './hooks-of.ts';
-import { restoredClaims } from './restored-claims.ts';
+import { hookContextOf } from './hook-context.ts';
+import { restoredPvcs } from './restored-pvcs.ts';
 import type { StepActions, StepContext } from './step.ts';
 
 export const report: StepActions = {
@@ -54,7 +54,7 @@ function lastHooks(opened: ReadResult, context: StepContext): Observation {
   if (access.kind === 'unavailable') return { kind: 'blocked', message: access.message };
   if (opened.kind === 'unreadable')
     return { kind: 'done', message: `hooks that belong to no unit were not run: ${opened.message}` };
-  return afterAll(hooksOf({ ...context, point: opened.point, target: access.cluster }));
+  return afterAll(hookContextOf({ ...context, point: opened.point, target: access.cluster }));
 }
 
 /** Collects what the report lists as missing from the recovery point. */
@@ -81,10 +81,10 @@ async function recheckPvcs(
   const keys = (point.manifest.volumes ?? []).map(({ claim }) => claim);
   const access = deps.clusters.region(plan.recoveryRegion);
   if (keys.length === 0 || access.kind === 'unavailable') return;
-  const pvcs = await restoredClaims(keys, { plan, point, target: access.cluster }, signal);
+  const pvcs = await restoredPvcs(keys, { plan, point, target: access.cluster }, signal);
   if (pvcs.length === 0) return;
   const engine = engineFor(world, deps);
-  const evidence = await engine.prove(point, pvcs, access.cluster, signal);
+  const evidence = await engine.verifyVolumes(point, pvcs, access.cluster, signal);
   for (const [claim, found] of evidence) cache.claims.set(claim, found);
 }
 
@@ -97,6 +97,6 @@ async function missingDependencyNotes(
 ): Promise<readonly string[]> {
   const access = deps.clusters.region(recovery);
   const cluster = access.kind === 'available' ? access.cluster : undefined;
-  const missing = await standingLacks(point, { source, recovery }, cluster, signal);
-  return missing.map((dependency) => `Missing: ${describeLack(dependency)}.`);
+  const missing = await unmetDependencies(point, { source, recovery }, cluster, signal);
+  return missing.map((dependency) => `Missing: ${describeMissingDependency(dependency)}.`);
 }

@@ -5,27 +5,27 @@ import type { Observation } from '../../../domain/execution/reducer.ts';
 import { subjectOf } from '../../../domain/execution/step-kinds.ts';
 import { readinessOf } from '../../../domain/graph/readiness.ts';
 import type { Readiness, ReadinessContext } from '../../../domain/graph/types.ts';
-import { isUnattended } from '../../../domain/operated.ts';
-import { heldAgainst } from '../../../domain/readiness-baseline/held.ts';
-import type { Evidence } from '../../../domain/volumes/evidence.ts';
+import { hasNoRunningOperator } from '../../../domain/operator-managed.ts';
+import { compareWithBaseline } from '../../../domain/readiness-baseline/compare.ts';
+import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import { isParked, unpark } from '../../../fencing/pods.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { restOfUnit, unitFailure } from '../../../replication/points/transformed-point.ts';
 import type { Cache } from '../deps.ts';
 import { afterRestore } from './after-restore.ts';
-import { hooksOf } from './hooks-of.ts';
+import { hookContextOf } from './hook-context.ts';
 import { inRegion, type RestoreContext } from './in-region.ts';
-import { awaiting, describe, isObstacle, named, type Obstacle } from './obstacle.ts';
-import { inPoint, readinessContext } from './readiness-context.ts';
-import { restoredClaims } from './restored-claims.ts';
+import { manifestEntry, readinessContext } from './readiness-context.ts';
+import { restoredPvcs } from './restored-pvcs.ts';
 import type { StepActions } from './step.ts';
+import { awaiting, describeUnapplied, isUnapplied, joinMessages, type Unapplied } from './unapplied.ts';
 
 export const restore: StepActions = {
   act: (context, signal) => inRegion(context, signal, (restoring) => apply(restoring, signal)),
   observe: (context, signal) =>
     inRegion(context, signal, async (restoring) => {
       const unit = subjectOf(context.step);
-      return afterRestore(unit, await awaitReady(unit, restoring, signal), hooksOf(restoring));
+      return afterRestore(unit, await awaitReady(unit, restoring, signal), hookContextOf(restoring));
     }),
   where: ({ recoveryRegion }) => recoveryRegion,
 };
@@ -35,7 +35,7 @@ async function apply(context: RestoreContext, signal: AbortSignal): Promise<Obse
   const unit = subjectOf(context.step);
   const message = unitFailure(point, unit);
   if (message === undefined)
-    return afterRestore(unit, await applyUnit(unit, point, context, signal), hooksOf(context));
+    return afterRestore(unit, await applyUnit(unit, point, context, signal), hookContextOf(context));
   // Unrelated objects can share a unit, so a transform that fails on one must not block the others.
   const rest = restOfUnit(point, unit);
   const applied = rest === undefined ? undefined : await applyUnit(unit, rest, context, signal);
@@ -52,7 +52,7 @@ async function applyUnit(
   const keys = keysOf(unit, point);
   if (keys === undefined) return { kind: 'failed', message: 'the recovery point does not contain this unit' };
   const outcomes = await engine.restore(point, keys, identity, target, context.options, signal);
-  const unapplied = outcomes.filter(isObstacle);
+  const unapplied = outcomes.filter(isUnapplied);
   if (unapplied.length > 0) return observeUnapplied(unapplied);
   const applied = outcomes.flatMap((outcome) => (outcome.kind === 'applied' ? [outcome] : []));
   // The final capture of a planned move contains Jobs and Pods that fencing has parked.
@@ -61,7 +61,7 @@ async function applyUnit(
   );
   const readiness = await readinessContext(
     started,
-    { target: context.seen.cluster, rules: context.rules, manifest: point.manifest },
+    { target: context.reader.cluster, rules: context.rules, manifest: point.manifest },
     signal,
   );
   const notes = applied.flatMap(({ object, note }) =>
@@ -91,7 +91,7 @@ async function applyUnit(
 
 /** Rechecks the objects of an applied unit that were not ready at the last check. */
 async function awaitReady(unit: string, context: RestoreContext, signal: AbortSignal): Promise<Observation> {
-  const { seen: reader, point, cache } = context;
+  const { reader, point, cache } = context;
   const keys = cache.unready.get(unit) ?? keysOf(unit, point) ?? [];
   const live = await Promise.all(
     keys.map(async (key) => ({ key, object: await reader.object(key, signal) })),
@@ -119,9 +119,9 @@ async function withVolumeData(
 ): Promise<readonly ObjectState[]> {
   const { engine, point, target, cache } = context;
   const keys = states.map(({ key }) => key).filter((key) => key.startsWith('PersistentVolumeClaim/'));
-  const pvcs = await restoredClaims(keys, { ...context, plan: context.world.plan }, signal);
+  const pvcs = await restoredPvcs(keys, { ...context, plan: context.world.plan }, signal);
   if (pvcs.length === 0) return states;
-  const evidence = await engine.prove(point, pvcs, target, signal);
+  const evidence = await engine.verifyVolumes(point, pvcs, target, signal);
   for (const [claim, found] of evidence) cache.claims.set(claim, found);
   return states.map((current) => {
     const state = dataState(evidence.get(current.key));
@@ -129,7 +129,7 @@ async function withVolumeData(
   });
 }
 
-function dataState(evidence: Evidence | undefined): Readiness | undefined {
+function dataState(evidence: PvcDataState | undefined): Readiness | undefined {
   switch (evidence?.kind) {
     case undefined:
     case 'kept':
@@ -147,10 +147,10 @@ function dataState(evidence: Evidence | undefined): Readiness | undefined {
 }
 
 /** Permanent failures take precedence. Objects that a controller has yet to create are polled without backoff. */
-function observeUnapplied(unapplied: readonly Obstacle[]): Observation {
+function observeUnapplied(unapplied: readonly Unapplied[]): Observation {
   if (unapplied.every(({ kind }) => kind === 'awaited')) return awaiting(unapplied);
   const permanent = unapplied.filter(({ kind }) => kind !== 'blocked' && kind !== 'awaited');
-  const message = named((permanent.length > 0 ? permanent : unapplied).map(describe));
+  const message = joinMessages((permanent.length > 0 ? permanent : unapplied).map(describeUnapplied));
   return { kind: permanent.length > 0 ? 'failed' : 'blocked', message };
 }
 
@@ -180,9 +180,9 @@ function evaluateObject(
   readiness: ReadinessContext,
   { point, age }: RestoreContext,
 ): ObjectState {
-  const { stood, ran } = inPoint(point.manifest, key) ?? {};
-  const { state, remark } = heldAgainst(stood, readinessOf(object, readiness), object);
-  if (state.kind === 'progressing' && isUnattended(object, age, point))
+  const { stood, ran } = manifestEntry(point.manifest, key) ?? {};
+  const { state, remark } = compareWithBaseline(stood, readinessOf(object, readiness), object);
+  if (state.kind === 'progressing' && hasNoRunningOperator(object, age, point))
     return { key, state: { kind: 'ready' }, remark: NO_OPERATOR_REMARK };
   const remarks = [remark, ran?.note].filter((text) => text !== undefined);
   return { key, state, ...(remarks.length === 0 ? {} : { remark: remarks.join('; ') }) };
@@ -205,11 +205,11 @@ function conclude(
   );
   if (unready.length === 0) {
     const remarks = states.flatMap(({ key, remark }) => (remark === undefined ? [] : [`${key} ${remark}`]));
-    return { kind: 'done', message: remarks.length === 0 ? 'ready' : named(remarks) };
+    return { kind: 'done', message: remarks.length === 0 ? 'ready' : joinMessages(remarks) };
   }
   const permanent = unready.filter(({ state }) => state.kind === 'failed');
   const shown = (permanent.length > 0 ? permanent : unready).map(
     ({ key, state }) => `${key}: ${state.kind === 'ready' ? '' : state.message}`,
   );
-  return { kind: permanent.length > 0 ? 'failed' : 'waiting', message: named(shown) };
+  return { kind: permanent.length > 0 ? 'failed' : 'waiting', message: joinMessages(shown) };
 }

@@ -6,13 +6,13 @@ import type { Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { Cache, ExecutionDeps } from '../deps.ts';
 import type { ActWorld } from '../gather.ts';
-import type { Look } from '../look.ts';
+import type { PassReader } from '../pass-reader.ts';
 
 export interface StepContext {
   readonly step: StepStatus;
   readonly world: ActWorld;
   /** Returns this pass's cached reader for a cluster. */
-  readonly look: (target: Cluster) => Look;
+  readonly readerFor: (target: Cluster) => PassReader;
   readonly cache: Cache;
   readonly deps: ExecutionDeps;
   /** How long the step has been running. */

@@ -22,8 +22,8 @@ import {
   type Tick,
 } from '../../../domain/time.ts';
 import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
-import { type ScenarioWorld } from '../world.ts';
-import { rankOf } from './capture-rank.ts';
+import { type ScenarioInputs } from '../inputs.ts';
+import { captureRank } from './capture-rank.ts';
 
 export type CaptureDecision =
   /** Due now. `deadline` and `length` determine its position in the queue. */
@@ -40,8 +40,8 @@ export interface Now {
   readonly instant: Instant;
 }
 
-export function scheduled(
-  inputs: ScenarioWorld,
+export function scheduleNextCapture(
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
   pastCaptures: PastCaptures,
   now: Now,
@@ -58,7 +58,7 @@ export function scheduled(
   const limited = (past: CaptureHistory) => withinLimit(plan(past), past, limit);
   const due = outsideWindows(spec.replication.schedule.exclusionWindows, history, now.instant, limited);
   if (due.delay > 0) return { kind: 'wait', ...due };
-  return { kind: 'now', ...rankOf(inputs, pastCaptures, rpo, now) };
+  return { kind: 'now', ...captureRank(inputs, pastCaptures, rpo, now) };
 }
 
 function outsideWindows(

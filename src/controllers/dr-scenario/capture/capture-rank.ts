@@ -1,6 +1,6 @@
 /** Ranks a due capture by when the current recovery point exceeds the RPO and by its expected duration. Pure. */
 
-import { claimOf, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
+import { captureDeadline, type Length, lengthOf } from '../../../domain/protection/earliest-deadline.ts';
 import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
 import { currentAsOf } from '../../../domain/protection/point-age.ts';
 import {
@@ -12,20 +12,20 @@ import {
   type Tick,
   tick,
 } from '../../../domain/time.ts';
-import type { ScenarioWorld } from '../world.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
-export function rankOf(
-  inputs: ScenarioWorld,
+export function captureRank(
+  inputs: ScenarioInputs,
   history: PastCaptures,
   rpo: Millis,
   now: { readonly tick: Tick; readonly instant: Instant },
 ): { readonly deadline: Tick; readonly length: Length } {
   const expires = tick(now.tick + rpo - ageOfPoint(inputs, rpo, now.instant));
-  return { deadline: claimOf(history, rpo, expires), length: expectedLength(inputs, history) };
+  return { deadline: captureDeadline(history, rpo, expires), length: expectedLength(inputs, history) };
 }
 
 /** Only used for ranking, so wall-clock time will do. Without a point, the RPO counts as missed since creation. */
-function ageOfPoint({ object, parsed }: ScenarioWorld, rpo: Millis, now: Instant): Millis {
+function ageOfPoint({ object, parsed }: ScenarioInputs, rpo: Millis, now: Instant): Millis {
   const { recoveryPoint } = parsed.status;
   const current = recoveryPoint === undefined ? undefined : currentAsOf(recoveryPoint);
   // A point dated in the future must not delay the next capture, which will establish its real age.
@@ -35,7 +35,7 @@ function ageOfPoint({ object, parsed }: ScenarioWorld, rpo: Millis, now: Instant
 }
 
 /** Until this process has attempted a capture, uses the durations that an earlier process wrote to the status. */
-function expectedLength({ parsed }: ScenarioWorld, { last, durations }: PastCaptures): Length {
+function expectedLength({ parsed }: ScenarioInputs, { last, durations }: PastCaptures): Length {
   if (last !== undefined) return lengthOf(last.took, durations);
   const { lastDurationMillis, lastCaptureMillis } = parsed.status.replication ?? {};
   const known = lastCaptureMillis === undefined ? [] : [millis(lastCaptureMillis)];

@@ -1,5 +1,5 @@
 import { expect, it } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
@@ -8,7 +8,7 @@ import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { instant } from '../../../domain/time.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 import type { Engine, PublishedPoint } from '../../../replication/engine.ts';
-import { capture, type Subject } from './capture.ts';
+import { type CaptureSubject, capture } from './capture.ts';
 
 const { signal } = new AbortController();
 
@@ -27,7 +27,11 @@ const ordered: Engine['capture'] = async (_, { dependencies: { edges } }) => {
     : { kind: 'unorderable', problem: { kind: 'unknown-edge', key: edge.before, edge } };
 };
 
-function run(answer: Engine['capture'], subject: Partial<Subject> = {}, overrides: Partial<Engine> = {}) {
+function run(
+  answer: Engine['capture'],
+  subject: Partial<CaptureSubject> = {},
+  overrides: Partial<Engine> = {},
+) {
   const unexpected = (): never => {
     throw new Error('not part of this test');
   };
@@ -48,7 +52,7 @@ function run(answer: Engine['capture'], subject: Partial<Subject> = {}, override
   const objective = partialCluster('objective', {});
   const region = (name: string) => ({ kind: 'available' as const, cluster: partialCluster(name, {}) });
   return capture(
-    { world: aWorld(), spec: shopSpec, generation: 1, ...subject },
+    { world: aScenarioInputs(), spec: shopSpec, generation: 1, ...subject },
     {
       objective,
       clusters: { objective, region },
@@ -104,7 +108,10 @@ it('fails when the first spec cannot be ordered', async () => {
 it('ignores an accepted edge whose object was deleted from the source, with a warning', async () => {
   const { capturedAt } = published.manifest;
   const recoveryPoint = { name: 'p', capturedAt, objects: 1, bytes: 1, digest: 'd' };
-  const outcome = await run(ordered, { spec: withEdge, world: aWorld({ status: { recoveryPoint } }) });
+  const outcome = await run(ordered, {
+    spec: withEdge,
+    world: aScenarioInputs({ status: { recoveryPoint } }),
+  });
 
   expect(outcome).toMatchObject({ kind: 'succeeded', warnings: [unknownEdge.message] });
   expect(outcome.specCheck?.refused).toBeUndefined();
@@ -121,7 +128,7 @@ it('verifies a copy of the newest point in a newly configured store before using
     asOf: instant(0),
   });
   const status = { recoveryPoint, recoveryPoints: [recoveryPoint], acceptedSpec: shopSpec };
-  const inputs = aWorld({ spec: moved, status });
+  const inputs = aScenarioInputs({ spec: moved, status });
 
   expect(await run(unchanged, { world: inputs })).toMatchObject({ kind: 'unchanged' });
   expect(await run(unchanged, { world: inputs, spec: moved })).toMatchObject({

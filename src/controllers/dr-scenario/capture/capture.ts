@@ -3,16 +3,16 @@
  * spec is usable. The capture itself is in capture-with-spec.ts.
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { REFUSALS } from '../../../domain/protection/acceptance.ts';
+import { SPEC_REJECTION_REASONS } from '../../../domain/protection/acceptance.ts';
 import { between, fromRfc3339, type Instant, tick } from '../../../domain/time.ts';
-import type { ActDeps } from '../deps.ts';
-import { newestPointOf, type ScenarioWorld } from '../world.ts';
-import { type CapturedBy, captureBy } from './capture-by.ts';
-import type { CaptureOutcome, Judged, Shown } from './outcome.ts';
+import type { ReplicationDeps } from '../deps.ts';
+import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
+import { type CaptureAttempt, captureWithSpec } from './capture-with-spec.ts';
+import type { CaptureFindings, CaptureOutcome, SpecCheck } from './outcome.ts';
 
 /** The scenario to capture, and the spec to use. */
-export interface Subject {
-  readonly world: ScenarioWorld;
+export interface CaptureSubject {
+  readonly world: ScenarioInputs;
   readonly spec: DRScenarioSpec;
   /** The generation of `spec`. */
   readonly generation: number | undefined;
@@ -21,7 +21,11 @@ export interface Subject {
 }
 
 /** Captures a point, verifies it against the source, and applies retention whether or not verification passed. */
-export async function capture(subject: Subject, deps: ActDeps, signal: AbortSignal): Promise<CaptureOutcome> {
+export async function capture(
+  subject: CaptureSubject,
+  deps: ReplicationDeps,
+  signal: AbortSignal,
+): Promise<CaptureOutcome> {
   const [startTick, startInstant] = [deps.clock.tick(), deps.clock.now()];
   const outcome = await captureSubject(subject, deps, signal);
   // Schedule from the time of the captured state, which may precede the start, or the next capture would be late.
@@ -30,22 +34,22 @@ export async function capture(subject: Subject, deps: ActDeps, signal: AbortSign
   return { ...outcome, missing: missingOf(outcome), startedAt, took };
 }
 
-const missingOf = (outcome: CapturedBy & Shown): readonly string[] | undefined =>
+const missingOf = (outcome: CaptureAttempt & CaptureFindings): readonly string[] | undefined =>
   outcome.missing ?? (outcome.kind === 'failed' ? undefined : outcome.point.manifest.missingNamespaces);
 
-function asOf(outcome: CapturedBy): Instant | undefined {
+function asOf(outcome: CaptureAttempt): Instant | undefined {
   if (outcome.kind === 'failed') return undefined;
   return outcome.kind === 'unchanged' ? outcome.asOf : fromRfc3339(outcome.point.manifest.capturedAt);
 }
 
 /** Tries the edited spec first and falls back to the accepted one, so that a bad edit costs no recovery point. */
 async function captureSubject(
-  { world: inputs, spec, generation, candidate }: Subject,
-  deps: ActDeps,
+  { world: inputs, spec, generation, candidate }: CaptureSubject,
+  deps: ReplicationDeps,
   signal: AbortSignal,
-): Promise<CapturedBy & Shown> {
+): Promise<CaptureAttempt & CaptureFindings> {
   if (candidate !== undefined) {
-    const tried = await captureBy(inputs, candidate.spec, deps, signal);
+    const tried = await captureWithSpec(inputs, candidate.spec, deps, signal);
     const specCheck = checkSpec(tried, candidate.generation);
     if (specCheck?.refused === undefined) return { ...tried, specCheck };
     const { missing } = tried.kind === 'failed' ? tried : {};
@@ -59,10 +63,10 @@ async function captureSubject(
   return generation === undefined ? result : { ...result, specCheck: checkSpec(result, generation) };
 }
 
-function checkSpec(result: CapturedBy, generation: number): Judged | undefined {
+function checkSpec(result: CaptureAttempt, generation: number): SpecCheck | undefined {
   if (result.kind !== 'failed' || result.stored !== undefined) return { generation };
   const { reason, message } = result;
-  return REFUSALS.has(reason) ? { generation, refused: { reason, message } } : undefined;
+  return SPEC_REJECTION_REASONS.has(reason) ? { generation, refused: { reason, message } } : undefined;
 }
 
 /**
@@ -70,12 +74,12 @@ function checkSpec(result: CapturedBy, generation: number): Judged | undefined {
  * existed earlier and have been deleted, which must not stop protection of the rest.
  */
 async function captureIgnoringDeletedEdges(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
-  deps: ActDeps,
+  deps: ReplicationDeps,
   signal: AbortSignal,
-): Promise<CapturedBy & Shown> {
-  const result = await captureBy(inputs, spec, deps, signal);
+): Promise<CaptureAttempt & CaptureFindings> {
+  const result = await captureWithSpec(inputs, spec, deps, signal);
   if (result.kind !== 'failed' || result.unknown === undefined) return result;
   if (newestPointOf(inputs) === undefined) return result;
   const { unknown, message } = result;

@@ -1,25 +1,25 @@
 /** Follows an edit of the selection or the ordering across reconciles: which spec is in effect, and the status. */
 import { expect, it } from 'vitest';
-import { aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { afterAttempt, nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { afterAttempt, NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, seconds, tick } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
 import { statusFor } from '../status.ts';
-import type { CaptureOutcome, Judged } from './outcome.ts';
+import type { CaptureOutcome, SpecCheck } from './outcome.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const edges = [{ before: 'Deployment/shop/typo', after: 'Deployment/shop/web' }];
 /** Generation 2, while generation 1 is in effect. */
 const edited = (status: DRScenarioStatus, changes: object = { dependencies: { edges } }) =>
-  aWorld({ spec: changes, status });
+  aScenarioInputs({ spec: changes, status });
 const first: DRScenarioStatus = { acceptedSpec: shopSpec, acceptedGeneration: 1 };
 const took = seconds(1);
-const cache = afterAttempt(nothingRemembered, { kind: 'succeeded', startedAt: tick(0), took }, tick(took));
+const cache = afterAttempt(NO_PAST_CAPTURES, { kind: 'succeeded', startedAt: tick(0), took }, tick(took));
 
 /** A capture that failed for an unrelated reason, with its result for the spec. */
-const ended = (specCheck: Judged | undefined): CaptureOutcome => ({
+const ended = (specCheck: SpecCheck | undefined): CaptureOutcome => ({
   kind: 'failed',
   reason: 'CaptureFailed',
   message: 'the store is full',
@@ -89,7 +89,10 @@ it('an edit that changes neither selection nor ordering takes effect immediately
 });
 
 it('an edit takes effect immediately while captures are blocked', () => {
-  const regions = new Map(aWorld().regions).set('eu-west', aRegion('eu-west-1', { verdict: 'Failed' }));
+  const regions = new Map(aScenarioInputs().regions).set(
+    'eu-west',
+    aRegion('eu-west-1', { verdict: 'Failed' }),
+  );
   const inputs = { ...edited(first), regions };
 
   expect(decide(inputs, cache, now)).toMatchObject({ acceptedGeneration: 2, candidate: undefined });

@@ -12,7 +12,7 @@ import {
   GRAPH_KEY,
   graphConfigMapName,
 } from '../../../api/v1alpha1/graph-config-map.ts';
-import { essenceOf, type GraphRecord } from '../../../domain/graph/render/record.ts';
+import { type GraphRecord, graphFingerprint } from '../../../domain/graph/render/record.ts';
 import { pack } from '../../../domain/graph/render/record-codec.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
@@ -60,7 +60,7 @@ async function publishGraph(
   signal: AbortSignal,
 ): Promise<GraphRecordOutcome> {
   const { namespace = '', name } = scenario.metadata;
-  const digest = `sha256:${createHash('sha256').update(essenceOf(record)).digest('hex')}`;
+  const digest = `sha256:${createHash('sha256').update(graphFingerprint(record)).digest('hex')}`;
   const key = { namespace, name: graphConfigMapName(name) };
   try {
     const present = await objective.get(CONFIG_MAPS, key, signal);

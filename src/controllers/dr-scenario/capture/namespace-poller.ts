@@ -4,24 +4,28 @@
  */
 
 import { oriented } from '../../../domain/fencing/reverse.ts';
-import { afterLook, nothingRemembered, type PastCaptures } from '../../../domain/protection/past-captures.ts';
+import {
+  afterSourceCheck,
+  NO_PAST_CAPTURES,
+  type PastCaptures,
+} from '../../../domain/protection/past-captures.ts';
 import { seconds } from '../../../domain/time.ts';
 import type { Clusters } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { after, done, type Key, type Reconcile } from '../../../kube/reconciler.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import { createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioWorld } from '../world.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
-export interface Appearances {
+export interface NamespacePoller {
   /** Updates the polling request, and returns the capture history with the changes seen in the source. */
-  look(key: Key, inputs: ScenarioWorld, history: PastCaptures | undefined): PastCaptures;
+  poll(key: Key, inputs: ScenarioInputs, history: PastCaptures | undefined): PastCaptures;
   cancel(key: Key): void;
   /** Called by the workers of the `appearances` queue. */
   readonly reconcile: Reconcile;
 }
 
-export interface AppearancesDeps extends JobQueues {
+export interface NamespacePollerDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
 }
 
@@ -32,7 +36,7 @@ interface PollRequest {
 
 const POLL_INTERVAL = seconds(3);
 
-export function createAppearances({ queue, callers, clusters }: AppearancesDeps): Appearances {
+export function createNamespacePoller({ queue, callers, clusters }: NamespacePollerDeps): NamespacePoller {
   const jobs = createBackgroundJobs<PollRequest, readonly string[]>({
     queue,
     callers,
@@ -43,21 +47,21 @@ export function createAppearances({ queue, callers, clusters }: AppearancesDeps)
     next: (present) => (present === undefined ? done : after(POLL_INTERVAL)),
   });
   return {
-    look: (key, inputs, history = nothingRemembered) => {
+    poll: (key, inputs, history = NO_PAST_CAPTURES) => {
       const region = sourceOf(inputs);
       const verdict = region === undefined ? undefined : inputs.regions.get(region)?.verdict;
       const isDown = verdict === 'Unreachable' || verdict === 'Failed';
       const { missing: names = [] } = history;
       const shouldPoll = region !== undefined && names.length > 0 && !isDown;
       const present = jobs.start(key, shouldPoll ? { region, names } : undefined) ?? [];
-      return afterLook(history, { isUnreachable: isDown, present });
+      return afterSourceCheck(history, { isUnreachable: isDown, present });
     },
     cancel: (key) => jobs.cancel(key),
     reconcile: jobs.reconcile,
   };
 }
 
-function sourceOf({ parsed }: ScenarioWorld): string | undefined {
+function sourceOf({ parsed }: ScenarioInputs): string | undefined {
   const spec = parsed.kind === 'valid' ? parsed.spec : parsed.status.acceptedSpec;
   return spec && oriented(spec, parsed.status.placement).source.region;
 }

@@ -1,26 +1,26 @@
 /** The outcome of one capture of a scenario. */
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
-import type { Vanished } from '../../../domain/protection/vanished.ts';
+import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import type { Instant, Millis, Tick } from '../../../domain/time.ts';
 import type { PublishedPoint } from '../../../replication/engine.ts';
-import type { Stored } from '../points/stored.ts';
+import type { StoreContents } from '../points/store-contents.ts';
 
 /** The result of trying one generation of the spec. `refused` is set if the spec cannot be applied to the source. */
-export interface Judged {
+export interface SpecCheck {
   readonly generation: number;
   readonly refused?: { readonly reason: DRScenarioReason; readonly message: string };
 }
 
-export interface Shown {
+export interface CaptureFindings {
   /** Undefined if the capture ended before the spec could be evaluated. */
-  readonly specCheck?: Judged | undefined;
+  readonly specCheck?: SpecCheck | undefined;
   /** Edges ignored because their objects were deleted, and checks that verification could not perform. */
   readonly warnings?: readonly string[];
   /** Selected namespaces that the source does not have. If an edited spec was refused, these are from that spec. */
   readonly missing?: readonly string[] | undefined;
 }
 
-export type CaptureOutcome = Shown & CaptureResultByKind;
+export type CaptureOutcome = CaptureFindings & CaptureResultByKind;
 
 type CaptureResultByKind =
   | {
@@ -30,8 +30,8 @@ type CaptureResultByKind =
       /** Keys of the PVCs for whose method the recovery region has restored a volume. Default: none. */
       readonly restored?: readonly string[];
       /** A mass deletion since an earlier point, if one was detected. */
-      readonly vanished?: Vanished | undefined;
-      readonly stored: Stored;
+      readonly vanished?: MassDeletion | undefined;
+      readonly stored: StoreContents;
       /** The monotonic time of the captured state: the start of the capture or slightly earlier. */
       readonly startedAt: Tick;
       readonly took: Millis;
@@ -41,7 +41,7 @@ type CaptureResultByKind =
       readonly kind: 'unchanged';
       readonly point: PublishedPoint;
       readonly asOf: Instant;
-      readonly stored: Stored;
+      readonly stored: StoreContents;
       /** `asOf` in monotonic time. */
       readonly startedAt: Tick;
       readonly took: Millis;
@@ -51,7 +51,7 @@ type CaptureResultByKind =
       readonly reason: DRScenarioReason;
       readonly message: string;
       /** Set if a point was stored but failed verification. */
-      readonly stored?: Stored;
+      readonly stored?: StoreContents;
       readonly startedAt: Tick;
       readonly took: Millis;
     };

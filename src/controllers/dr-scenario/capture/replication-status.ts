@@ -3,9 +3,9 @@ import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { counted } from '../../../domain/counted.ts';
 import { type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Decision } from '../decide.ts';
-import type { Stored } from '../points/stored.ts';
-import type { CaptureState } from './captures.ts';
+import type { StoreContents } from '../points/store-contents.ts';
 import type { CaptureOutcome } from './outcome.ts';
+import type { CaptureState } from './scheduler.ts';
 
 export function replicationStatus(
   { replication: before }: DRScenarioStatus,
@@ -69,5 +69,5 @@ function messageOf(capture: CaptureOutcome): string {
   }
 }
 
-const withProblem = (message: string, { problem }: Stored): string =>
+const withProblem = (message: string, { problem }: StoreContents): string =>
   problem === undefined ? message : `${message}; ${problem}`;

@@ -1,11 +1,11 @@
 import { expect, it } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { memoryCluster } from '../../../../test/support/memory-cluster.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { externalDnsAnnouncer } from '../../../dns/external-dns.ts';
+import { externalDnsPublisher } from '../../../dns/external-dns.ts';
 import { runCapture } from './run-capture.ts';
 
 const { signal } = new AbortController();
@@ -27,13 +27,13 @@ async function announcing(ingress: object, recovery: object) {
     engine: () => {
       throw new Error('captures are not part of this test');
     },
-    announcer: externalDnsAnnouncer(objective.cluster),
+    announcer: externalDnsPublisher(objective.cluster),
     outlines: new Map(),
     clock: manualClock(),
     log: silent,
     assertLeading: () => undefined,
   };
-  const { announcements } = await runCapture({ world: aWorld(), spec, generation: 1 }, deps, signal);
+  const { announcements } = await runCapture({ world: aScenarioInputs(), spec, generation: 1 }, deps, signal);
   return { announcements, announced: objective.all({ group: '', kind: 'Service' }).length };
 }
 

@@ -3,14 +3,14 @@
  * error becomes a failed outcome, so that the schedule counts the attempt and backs off.
  */
 import type { DnsRecordSpec, DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { moveProblem } from '../../../domain/dns/desired.ts';
+import { dnsSwitchProblem } from '../../../domain/dns/desired.ts';
 import { between } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { describeError, type Log } from '../../../kube/log.ts';
-import type { ActDeps } from '../deps.ts';
+import type { ReplicationDeps } from '../deps.ts';
 import type { Announcement } from '../dns/dns-condition.ts';
-import { identityOf, type ScenarioWorld } from '../world.ts';
-import { capture, type Subject } from './capture.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import { type CaptureSubject, capture } from './capture.ts';
 import type { CaptureOutcome } from './outcome.ts';
 
 export interface CaptureEnd {
@@ -18,7 +18,7 @@ export interface CaptureEnd {
   readonly announcements: readonly Announcement[];
 }
 
-export interface RunCaptureDeps extends ActDeps {
+export interface RunCaptureDeps extends ReplicationDeps {
   readonly log: Log;
   /** Throws when this replica is no longer the leader. */
   readonly assertLeading: () => void;
@@ -26,7 +26,7 @@ export interface RunCaptureDeps extends ActDeps {
 
 /** Rejects only when it is aborted or this replica is no longer the leader. */
 export async function runCapture(
-  subject: Subject,
+  subject: CaptureSubject,
   deps: RunCaptureDeps,
   signal: AbortSignal,
 ): Promise<CaptureEnd> {
@@ -54,9 +54,9 @@ export async function runCapture(
 
 /** Publishes the source addresses of every record to external-dns. Repeating this reverts outside changes. */
 function publishRecords(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
-  deps: ActDeps,
+  deps: ReplicationDeps,
   signal: AbortSignal,
 ): Promise<readonly Announcement[]> {
   const { region: regionName } = spec.source;
@@ -68,7 +68,7 @@ function publishRecords(
       const request = { scenario, record, side: 'source', regionName, region } as const;
       const result = await deps.announcer.announce(request, signal);
       return result.kind === 'announced'
-        ? { hostname, stuck: moveProblem(record, result.desired.targets) }
+        ? { hostname, stuck: dnsSwitchProblem(record, result.desired.targets) }
         : { hostname, problem: result.message };
     } catch (error) {
       if (!(error instanceof KubeError)) throw error;

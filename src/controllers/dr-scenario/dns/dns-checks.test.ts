@@ -1,10 +1,10 @@
 import { expect, test } from 'vitest';
-import { aWorld } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
-import type { AnnouncedName } from '../../../dns/external-dns.ts';
+import type { PublishedRecord } from '../../../dns/external-dns.ts';
 import type { ServerView } from '../../../domain/dns/classify-answers.ts';
 import { seconds } from '../../../domain/time.ts';
-import { createNameLooks, namesRequestOf } from './dns-checks.ts';
+import { createDnsChecks, dnsCheckRequestOf } from './dns-checks.ts';
 
 const { signal } = new AbortController();
 const key = { namespace: 'dr', name: 'shop' };
@@ -15,7 +15,7 @@ function answering(first: string) {
   const served = { address: first };
   let asked = 0;
   const clock = manualClock();
-  const checks = createNameLooks({
+  const checks = createDnsChecks({
     queue: { add: () => undefined },
     callers: { add: () => undefined },
     authority: {
@@ -31,15 +31,18 @@ function answering(first: string) {
   });
   /** Checks a record that is published with `address`, and returns the resulting states. */
   const look = async (address: string, region = 'eu-west') => {
-    const name: AnnouncedName = {
+    const name: PublishedRecord = {
       hostname,
       service: 'antipode-shop',
       region,
       targets: [{ type: 'A', value: address }],
     };
-    const inputs = aWorld({ spec: { dns: { records: [record] } }, names: new Map([[hostname, name]]) });
+    const inputs = aScenarioInputs({
+      spec: { dns: { records: [record] } },
+      names: new Map([[hostname, name]]),
+    });
     if (inputs.parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
-    const request = namesRequestOf(inputs, { effectiveSpec: inputs.parsed.spec, running: undefined });
+    const request = dnsCheckRequestOf(inputs, { effectiveSpec: inputs.parsed.spec, running: undefined });
     checks.start(key, request);
     await checks.reconcile(key, signal);
     return checks.start(key, request)?.names.map(({ state }) => state);

@@ -4,33 +4,33 @@
  */
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Authority } from '../../../dns/authoritative.ts';
-import type { AnnouncedName } from '../../../dns/external-dns.ts';
+import type { PublishedRecord } from '../../../dns/external-dns.ts';
 import type { HostResolver } from '../../../dns/resolve-host.ts';
 import { aliasOf } from '../../../domain/dns/alias.ts';
 import { needsHosts } from '../../../domain/dns/classify-answers.ts';
 import { type Desired, type DnsRecord, desiredOf } from '../../../domain/dns/desired.ts';
-import { classifyName, type SeenName } from '../../../domain/dns/movable.ts';
+import { classifyDnsRecord, type DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
 import { type Clock, minutes, seconds } from '../../../domain/time.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import type { ScenarioWorld } from '../world.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
-export interface NamesRequest {
+export interface DnsCheckRequest {
   /** The namespace of the scenario. */
   readonly namespace: string;
   readonly spec: DRScenarioSpec;
-  readonly names: readonly AnnouncedName[];
+  readonly names: readonly PublishedRecord[];
 }
 
 /** The result of the last check of a scenario's DNS records. */
-export interface NamesLook {
-  readonly names: readonly SeenName[];
+export interface DnsCheckResult {
+  readonly names: readonly DnsRecordCheck[];
   /** Identifies the records and settings that were checked. */
-  readonly question: string;
+  readonly inputKey: string;
 }
 
-export type NameLooks = BackgroundJobs<NamesRequest, NamesLook>;
+export type DnsChecks = BackgroundJobs<DnsCheckRequest, DnsCheckResult>;
 
-export interface NameLooksDeps extends JobQueues {
+export interface DnsChecksDeps extends JobQueues {
   readonly authority: Authority;
   readonly resolveHost: HostResolver;
   readonly clock: Clock;
@@ -41,19 +41,19 @@ const READY_INTERVAL = minutes(1);
 const NOT_READY_INTERVAL = seconds(10);
 
 /** @returns undefined while no record is published, or while an execution runs its own checks */
-export function namesRequestOf(
-  { object, names }: ScenarioWorld,
+export function dnsCheckRequestOf(
+  { object, names }: ScenarioInputs,
   {
     effectiveSpec,
     running,
   }: { readonly effectiveSpec: DRScenarioSpec | undefined; readonly running: unknown },
-): NamesRequest | undefined {
+): DnsCheckRequest | undefined {
   if (effectiveSpec === undefined || running !== undefined || names.size === 0) return undefined;
   return { namespace: object.metadata.namespace ?? '', spec: effectiveSpec, names: [...names.values()] };
 }
 
-export function createNameLooks(deps: NameLooksDeps): NameLooks {
-  const jobs = createBackgroundJobs<NamesRequest, NamesLook>({
+export function createDnsChecks(deps: DnsChecksDeps): DnsChecks {
+  const jobs = createBackgroundJobs<DnsCheckRequest, DnsCheckResult>({
     queue: deps.queue,
     callers: deps.callers,
     work: (request, _last, signal) => checkRecords(request, deps, signal),
@@ -69,34 +69,34 @@ export function createNameLooks(deps: NameLooksDeps): NameLooks {
     start: (key, request) => {
       const last = jobs.start(key, request);
       // A result from before the records were switched no longer applies.
-      return request !== undefined && last?.question === inputKeyOf(request) ? last : undefined;
+      return request !== undefined && last?.inputKey === inputKeyOf(request) ? last : undefined;
     },
   };
 }
 
-const inputKeyOf = ({ spec, names }: NamesRequest): string => JSON.stringify([spec.dns, names]);
+const inputKeyOf = ({ spec, names }: DnsCheckRequest): string => JSON.stringify([spec.dns, names]);
 
 async function checkRecords(
-  request: NamesRequest,
-  deps: NameLooksDeps,
+  request: DnsCheckRequest,
+  deps: DnsChecksDeps,
   signal: AbortSignal,
-): Promise<NamesLook> {
+): Promise<DnsCheckResult> {
   const results = await Promise.all(
     request.spec.dns.records.map(async (record) => {
       const name = request.names.find(({ hostname }) => hostname === record.hostname);
       return name === undefined ? [] : [await checkRecord(record, name, request, deps, signal)];
     }),
   );
-  return { names: results.flat(), question: inputKeyOf(request) };
+  return { names: results.flat(), inputKey: inputKeyOf(request) };
 }
 
 async function checkRecord(
   record: DnsRecord,
-  { targets, region, service }: AnnouncedName,
-  { namespace, spec }: NamesRequest,
-  { authority, resolveHost }: NameLooksDeps,
+  { targets, region, service }: PublishedRecord,
+  { namespace, spec }: DnsCheckRequest,
+  { authority, resolveHost }: DnsChecksDeps,
   signal: AbortSignal,
-): Promise<SeenName> {
+): Promise<DnsRecordCheck> {
   const { hostname, ttl } = record;
   const desired: Desired = { hostname, ttl, targets };
   const servers = spec.dns.authoritativeServers;
@@ -117,7 +117,7 @@ async function checkRecord(
         };
   const recovery = desiredOf(record, record.recovery.addresses ?? []);
   const next = isAtSource && recovery.kind === 'desired' ? aliasOf(recovery.desired) : undefined;
-  return classifyName({
+  return classifyDnsRecord({
     desired,
     views,
     hosts,

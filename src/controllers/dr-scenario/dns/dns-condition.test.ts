@@ -1,7 +1,7 @@
 import { expect, test } from 'vitest';
-import { aWorld } from '../../../../test/support/dr-scenario/world.ts';
-import type { SeenName } from '../../../domain/dns/movable.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
+import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
 import { dnsCondition } from './dns-condition.ts';
@@ -11,13 +11,17 @@ const record = (hostname: string) => ({
   source: { addresses: ['192.0.2.1'] },
   recovery: { addresses: ['198.51.100.1'] },
 });
-const name = (hostname: string, state: SeenName['state']): SeenName => ({
+const name = (hostname: string, state: DnsRecordCheck['state']): DnsRecordCheck => ({
   hostname,
   state,
   message: `${hostname} is ${state}`,
 });
 
-function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isAnnounced = true) {
+function conditionOf(
+  checkedRecords: readonly DnsRecordCheck[] | undefined,
+  before?: string,
+  isAnnounced = true,
+) {
   const conditions =
     before === undefined
       ? []
@@ -30,15 +34,15 @@ function conditionOf(seen: readonly SeenName[] | undefined, before?: string, isA
             lastTransitionTime: '2026-03-01T12:00:00Z',
           },
         ];
-  const inputs = aWorld({
+  const inputs = aScenarioInputs({
     spec: { dns: { records: [record('a.test'), record('b.test')] } },
     status: { conditions },
   });
-  const decision = decide(inputs, nothingRemembered, { tick: tick(0), instant: instant(0) });
+  const decision = decide(inputs, NO_PAST_CAPTURES, { tick: tick(0), instant: instant(0) });
   const { parsed } = inputs;
   if (parsed.kind !== 'valid') throw new Error('the spec of the test is valid');
   const announcements = isAnnounced ? [{ hostname: 'a.test' }, { hostname: 'b.test' }] : undefined;
-  return dnsCondition(inputs, decision, parsed.spec, { announcements, seen });
+  return dnsCondition(inputs, decision, parsed.spec, { announcements, checkedRecords });
 }
 
 test.each([

@@ -3,11 +3,11 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import { hostnamesOf } from '../../../domain/dns/desired.ts';
-import type { SeenName } from '../../../domain/dns/movable.ts';
+import type { DnsRecordCheck } from '../../../domain/dns/switch-readiness.ts';
 import { isFailedOver } from '../conditions.ts';
 import type { Decision } from '../decide.ts';
-import { describeAway } from '../failover/names-away.ts';
-import type { ScenarioWorld } from '../world.ts';
+import { describeDivertedRecords } from '../failover/diverted-dns.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
 /** The result of publishing one DNS record. */
 export interface Announcement {
@@ -18,11 +18,11 @@ export interface Announcement {
   readonly stuck?: string | undefined;
 }
 
-export interface NamesOutcome {
+export interface DnsOutcome {
   /** Undefined if no records were published since the last reconcile. */
   readonly announcements: readonly Announcement[] | undefined;
   /** The responses of the DNS servers. Undefined until they have been queried. */
-  readonly seen?: readonly SeenName[] | undefined;
+  readonly checkedRecords?: readonly DnsRecordCheck[] | undefined;
 }
 
 const ready = (
@@ -39,14 +39,15 @@ const PUBLISH_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
 
 /** @returns undefined to keep the current condition: there is no new result, or an execution is switching DNS */
 export function dnsCondition(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   decision: Decision,
   spec: DRScenarioSpec,
-  { announcements, seen: checkedRecords }: NamesOutcome,
+  { announcements, checkedRecords }: DnsOutcome,
 ): ConditionUpdate | undefined {
-  const { away, running, activeRegion } = decision;
+  const { divertedRecords, running, activeRegion } = decision;
   if (running !== undefined) return undefined;
-  if (away.length > 0) return ready('False', 'NamesElsewhere', describeAway(away, inputs, spec));
+  if (divertedRecords.length > 0)
+    return ready('False', 'NamesElsewhere', describeDivertedRecords(divertedRecords, inputs, spec));
   const hostnames = hostnamesOf(spec);
   if (hostnames.length === 0) return ready('True', 'NoRecords', 'the scenario has no DNS records');
   const before = findCondition(inputs.parsed.status.conditions ?? [], 'DNSReady')?.reason;
@@ -84,7 +85,7 @@ const CHECK_REASONS: ReadonlySet<string> = new Set<DRScenarioReason>([
 
 function servedCondition(
   hostnames: readonly string[],
-  checkedRecords: readonly SeenName[] | undefined,
+  checkedRecords: readonly DnsRecordCheck[] | undefined,
   before: string | undefined,
 ): ConditionUpdate | undefined {
   if (checkedRecords === undefined) {

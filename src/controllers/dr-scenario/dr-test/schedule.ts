@@ -4,37 +4,40 @@ import { drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import { type ConditionUpdate, findCondition } from '../../../domain/conditions.ts';
 import {
+  type DrTestResult,
+  drTestCondition,
   dueTest,
   intervalOf,
-  newestProof,
+  newestDrTestResult,
   outdatedTests,
-  type Proven,
-  provenCondition,
 } from '../../../domain/dr-test/results.ts';
 import { isVerifiedFor } from '../../../domain/protection/point-data.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { createUnlessThere } from '../../../kube/create-unless-there.ts';
-import type { ProofFacts } from '../../../metrics/dr-test-metrics.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
+import type { DrTestFacts } from '../../../metrics/dr-test-metrics.ts';
 import { SCHEDULED_LABEL } from '../../executions.ts';
 import { resourceOf } from '../../resources.ts';
 import type { Decision } from '../decide.ts';
-import type { ScenarioWorld } from '../world.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
-export interface ProofView {
-  readonly proven: Proven | undefined;
+export interface DrTestView {
+  readonly proven: DrTestResult | undefined;
   /** Undefined if no DR test has been run or scheduled. */
   readonly condition: ConditionUpdate | undefined;
 }
 
-export function proofOf(inputs: ScenarioWorld, { effectiveSpec }: Decision, now: Instant): ProofView {
+export function drTestView(inputs: ScenarioInputs, { effectiveSpec }: Decision, now: Instant): DrTestView {
   const { uid } = inputs.object.metadata;
-  const proven = newestProof(inputs.executions, uid, inputs.parsed.status.proven);
+  const proven = newestDrTestResult(inputs.executions, uid, inputs.parsed.status.proven);
   const interval = effectiveSpec && intervalOf(effectiveSpec);
-  return { proven, condition: provenCondition(inputs.executions, uid, proven, interval, now) };
+  return { proven, condition: drTestCondition(inputs.executions, uid, proven, interval, now) };
 }
 
-export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DRScenarioStatus): ProofFacts {
+export function drTestFacts(
+  spec: DRScenarioSpec,
+  { proven, conditions = [] }: DRScenarioStatus,
+): DrTestFacts {
   const hasFailed = findCondition(conditions, 'Proven')?.reason === 'ProofFailed';
   return {
     interval: intervalOf(spec),
@@ -45,7 +48,7 @@ export function proofFacts(spec: DRScenarioSpec, { proven, conditions = [] }: DR
 
 /** Creates the DR test that is due, and deletes the DRExecutions of old ones. @throws KubeError */
 export async function startDueTest(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   { effectiveSpec, capture }: Decision,
   objective: Cluster,
   now: Instant,
@@ -69,7 +72,7 @@ export async function startDueTest(
   if (due === undefined) return;
   const metadata = { namespace, name: due.name, labels: { [SCHEDULED_LABEL]: 'true' } };
   const execution = { apiVersion: API_VERSION, kind: drExecutionKind.kind, metadata, spec: due.spec };
-  await createUnlessThere(execution, objective, signal);
+  await createIfAbsent(execution, objective, signal);
   for (const name of outdatedTests(inputs.executions))
     await objective.remove(resourceOf(drExecutionKind), { namespace, name }, signal);
 }

@@ -1,9 +1,14 @@
 import { expect, test } from 'vitest';
-import { anExecution, aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import {
+  anExecution,
+  aRegion,
+  aScenarioInputs,
+  shopSpec,
+} from '../../../../test/support/dr-scenario/inputs.ts';
 import type { DRExecutionStatus } from '../../../api/v1alpha1/dr-execution.ts';
 import { drScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { executionName } from '../../../domain/protection/automatic-failover.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick } from '../../../domain/time.ts';
 import { failoverCondition } from '../conditions.ts';
 import { decide } from '../decide.ts';
@@ -16,7 +21,7 @@ const acceptedSpec = drScenarioSpec.parse({ ...shopSpec, failover });
 /** The condition while the source has failed and its automatic failover has the given status. */
 function conditionOf(status: DRExecutionStatus) {
   const source = aRegion('eu-west-1', { verdict: 'Failed', since: failedAt });
-  const inputs = aWorld({
+  const inputs = aScenarioInputs({
     spec: { failover },
     status: { acceptedSpec, activeRegion: 'eu-west' },
     regions: new Map([
@@ -25,7 +30,7 @@ function conditionOf(status: DRExecutionStatus) {
     ]),
     executions: [anExecution(name, status)],
   });
-  return failoverCondition(decide(inputs, nothingRemembered, { tick: tick(0), instant: failedAt }));
+  return failoverCondition(decide(inputs, NO_PAST_CAPTURES, { tick: tick(0), instant: failedAt }));
 }
 
 test('the condition reports the phase of an automatic failover and why it waits', () => {

@@ -3,14 +3,14 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { findCondition } from '../../../domain/conditions.ts';
 import { lastEndedMove } from '../../../domain/execution/wait-period.ts';
 import type { FailoverFacts } from '../../../domain/protection/automatic-failover.ts';
-import { claimsOf } from '../../../domain/protection/data-at-risk.ts';
-import { openQuestion } from '../../../domain/protection/vanished.ts';
+import { summarizePvcData } from '../../../domain/protection/data-at-risk.ts';
+import { unconfirmedDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { fromRfc3339, type Instant } from '../../../domain/time.ts';
 import { isFailingOver } from '../../executions.ts';
-import { rightsOf, type ScenarioWorld } from '../world.ts';
+import { accessContextOf, type ScenarioInputs } from '../inputs.ts';
 
 export function failoverFacts(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
   activeRegion: string | undefined,
   now: Instant,
@@ -28,10 +28,10 @@ export function failoverFacts(
     source: inputs.regions.get(spec.source.region) ?? unknownRegion,
     recovery: inputs.regions.get(spec.recovery.region) ?? unknownRegion,
     points: inputs.points.offered,
-    atRisk: claimsOf(inputs.parsed.status, spec).atRisk,
-    vanished: openQuestion(inputs.parsed.status),
+    atRisk: summarizePvcData(inputs.parsed.status, spec).atRisk,
+    vanished: unconfirmedDeletion(inputs.parsed.status),
     moved: lastEndedMove(inputs.executions, inputs.object.metadata.uid),
-    rights: rightsOf(inputs),
+    rights: accessContextOf(inputs),
     running: inputs.executions.filter(isFailingOver).map(({ name }) => name),
     existing: new Map(inputs.executions.map(({ name, status }) => [name, status])),
     now,

@@ -3,12 +3,12 @@ import { API_VERSION } from '../../../api/v1alpha1/common.ts';
 import { type DRExecutionSpec, drExecutionKind } from '../../../api/v1alpha1/dr-execution.ts';
 import { AUTOMATIC_LABEL } from '../../../domain/execution/admit.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { createUnlessThere } from '../../../kube/create-unless-there.ts';
-import type { ScenarioWorld } from '../world.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
+import type { ScenarioInputs } from '../inputs.ts';
 
 /** Creates the DRExecution. Its name is derived from the region failure, so repeating the call is safe. */
 export async function startFailover(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   start: { readonly name: string; readonly spec: DRExecutionSpec },
   objective: Cluster,
   signal: AbortSignal,
@@ -21,5 +21,5 @@ export async function startFailover(
     metadata: { name: start.name, ...inNamespace, labels: { [AUTOMATIC_LABEL]: 'true' } },
     spec: start.spec,
   };
-  await createUnlessThere(execution, objective, signal);
+  await createIfAbsent(execution, objective, signal);
 }

@@ -1,7 +1,7 @@
 /** Chooses the objects in the previous region that the scenario adopts: all except platform objects in both regions. */
 import { isOurs } from '../../../api/ownership.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
-import { isClaim, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
+import { isPvcKey, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Engine, OpenPoint } from '../../../replication/engine.ts';
@@ -28,7 +28,9 @@ export async function keysToAdopt(
 ): Promise<readonly string[]> {
   const keys = keysIn(point.manifest.objects, placement.left?.namespaces ?? []);
   const conflicts = await engine.preflight(point, scenario, left, signal);
-  const unreadable = conflicts.find((conflict) => conflict.kind === 'blocked' && conflict.isUnseen === true);
+  const unreadable = conflicts.find(
+    (conflict) => conflict.kind === 'blocked' && conflict.isUnreadable === true,
+  );
   if (unreadable?.kind === 'blocked')
     throw new KubeError('Unavailable', unreadable.message, { cluster: left.name });
   const conflictingKeys = new Set(
@@ -39,5 +41,5 @@ export async function keysToAdopt(
   const renamed = renamedBy(placement.departure?.transforms ?? []);
   const copies = await liveObjects(active, platformKeys.map(renamed), signal);
   const restored = new Set(copies.filter(({ object }) => isOurs(object, scenario)).map(({ key }) => key));
-  return keys.filter((key) => isClaim(key) || conflictingKeys.has(key) || restored.has(renamed(key)));
+  return keys.filter((key) => isPvcKey(key) || conflictingKeys.has(key) || restored.has(renamed(key)));
 }

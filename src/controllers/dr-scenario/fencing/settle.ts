@@ -1,7 +1,7 @@
 /** Runs after the previous region is fenced: records unreplicated changes, adopts objects and reverses replication. */
 import { isOurs, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type DivergenceStatus, LISTED_CHANGES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import { type DivergenceStatus, MAX_LISTED_CHANGES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import { MAX_MEMBERS, type Placement, type Side } from '../../../api/v1alpha1/placement.ts';
 import { reversedSpec } from '../../../domain/fencing/reverse.ts';
 import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
@@ -13,29 +13,29 @@ import {
   removeExpired,
 } from '../../../fencing/divergence/divergence.ts';
 import { keptUntil, releaseVolumes } from '../../../fencing/divergence/kept-volumes.ts';
-import { adopt, isClaim, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
-import type { GatePlace } from '../../../fencing/fence.ts';
+import { adopt, isPvcKey, keysIn, liveObjects } from '../../../fencing/divergence/objects.ts';
+import type { FenceTarget } from '../../../fencing/fence.ts';
 import { describeError } from '../../../kube/log.ts';
 import type { OpenPoint } from '../../../replication/engine.ts';
 import { wantedPoint } from '../../../replication/points/wanted-point.ts';
 import { openDeparture } from '../../departure.ts';
-import { refusedCapture } from '../capture/capture-by.ts';
+import { refusedCapture } from '../capture/capture-with-spec.ts';
 import { keysToAdopt } from './adoption.ts';
-import { type KeeperDeps, lookAtGates, type Seen } from './look-at-gates.ts';
-import type { GateRequest } from './request.ts';
+import { type FencingDeps, type ObservedFence, readFences } from './read-fences.ts';
+import type { FencingRequest } from './request.ts';
 
 interface Settling {
-  readonly request: GateRequest;
+  readonly request: FencingRequest;
   readonly placement: Placement;
-  readonly deps: KeeperDeps;
+  readonly deps: FencingDeps;
 }
 
 /** Runs the outstanding stages once both regions are reachable. @throws KubeError, StoreError, PointDamagedError */
-export async function settle(
-  request: GateRequest,
+export async function settlePlacement(
+  request: FencingRequest,
   placement: Placement,
-  observations: ReadonlyMap<string, Seen>,
-  deps: KeeperDeps,
+  observations: ReadonlyMap<string, ObservedFence>,
+  deps: FencingDeps,
   signal: AbortSignal,
 ): Promise<{ readonly placement: Placement; readonly divergence?: DivergenceStatus | undefined }> {
   const { spec } = request;
@@ -81,7 +81,7 @@ export async function settle(
 async function recordDivergence(
   settling: Settling,
   point: OpenPoint,
-  place: GatePlace,
+  place: FenceTarget,
   { region, namespaces }: Side,
   signal: AbortSignal,
 ): Promise<DivergenceStatus> {
@@ -91,7 +91,7 @@ async function recordDivergence(
     deps,
   } = settling;
   const { cluster } = place;
-  const claims = keysIn(point.manifest.objects, namespaces).filter(isClaim);
+  const claims = keysIn(point.manifest.objects, namespaces).filter(isPvcKey);
   const { capturedAt: since } = point.manifest;
   const isPrimary = spec.resources.namespaces.every((name) => namespaces.includes(name));
   const current = await surveyRegion(settling, isPrimary ? spec : reversedSpec(spec, []), place, signal);
@@ -107,8 +107,8 @@ async function recordDivergence(
     ...summary,
     file,
     objects: changes.length,
-    changes: changes.slice(0, LISTED_CHANGES).map(describeChange),
-    claims: claims.slice(0, LISTED_CHANGES),
+    changes: changes.slice(0, MAX_LISTED_CHANGES).map(describeChange),
+    claims: claims.slice(0, MAX_LISTED_CHANGES),
   };
 }
 
@@ -116,7 +116,7 @@ async function recordDivergence(
 async function preexistingObjects(
   settling: Settling,
   point: OpenPoint | undefined,
-  place: GatePlace,
+  place: FenceTarget,
   signal: AbortSignal,
 ): Promise<string[]> {
   const {
@@ -144,13 +144,13 @@ async function preexistingObjects(
 async function surveyRegion(
   { request, deps }: Settling,
   spec: DRScenarioSpec,
-  { cluster }: GatePlace,
+  { cluster }: FenceTarget,
   signal: AbortSignal,
 ) {
   const unordered = { ...spec, dependencies: { ...spec.dependencies, edges: [] } };
   const survey = await deps
     .engine(spec)
-    .survey(request.scenario, unordered, { source: cluster, recovery: undefined }, signal);
+    .preview(request.scenario, unordered, { source: cluster, recovery: undefined }, signal);
   if (survey.kind === 'unorderable')
     throw new InvalidRulesError(`in ${cluster.name}: ${refusedCapture(survey).message}`);
   return survey.kind === 'seen' ? survey.draft : { objects: [], leftOut: [] };
@@ -158,13 +158,13 @@ async function surveyRegion(
 
 /** Removes the data kept for `failover.keepDivergence` once it expires. A failure is logged and retried in an hour. */
 export async function removeExpiredLeftovers(
-  request: GateRequest,
-  deps: KeeperDeps,
+  request: FencingRequest,
+  deps: FencingDeps,
   signal: AbortSignal,
 ): Promise<void> {
   const { scenario, spec } = request;
   try {
-    for (const { place, denied } of (await lookAtGates(request, deps, signal)).values())
+    for (const { place, denied } of (await readFences(request, deps, signal)).values())
       if (denied === undefined) await releaseVolumes(place, deps.clock.now(), signal);
     await removeExpired(deps.store(spec), scenario, deps.clock.now(), signal);
   } catch (error) {

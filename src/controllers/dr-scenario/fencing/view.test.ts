@@ -1,13 +1,13 @@
 import { expect, test } from 'vitest';
-import { aRegion, aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aRegion, aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { Placement } from '../../../api/v1alpha1/placement.ts';
 import { withConditions } from '../../../domain/conditions.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, tick, toRfc3339 } from '../../../domain/time.ts';
 import { decide } from '../decide.ts';
-import type { Fence } from './request.ts';
-import { gatesView } from './view.ts';
+import type { FencedCondition } from './request.ts';
+import { fencingView } from './view.ts';
 
 const now = instant(1_800_000_000_000);
 const side = (region: string) => ({ region, namespaces: ['shop'] });
@@ -28,10 +28,10 @@ const point = {
   verifiedAt: toRfc3339(now),
 };
 
-const viewOf = (status: DRScenarioStatus, placement: Placement, fence?: Fence) =>
-  gatesView(aWorld({ status: { acceptedSpec: shopSpec, ...status } }), undefined, {
+const viewOf = (status: DRScenarioStatus, placement: Placement, condition?: FencedCondition) =>
+  fencingView(aScenarioInputs({ status: { acceptedSpec: shopSpec, ...status } }), undefined, {
     placement,
-    fence,
+    condition,
     gates: [],
     denials: [],
   });
@@ -75,11 +75,11 @@ test.for([
     ['eu-west', aRegion('west')],
     ['eu-north', aRegion('north', { verdict: 'Failed', since: instant(now - age) })],
   ]);
-  const inputs = aWorld({
+  const inputs = aScenarioInputs({
     regions,
     spec: { failover: { mode: 'Automatic' } },
     status: { placement: turned, conditions, recoveryPoints: [point] },
   });
 
-  expect(decide(inputs, nothingRemembered, { instant: now, tick: tick(0) }).failover.kind).toBe(kind);
+  expect(decide(inputs, NO_PAST_CAPTURES, { instant: now, tick: tick(0) }).failover.kind).toBe(kind);
 });

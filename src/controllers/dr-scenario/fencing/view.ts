@@ -1,25 +1,25 @@
 /** Updates a scenario's state with what its executions and the fence reconciler found since the last status. Pure. */
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
-import { type GateStatus, REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
+import { type FenceStatus, MAX_REMEMBERED_MOVES } from '../../../api/v1alpha1/dr-scenario-fencing.ts';
 import type { ConditionUpdate } from '../../../domain/conditions.ts';
 import { newestOf, placementAfter } from '../../../domain/fencing/placement.ts';
-import { specInForce } from '../../../domain/fencing/reverse.ts';
-import { unproven } from '../../recovery-point/known-points.ts';
-import type { ScenarioWorld } from '../world.ts';
-import type { Fence, GateRequest, KeptGates } from './request.ts';
+import { effectiveSpec } from '../../../domain/fencing/reverse.ts';
+import { withoutVerification } from '../../recovery-point/known-points.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import type { FencedCondition, FencingRequest, FencingResult } from './request.ts';
 
-export interface GatesView {
-  readonly world: ScenarioWorld;
+export interface FencingView {
+  readonly world: ScenarioInputs;
   /** Whether replication has just changed direction. */
   readonly hasReversed: boolean;
   readonly conditions: readonly ConditionUpdate[];
 }
 
-export function gatesView(
-  inputs: ScenarioWorld,
-  request: GateRequest | undefined,
-  result: KeptGates | undefined,
-): GatesView {
+export function fencingView(
+  inputs: ScenarioInputs,
+  request: FencingRequest | undefined,
+  result: FencingResult | undefined,
+): FencingView {
   const before = inputs.parsed.status;
   const placement = newestOf([
     result?.placement,
@@ -33,15 +33,15 @@ export function gatesView(
   const status = { ...placed, movedBy: movedBy(inputs, placed) };
   const isCurrent = result !== undefined && result.placement?.epoch === placement?.epoch;
   const isNew = placement?.epoch !== before.placement?.epoch;
-  const fence = isCurrent ? result.fence : isNew ? CHECKING : undefined;
+  const fence = isCurrent ? result.condition : isNew ? CHECKING : undefined;
   const conditions = [
     ...closableCondition(gates ?? [], result),
     ...(fence === undefined ? [] : [fencedCondition(unlessUnfenceable(fence, status))]),
   ];
-  if (specInForce(status)?.source.region === specInForce(before)?.source.region)
+  if (effectiveSpec(status)?.source.region === effectiveSpec(before)?.source.region)
     return { world: { ...inputs, parsed: { ...inputs.parsed, status } }, hasReversed: false, conditions };
   // The existing points were verified against a region that is no longer the source.
-  const points = { ...inputs.points, offered: inputs.points.offered.map(unproven) };
+  const points = { ...inputs.points, offered: inputs.points.offered.map(withoutVerification) };
   const remaining = status.conditions?.filter(({ type }) => !DIRECTIONAL_CONDITIONS.includes(type));
   const parsed = {
     ...inputs.parsed,
@@ -51,20 +51,26 @@ export function gatesView(
 }
 
 /** Whether any fence object exists. Fences must be reconciled before the scenario can be deleted. */
-export const hasGates = ({ gates = [] }: DRScenarioStatus): boolean =>
+export const hasFences = ({ gates = [] }: DRScenarioStatus): boolean =>
   gates.some(({ state }) => state !== undefined);
 
 /** Whether the region was fenced, or being fenced, at the last check. */
-export const isClosedIn = ({ gates = [] }: DRScenarioStatus, region: string): boolean =>
+export const isFencedIn = ({ gates = [] }: DRScenarioStatus, region: string): boolean =>
   gates.some((gate) => gate.region === region && (gate.state === 'Closed' || gate.state === 'Closing'));
 
 /** Conditions that depend on the direction of replication. The first capture after a reversal sets them again. */
 const DIRECTIONAL_CONDITIONS = ['Replicated', 'VolumeDataProtected', 'SourceIntact'];
 
-const CHECKING: Fence = { reason: 'RegionClosing', message: 'checking the fences after the execution' };
+const CHECKING: FencedCondition = {
+  reason: 'RegionClosing',
+  message: 'checking the fences after the execution',
+};
 
 /** Tells the user not to wait for fencing if the region is read-only for Antipode or no longer in the scenario. */
-function unlessUnfenceable(fence: Fence, { placement, gates = [], acceptedSpec }: DRScenarioStatus): Fence {
+function unlessUnfenceable(
+  fence: FencedCondition,
+  { placement, gates = [], acceptedSpec }: DRScenarioStatus,
+): FencedCondition {
   if (placement === undefined || (fence.reason !== 'RegionSilent' && fence.reason !== 'PersonDecides'))
     return fence;
   const own = [acceptedSpec?.source.region, acceptedSpec?.recovery.region];
@@ -77,7 +83,7 @@ function unlessUnfenceable(fence: Fence, { placement, gates = [], acceptedSpec }
   };
 }
 
-const fencedCondition = (fence: Fence): ConditionUpdate => ({
+const fencedCondition = (fence: FencedCondition): ConditionUpdate => ({
   type: 'Fenced',
   status: fence.reason === 'OtherRegionClosed' ? 'True' : 'False',
   ...fence,
@@ -85,8 +91,8 @@ const fencedCondition = (fence: Fence): ConditionUpdate => ({
 
 /** Builds the `Closable` condition. An unreachable region keeps its last known state. */
 function closableCondition(
-  gates: readonly GateStatus[],
-  result: KeptGates | undefined,
+  gates: readonly FenceStatus[],
+  result: FencingResult | undefined,
 ): readonly ConditionUpdate[] {
   if (result === undefined) return [];
   if (result.denials.length > 0)
@@ -98,17 +104,17 @@ function closableCondition(
 }
 
 /** Records the executions that moved the application. Without fences it never moves back, so none are recorded. */
-function movedBy({ executions }: ScenarioWorld, status: DRScenarioStatus): DRScenarioStatus['movedBy'] {
+function movedBy({ executions }: ScenarioInputs, status: DRScenarioStatus): DRScenarioStatus['movedBy'] {
   const { movedBy: names = [], placement } = status;
   const last = executions.find(
     ({ name, status: { phase } }) => name === placement?.execution && phase === 'Succeeded',
   );
-  return last === undefined || !hasGates(status) || names.includes(last.name)
+  return last === undefined || !hasFences(status) || names.includes(last.name)
     ? status.movedBy
-    : [...names, last.name].slice(-REMEMBERED_MOVES);
+    : [...names, last.name].slice(-MAX_REMEMBERED_MOVES);
 }
 
 /** Whether the application has left this region and its objects there are fenced, or about to be. */
-export const isLeft = ({ placement, gates = [] }: DRScenarioStatus, region: string): boolean =>
+export const isPreviousRegion = ({ placement, gates = [] }: DRScenarioStatus, region: string): boolean =>
   placement?.left?.region === region &&
   gates.some((gate) => gate.region === region && gate.closable === true);

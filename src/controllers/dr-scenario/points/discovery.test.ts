@@ -1,8 +1,8 @@
 import { beforeEach, expect, it } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { type ManualClock, manualClock } from '../../../../test/support/manual-clock.ts';
 import { silent } from '../../../../test/support/silent-log.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, minutes, seconds, tick } from '../../../domain/time.ts';
 import { keyFromText } from '../../../kube/reconciler.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
@@ -108,8 +108,8 @@ it('is requested only while the status lists no point', () => {
   const listed = { name, capturedAt, objects, bytes, digest };
   const now = { tick: tick(0), instant: instant(0) };
   const requestIn = (status: object) => {
-    const inputs = aWorld({ status });
-    return discoveryRequestOf(inputs, decide(inputs, nothingRemembered, now).effectiveSpec);
+    const inputs = aScenarioInputs({ status });
+    return discoveryRequestOf(inputs, decide(inputs, NO_PAST_CAPTURES, now).effectiveSpec);
   };
 
   expect(requestIn({})).toMatchObject({ scenario: request.scenario });

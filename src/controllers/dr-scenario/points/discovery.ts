@@ -10,10 +10,10 @@ import type { Engine } from '../../../replication/engine.ts';
 import type { KeptPoint } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
-import { placeKey } from '../../../store/stores.ts';
+import { storeSpecKey } from '../../../store/stores.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import { ReadTimeoutError, readBounded } from '../../background-read.ts';
-import { identityOf, type ScenarioWorld } from '../world.ts';
+import { ReadTimeoutError, readWithDeadline } from '../../background-read.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 export interface DiscoveryRequest {
   readonly scenario: ScenarioIdentity;
@@ -29,7 +29,7 @@ export interface Discovered {
   /** Identifies the store that was searched. */
   readonly place: string;
   /** The delay before the next search. */
-  readonly rest: Millis;
+  readonly delay: Millis;
 }
 
 export type Discovery = BackgroundJobs<DiscoveryRequest, Discovered>;
@@ -45,7 +45,7 @@ const MAX_DELAY = minutes(10);
 
 /** @returns undefined once points are known, because captures keep the list current from then on */
 export function discoveryRequestOf(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   effectiveSpec: DRScenarioSpec | undefined,
 ): DiscoveryRequest | undefined {
   const { offered, missing } = inputs.points;
@@ -59,8 +59,8 @@ export function createDiscovery(deps: DiscoveryDeps): Discovery {
     callers: deps.callers,
     cache: {
       clock: deps.clock,
-      inputKey: ({ spec }) => placeKey(spec.replication.store),
-      refreshAfter: ({ rest }) => rest,
+      inputKey: ({ spec }) => storeSpecKey(spec.replication.store),
+      refreshAfter: ({ delay }) => delay,
     },
     work: (request, before, signal) => searchStore(request, before, deps, signal),
   });
@@ -82,22 +82,22 @@ async function searchStore(
   signal: AbortSignal,
 ): Promise<Discovered> {
   const { clock } = deps;
-  const place = placeKey(spec.replication.store);
+  const place = storeSpecKey(spec.replication.store);
   const isSame = before?.place === place;
-  const rest = isSame ? millis(Math.min(2 * before.rest, MAX_DELAY)) : INITIAL_DELAY;
+  const delay = isSame ? millis(Math.min(2 * before.delay, MAX_DELAY)) : INITIAL_DELAY;
   const name = `${scenario.namespace}/${scenario.name}`;
   const read = (bounded: AbortSignal) => deps.engine(spec).points(scenario, bounded);
   try {
-    const points = await readBounded(`the list of recovery points of ${name}`, read, clock, signal);
+    const points = await readWithDeadline(`the list of recovery points of ${name}`, read, clock, signal);
     if (points.length > 0)
       deps.log.info({ scenario: name, points: points.length }, 'found recovery points that were not listed');
-    return { points, problem: undefined, place, rest };
+    return { points, problem: undefined, place, delay };
   } catch (error) {
     if (!(error instanceof StoreError || error instanceof ReadTimeoutError) || signal.aborted) throw error;
     deps.log.warn(
       { scenario: name, problem: error.message },
       'cannot list the recovery points in the store, will retry',
     );
-    return { points: [], problem: error.message, place, rest };
+    return { points: [], problem: error.message, place, delay };
   }
 }

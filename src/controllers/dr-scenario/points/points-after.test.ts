@@ -1,18 +1,18 @@
 /** Follows a change of store across reconciles: which points are listed, and in which store. */
 import { describe, expect, it } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { findCondition } from '../../../domain/conditions.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, seconds, tick } from '../../../domain/time.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import { decide } from '../decide.ts';
-import { questionOf } from '../feasibility/question.ts';
+import { feasibilityRequestOf } from '../feasibility/request.ts';
 import { standbyRequestOf } from '../standby/standby.ts';
 import { statusFor } from '../status.ts';
-import type { Stored, StoredPoint } from './stored.ts';
+import type { PointInStore, StoreContents } from './store-contents.ts';
 
 const now = { tick: tick(5000), instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
 const bucket = (name: string, more: object = {}) => ({
@@ -20,7 +20,7 @@ const bucket = (name: string, more: object = {}) => ({
 });
 const [former, later] = [bucket('former'), bucket('later')];
 const specIn = (store: object) => ({ ...shopSpec, replication: { ...shopSpec.replication, store } });
-const inStore = (name: string): StoredPoint => ({
+const inStore = (name: string): PointInStore => ({
   name,
   capturedAt: '2026-03-01T11:59:50.000Z',
   objects: 1,
@@ -34,14 +34,14 @@ const verified = (name: string): PointStatus => ({
 });
 const took = seconds(1);
 const run = { startedAt: tick(0), took };
-const unverifiedCapture = (stored: Stored): CaptureOutcome => ({
+const unverifiedCapture = (stored: StoreContents): CaptureOutcome => ({
   ...run,
   kind: 'failed',
   reason: 'VerificationFailed',
   message: 'not proven',
   stored,
 });
-const verifiedCapture = (name: string, stored: Stored): CaptureOutcome => ({
+const verifiedCapture = (name: string, stored: StoreContents): CaptureOutcome => ({
   ...run,
   kind: 'succeeded',
   point: { manifest: manifestOf({ name }), digest: `sha256:${name}` },
@@ -51,9 +51,9 @@ const verifiedCapture = (name: string, stored: Stored): CaptureOutcome => ({
 
 /** One pass of a scenario whose spec names a store. */
 function pass(store: object, status: DRScenarioStatus, capture?: CaptureOutcome): DRScenarioStatus {
-  const inputs = aWorld({ spec: specIn(store), status });
+  const inputs = aScenarioInputs({ spec: specIn(store), status });
   const outcome = { capture, announcements: undefined, replication: { kind: 'idle' as const } };
-  return statusFor(inputs, decide(inputs, nothingRemembered, now), outcome, now.instant);
+  return statusFor(inputs, decide(inputs, NO_PAST_CAPTURES, now), outcome, now.instant);
 }
 
 const inFormer: DRScenarioStatus = {
@@ -161,15 +161,15 @@ describe('when the store of a scenario is changed', () => {
 
 it('the feasibility check and the standby read a point from the store that holds it', () => {
   const replication = { ...shopSpec.replication, store: later, standby: 'Warm' as const };
-  const inputs = aWorld({ spec: { ...shopSpec, replication }, status: inFormer });
-  const decision = decide(inputs, nothingRemembered, now);
+  const inputs = aScenarioInputs({ spec: { ...shopSpec, replication }, status: inFormer });
+  const decision = decide(inputs, NO_PAST_CAPTURES, now);
 
-  expect(questionOf(inputs, decision, undefined)?.spec.replication.store).toEqual(former);
+  expect(feasibilityRequestOf(inputs, decision, undefined)?.spec.replication.store).toEqual(former);
   expect(standbyRequestOf(inputs, decision, undefined)).toMatchObject({
     kind: 'keep',
     point: 'old',
     spec: { replication: { store: former } },
   });
   const capture = verifiedCapture('new', { points: [inStore('new')], store: later });
-  expect(questionOf(inputs, decision, capture)?.spec.replication.store).toEqual(later);
+  expect(feasibilityRequestOf(inputs, decision, capture)?.spec.replication.store).toEqual(later);
 });

@@ -12,19 +12,19 @@ import {
 import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
 import { currentAsOf, isAhead } from '../../../domain/protection/point-age.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
-import { isSameStore, placing, storeOfPoint } from '../../../domain/protection/point-store.ts';
+import { isSameStore, pointStoreUpdater, storeOfPoint } from '../../../domain/protection/point-store.ts';
 import { elapsed, type Instant, instant, toRfc3339 } from '../../../domain/time.ts';
 import { type KnownPoints, withoutDeleted } from '../../recovery-point/known-points.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Discovered } from './discovery.ts';
-import type { Stored, StoredPoint } from './stored.ts';
+import type { PointInStore, StoreContents } from './store-contents.ts';
 
 export type PointsAfter = Pick<KnownPoints, 'offered' | 'missing'>;
 
 interface StoreResults {
   readonly capture: CaptureOutcome | undefined;
   /** The points found in the store while none were known. */
-  readonly found?: Discovered | undefined;
+  readonly discovered?: Discovered | undefined;
 }
 
 /**
@@ -33,28 +33,28 @@ interface StoreResults {
  */
 export function pointsAfter(
   known: KnownPoints,
-  { capture, found }: StoreResults,
+  { capture, discovered }: StoreResults,
   accepted: DRScenarioSpec | undefined,
   current: DRScenarioSpec | undefined,
   now: Instant,
 ): PointsAfter {
-  const placed = placing(accepted, current);
+  const placed = pointStoreUpdater(accepted, current);
   const before = { offered: known.offered.map(placed), missing: known.missing.map(placed) };
   if (capture?.stored !== undefined) {
     const offered = offeredAfter(before, capture, capture.stored, storeOfPoint({}, current), now);
     const missing = missingAfter(before, capture.stored);
     return { offered: withoutDeleted(offered, known.objects), missing };
   }
-  if (before.offered.length > 0 || found === undefined) return before;
+  if (before.offered.length > 0 || discovered === undefined) return before;
   // This scenario has not verified any of them against its source.
-  const offered = found.points.map((point) => listedAs(point, []));
+  const offered = discovered.points.map((point) => listedAs(point, []));
   return { ...before, offered: withoutDeleted(offered, known.objects) };
 }
 
 function offeredAfter(
   before: PointsAfter,
   capture: CaptureOutcome,
-  { points, store: capturedInto }: Stored,
+  { points, store: capturedInto }: StoreContents,
   currentStore: StoreSpec,
   now: Instant,
 ): readonly PointStatus[] {
@@ -79,7 +79,7 @@ function offeredAfter(
 /** Lists the missing points with their last known details. */
 function missingAfter(
   { offered, missing }: PointsAfter,
-  { missing: lost = [] }: Stored,
+  { missing: lost = [] }: StoreContents,
 ): readonly MissingPoint[] {
   const known = new Map<string, MissingPoint>([...missing, ...offered].map((point) => [point.name, point]));
   return lost.slice(0, MAX_MISSING_POINTS).map((name) => known.get(name) ?? { name });
@@ -93,7 +93,7 @@ function without(points: readonly PointStatus[], others: readonly PointStatus[])
   return points.filter(({ name }) => !names.has(name));
 }
 
-function listedAs(point: StoredPoint, known: readonly MissingPoint[]): PointStatus {
+function listedAs(point: PointInStore, known: readonly MissingPoint[]): PointStatus {
   const { name, sequence, capturedAt, objects, bytes, digest } = point;
   const { claimsWithData, claims, dataRegion, foreign } = point;
   return {

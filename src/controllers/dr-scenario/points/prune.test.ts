@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import type { DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
@@ -31,7 +31,7 @@ function runPrune(
     recoveryPoints: [listed('old', '2026-11-23T12:00:00Z'), listed('unproven')],
     ...overrides.status,
   };
-  const plain = aWorld({ status });
+  const plain = aScenarioInputs({ status });
   const { annotations = {} } = overrides;
   const object = { ...plain.object, metadata: { ...plain.object.metadata, annotations } };
   const inputs = { ...plain, object };
@@ -75,7 +75,7 @@ test('a prune receives the verified points and reads the current use from the cl
   const seen: { verified?: ReadonlySet<string>; proven?: string; use?: PointUse } = {};
   await runPrune(
     async (request) => {
-      const { verified, proven } = request;
+      const { verified, justVerified: proven } = request;
       Object.assign(seen, { verified, proven, use: await request.use(signal) });
       return { kept: [], removed: [] };
     },

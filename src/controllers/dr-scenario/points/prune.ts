@@ -9,10 +9,10 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { drScenarioKind, drScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointStatus } from '../../../api/v1alpha1/dr-scenario-points.ts';
 import { storedPoint, storedScenario } from '../../../api/v1alpha1/stored.ts';
+import { MASS_DELETION_MARKER, type MassDeletion } from '../../../domain/protection/mass-deletion.ts';
 import { isVerified } from '../../../domain/protection/point-data.ts';
-import { placing } from '../../../domain/protection/point-store.ts';
+import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
 import { retentionPolicy } from '../../../domain/protection/retention.ts';
-import { MISTAKE, type Vanished } from '../../../domain/protection/vanished.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Engine } from '../../../replication/engine.ts';
@@ -20,28 +20,28 @@ import type { PointUse } from '../../../replication/kept-points.ts';
 import type { ScenarioIdentity } from '../../../replication/scenario.ts';
 import { StoreError } from '../../../store/store.ts';
 import { departurePoint } from '../../departure.ts';
-import { executionsOf, useOf } from '../../executions.ts';
+import { executionsOf, pointsUsedBy } from '../../executions.ts';
 import { readPointObjects } from '../../recovery-point/known-points.ts';
 import { resourceOf } from '../../resources.ts';
-import type { ScenarioWorld } from '../world.ts';
-import type { Stored, StoredPoint } from './stored.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import type { PointInStore, StoreContents } from './store-contents.ts';
 
-export interface Retaining {
-  readonly world: ScenarioWorld;
+export interface PruneInput {
+  readonly world: ScenarioInputs;
   readonly scenario: ScenarioIdentity;
   readonly spec: DRScenarioSpec;
   readonly engine: Engine;
   readonly objective: Cluster;
   /** A mass deletion that was just detected. The point from before it is kept from now on. */
-  readonly vanished: Vanished | undefined;
+  readonly vanished: MassDeletion | undefined;
 }
 
 /** @param verifiedPoint the point that was just captured or confirmed; undefined if it failed verification */
 export async function storedAfterPrune(
-  input: Retaining,
-  verifiedPoint: StoredPoint | undefined,
+  input: PruneInput,
+  verifiedPoint: PointInStore | undefined,
   signal: AbortSignal,
-): Promise<Stored> {
+): Promise<StoreContents> {
   const { scenario, spec, engine, objective } = input;
   const { store } = spec.replication;
   const { known, awaited, lostBefore, verified } = listedPoints(input);
@@ -53,7 +53,7 @@ export async function storedAfterPrune(
       ],
       policy: retentionPolicy(spec),
       verified: new Set(verifiedPoint === undefined ? verified : [...verified, verifiedPoint.name]),
-      proven: verifiedPoint?.name,
+      justVerified: verifiedPoint?.name,
       use: (useSignal: AbortSignal) => pointUse(input, objective, useSignal),
     };
     const { kept, missing, problems = [] } = await engine.prune(scenario, request, signal);
@@ -75,9 +75,9 @@ export async function storedAfterPrune(
 }
 
 /** Sorts the known points by store. Only those in the store being pruned can be looked up there. */
-function listedPoints({ world: inputs, spec }: Retaining) {
+function listedPoints({ world: inputs, spec }: PruneInput) {
   const { offered: recoveryPoints, missing: missingPoints } = inputs.points;
-  const placed = placing(inputs.parsed.status.acceptedSpec, spec);
+  const placed = pointStoreUpdater(inputs.parsed.status.acceptedSpec, spec);
   const isInThisStore = (point: Pick<PointStatus, 'store'>) => placed(point).store === undefined;
   const gone = pointsGone(inputs.object);
   const awaited = missingPoints.filter(isInThisStore);
@@ -101,12 +101,12 @@ const notRemoved = (problems: readonly string[]): string =>
   `older recovery points could not be removed: ${problems.slice(0, 3).join('; ')}`;
 
 /** A point with the same or a higher sequence number comes from a previous store, and is not in this one. */
-const isBefore = ({ sequence = 0 }: PointStatus, verifiedPoint: StoredPoint | undefined): boolean =>
+const isBefore = ({ sequence = 0 }: PointStatus, verifiedPoint: PointInStore | undefined): boolean =>
   verifiedPoint?.sequence === undefined || sequence < verifiedPoint.sequence;
 
 /** Reads from the objective cluster which points are in use now. @throws KubeError */
 async function pointUse(
-  { world: { object }, vanished }: Retaining,
+  { world: { object }, vanished }: PruneInput,
   objective: Cluster,
   signal: AbortSignal,
 ): Promise<PointUse> {
@@ -120,8 +120,8 @@ async function pointUse(
   const listed = (storedScenario(scenario).status?.recoveryPoints ?? []).map((point) => point.name ?? '');
   const offered = [...listed, ...objects.filter(isNotDeleted).map(({ metadata }) => metadata.name)];
   const holds = new Map(objects.map((point) => [point.metadata.name, storedPoint(point).spec?.keep]));
-  if (vanished !== undefined) holds.set(vanished.point, MISTAKE);
-  const use = useOf(await executionsOf(key, objective, signal), offered);
+  if (vanished !== undefined) holds.set(vanished.point, MASS_DELETION_MARKER);
+  const use = pointsUsedBy(await executionsOf(key, objective, signal), offered);
   const departure = departurePoint(drScenarioStatus.safeParse(scenario['status']).data ?? {});
   return {
     ...use,

@@ -1,28 +1,28 @@
 import { expect, it } from 'vitest';
-import { aRegion, aWorld } from '../../../../test/support/dr-scenario/world.ts';
+import { aRegion, aScenarioInputs } from '../../../../test/support/dr-scenario/inputs.ts';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { manualClock } from '../../../../test/support/manual-clock.ts';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialEngine } from '../../../../test/support/partial-engine.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { minutes } from '../../../domain/time.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import { done } from '../../../kube/reconciler.ts';
-import type { SurveyResult } from '../../../replication/engine.ts';
+import type { CapturePreview } from '../../../replication/engine.ts';
 import { decide } from '../decide.ts';
-import { answerTo, createLooks, lookRequestOf } from './preview.ts';
+import { createPreviews, previewRequestOf, previewResultFor } from './preview.ts';
 
 const key = { namespace: 'dr', name: 'shop' };
 const { signal } = new AbortController();
 
 /** A suspended scenario whose previews return the result of `survey`. */
-function suspended(resources: object, survey: () => Promise<SurveyResult>) {
+function suspended(resources: object, survey: () => Promise<CapturePreview>) {
   const clock = manualClock();
   const access = [
     { scenariosIn: ['dr'], namespaces: ['shop*', 'kube-*'], into: ['*'], hooks: false, patches: false },
   ];
-  const inputs = aWorld({
+  const inputs = aScenarioInputs({
     spec: { suspend: true, resources },
     regions: new Map([
       ['eu-west', aRegion('eu-west-1', { access })],
@@ -34,12 +34,12 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
     list: async () => ({ items: names.map((name) => anObject('Namespace', name)), resourceVersion: '1' }),
   });
   let asked = 0;
-  const previews = createLooks({
+  const previews = createPreviews({
     clock,
     clusters: { region: () => ({ kind: 'available', cluster: source }) },
     engine: () =>
       partialEngine({
-        survey: () => {
+        preview: () => {
           asked += 1;
           return survey();
         },
@@ -48,19 +48,19 @@ function suspended(resources: object, survey: () => Promise<SurveyResult>) {
     callers: { add: () => undefined },
   });
   const request = () =>
-    lookRequestOf(inputs, decide(inputs, nothingRemembered, { tick: clock.tick(), instant: clock.now() }));
+    previewRequestOf(inputs, decide(inputs, NO_PAST_CAPTURES, { tick: clock.tick(), instant: clock.now() }));
   return {
     clock,
     asked: () => asked,
     look: async () => {
       previews.start(key, request());
       expect(await previews.reconcile(key, signal)).toEqual(done);
-      return answerTo(request(), previews.start(key, request()));
+      return previewResultFor(request(), previews.start(key, request()));
     },
   };
 }
 
-const seen = async (): Promise<SurveyResult> => ({
+const seen = async (): Promise<CapturePreview> => ({
   kind: 'seen',
   draft: manifestOf({ units: ['Secret/shop/a'] }),
 });
@@ -93,7 +93,7 @@ it.each([
   ],
   [
     'nothing is selected',
-    async (): Promise<SurveyResult> => ({ kind: 'nothing-selected', missingNamespaces: ['shop'] }),
+    async (): Promise<CapturePreview> => ({ kind: 'nothing-selected', missingNamespaces: ['shop'] }),
     { reason: 'NothingSelected' },
   ],
 ])('the preview fails when %s', async (_, survey, failure) => {

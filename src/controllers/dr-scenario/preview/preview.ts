@@ -12,35 +12,35 @@ import type { Cluster, Clusters } from '../../../kube/cluster.ts';
 import { NAMESPACES } from '../../../kube/resource-types.ts';
 import type { Engine } from '../../../replication/engine.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
-import { explain, type Failure, refusedCapture } from '../capture/capture-by.ts';
+import { type CaptureFailure, refusedCapture, toCaptureFailure } from '../capture/capture-with-spec.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
-import { identityOf, rightsOf, type ScenarioWorld } from '../world.ts';
+import { accessContextOf, identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface PreviewRequest {
-  readonly world: ScenarioWorld;
+  readonly world: ScenarioInputs;
   readonly spec: DRScenarioSpec;
   /** The generation of `spec`. */
   readonly generation: number;
 }
 
-export interface Seen {
+export interface SourceView {
   readonly kind: 'seen';
   readonly record: GraphRecord;
   readonly volumes: readonly PointVolume[];
   readonly warnings: readonly string[];
 }
 
-export interface Look {
+export interface Preview {
   readonly generation: number;
-  readonly found: Seen | Failure;
+  readonly result: SourceView | CaptureFailure;
 }
 
-export type Looks = BackgroundJobs<PreviewRequest, Look>;
+export type Previews = BackgroundJobs<PreviewRequest, Preview>;
 
-export interface LookDeps extends JobQueues {
+export interface PreviewDeps extends JobQueues {
   readonly clusters: Pick<Clusters, 'region'>;
-  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'survey'>;
+  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'preview'>;
   readonly clock: Clock;
 }
 
@@ -49,8 +49,8 @@ const REFRESH_INTERVAL = minutes(1);
 const RETRY_DELAY = seconds(10);
 
 /** @returns undefined unless the scenario is suspended */
-export function lookRequestOf(
-  inputs: ScenarioWorld,
+export function previewRequestOf(
+  inputs: ScenarioInputs,
   { effectiveSpec, acceptedGeneration, capture }: Decision,
 ): PreviewRequest | undefined {
   const isSuspended = capture.kind === 'held' && capture.reason === 'Suspended';
@@ -60,10 +60,10 @@ export function lookRequestOf(
 }
 
 /** The new view of the source from a capture or a preview, if there is one. */
-export function seenBy(
+export function sourceViewOf(
   capture: CaptureOutcome | undefined,
-  preview: Look['found'] | undefined,
-): Seen | undefined {
+  preview: Preview['result'] | undefined,
+): SourceView | undefined {
   if (preview?.kind === 'seen') return preview;
   if (capture?.kind !== 'succeeded') return undefined;
   const { manifest } = capture.point;
@@ -73,26 +73,26 @@ export function seenBy(
 }
 
 /** The preview result, if it matches the request's generation. */
-export const answerTo = (
+export const previewResultFor = (
   request: PreviewRequest | undefined,
-  latest: Look | undefined,
-): Look['found'] | undefined =>
-  request !== undefined && request.generation === latest?.generation ? latest.found : undefined;
+  latest: Preview | undefined,
+): Preview['result'] | undefined =>
+  request !== undefined && request.generation === latest?.generation ? latest.result : undefined;
 
-export function createLooks(deps: LookDeps): Looks {
-  return createBackgroundJobs<PreviewRequest, Look>({
+export function createPreviews(deps: PreviewDeps): Previews {
+  return createBackgroundJobs<PreviewRequest, Preview>({
     queue: deps.queue,
     callers: deps.callers,
     cache: {
       clock: deps.clock,
       inputKey: ({ generation }) => String(generation),
-      refreshAfter: ({ found }) => (found.kind === 'seen' ? REFRESH_INTERVAL : RETRY_DELAY),
+      refreshAfter: ({ result }) => (result.kind === 'seen' ? REFRESH_INTERVAL : RETRY_DELAY),
     },
     work: async (request, _last, signal) => {
-      const found = await previewSource(request, deps, signal).catch((error: unknown) =>
-        explain(error, request.spec),
+      const result = await previewSource(request, deps, signal).catch((error: unknown) =>
+        toCaptureFailure(error, request.spec),
       );
-      return { generation: request.generation, found };
+      return { generation: request.generation, result };
     },
   });
 }
@@ -100,9 +100,9 @@ export function createLooks(deps: LookDeps): Looks {
 /** @throws KubeError, InvalidRulesError */
 async function previewSource(
   { world: inputs, spec }: PreviewRequest,
-  { clusters, engine, clock }: LookDeps,
+  { clusters, engine, clock }: PreviewDeps,
   signal: AbortSignal,
-): Promise<Look['found']> {
+): Promise<Preview['result']> {
   const access = clusters.region(spec.source.region);
   if (access.kind === 'unavailable')
     return { kind: 'failed', reason: 'SourceUnavailable', message: access.message };
@@ -113,7 +113,7 @@ async function previewSource(
   }
   const recovery = clusters.region(spec.recovery.region);
   const regions = { source, recovery: recovery.kind === 'available' ? recovery.cluster : undefined };
-  const result = await engine(spec).survey(identityOf(inputs), spec, regions, signal);
+  const result = await engine(spec).preview(identityOf(inputs), spec, regions, signal);
   if (result.kind !== 'seen') return refusedCapture(result);
   const { volumes = [], warnings = [] } = result.draft;
   return { kind: 'seen', record: recordOf(result.draft), volumes, warnings };
@@ -121,13 +121,13 @@ async function previewSource(
 
 /** The namespaces that the access rules let this scenario protect, except `kube-*`. */
 async function namespacesFor(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   spec: DRScenarioSpec,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
   const rights = {
-    ...rightsOf(inputs),
+    ...accessContextOf(inputs),
     source: inputs.regions.get(spec.source.region)?.access,
     recovery: inputs.regions.get(spec.recovery.region)?.access,
   };
@@ -142,7 +142,7 @@ async function namespacesFor(
 
 function namespaceGraph(
   names: readonly string[],
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   { source }: DRScenarioSpec,
   clock: Clock,
 ): GraphRecord {

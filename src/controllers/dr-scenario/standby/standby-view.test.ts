@@ -1,12 +1,12 @@
 import { describe, expect, it } from 'vitest';
-import { aWorld, shopSpec } from '../../../../test/support/dr-scenario/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
-import { nothingRemembered } from '../../../domain/protection/past-captures.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
 import { instant, type Tick } from '../../../domain/time.ts';
 import type { StandbyReport } from '../../../replication/standby-report.ts';
 import { decide } from '../decide.ts';
-import type { ScenarioWorld } from '../world.ts';
-import { type StandbyAnswer, type StandbyCache, standbyRequestOf } from './standby.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import { type StandbyCache, type StandbyResult, standbyRequestOf } from './standby.ts';
 import { standbyView } from './standby-view.ts';
 
 const now = { tick: 0 as Tick, instant: instant(Date.parse('2026-03-01T12:00:00Z')) };
@@ -31,15 +31,15 @@ const specWith = (replication: Partial<DRScenarioSpec['replication']>): DRScenar
 });
 const warm = specWith({ standby: 'Warm' });
 
-function inputs(spec: DRScenarioSpec, status: object = { recoveryPoint }): ScenarioWorld {
-  const base = aWorld();
+function inputs(spec: DRScenarioSpec, status: object = { recoveryPoint }): ScenarioInputs {
+  const base = aScenarioInputs();
   if (base.parsed.kind === 'invalid') throw new Error(base.parsed.message);
   return { ...base, parsed: { ...base.parsed, spec, status: { ...base.parsed.status, ...status } } };
 }
-const decided = (from: ScenarioWorld) => decide(from, nothingRemembered, now);
-const requestOf = (from: ScenarioWorld) => standbyRequestOf(from, decided(from), undefined);
+const decided = (from: ScenarioInputs) => decide(from, NO_PAST_CAPTURES, now);
+const requestOf = (from: ScenarioInputs) => standbyRequestOf(from, decided(from), undefined);
 
-function cacheOf(from: ScenarioWorld, answer: StandbyAnswer): StandbyCache {
+function cacheOf(from: ScenarioInputs, answer: StandbyResult): StandbyCache {
   const request = requestOf(from);
   if (request === undefined) throw new Error('nothing is requested');
   return { answer, request, at: now.instant, tick: now.tick, kinds: undefined };
@@ -56,7 +56,7 @@ const report: StandbyReport = {
   inUse: [],
   kinds: new Set(),
 };
-const viewOf = (from: ScenarioWorld, changes: Partial<StandbyReport>) =>
+const viewOf = (from: ScenarioInputs, changes: Partial<StandbyReport>) =>
   standbyView(
     from,
     decided(from),

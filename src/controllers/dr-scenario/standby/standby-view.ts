@@ -6,9 +6,9 @@ import { firstFew } from '../../../domain/first-few.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import type { Difference, StandbyReport } from '../../../replication/standby-report.ts';
 import type { Decision } from '../decide.ts';
-import { isLeft } from '../fencing/view.ts';
-import type { ScenarioWorld } from '../world.ts';
-import { isWanted, type StandbyCache } from './standby.ts';
+import { isPreviousRegion } from '../fencing/view.ts';
+import type { ScenarioInputs } from '../inputs.ts';
+import { isStandbyWanted, type StandbyCache } from './standby.ts';
 
 export interface StandbyView {
   /** Undefined if there is no standby. */
@@ -24,7 +24,7 @@ const MAX_LISTED_REASONS = 32;
 const MAX_OBJECTS_IN_MESSAGE = 3;
 
 export function standbyView(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   decision: Decision,
   cache: StandbyCache | undefined,
 ): StandbyView {
@@ -34,17 +34,20 @@ export function standbyView(
   // After a failover these objects are the running application, and must not be removed as a standby.
   if (activeRegion !== effectiveSpec.source.region)
     return withoutStandby(inputs, 'FailedOver', 'a failover has activated the standby');
-  if (isLeft(inputs.parsed.status, effectiveSpec.recovery.region))
+  if (isPreviousRegion(inputs.parsed.status, effectiveSpec.recovery.region))
     return withoutStandby(
       inputs,
       'NoStandby',
       `${effectiveSpec.recovery.region} is fenced and still holds the objects from when the application last ran there`,
     );
-  if (before !== undefined && (!isWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region))
+  if (
+    before !== undefined &&
+    (!isStandbyWanted(effectiveSpec) || before.region !== effectiveSpec.recovery.region)
+  )
     return removalView(inputs, before, cache);
   if (effectiveSpec.replication.standby !== 'Warm')
     return withoutStandby(inputs, 'NoStandby', 'spec.replication.standby is None');
-  if (!isWanted(effectiveSpec)) {
+  if (!isStandbyWanted(effectiveSpec)) {
     const message =
       'Velero cannot update existing objects, so it cannot activate a standby. Set engine: native or standby: None';
     return { status: undefined, condition: notReady('StandbyUnsupported', message) };
@@ -61,13 +64,13 @@ export function standbyView(
 }
 
 /** Sets the condition only if it already exists, because most scenarios never have a standby. */
-function withoutStandby(inputs: ScenarioWorld, reason: DRScenarioReason, message: string): StandbyView {
+function withoutStandby(inputs: ScenarioInputs, reason: DRScenarioReason, message: string): StandbyView {
   const known = findCondition(inputs.parsed.status.conditions ?? [], 'StandbyReady');
   return { status: undefined, condition: known === undefined ? undefined : notReady(reason, message) };
 }
 
 function removalView(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   before: StandbyStatus,
   cache: StandbyCache | undefined,
 ): StandbyView {
@@ -88,7 +91,7 @@ function removalView(
   };
 }
 
-function pendingCondition(inputs: ScenarioWorld): ConditionUpdate | undefined {
+function pendingCondition(inputs: ScenarioInputs): ConditionUpdate | undefined {
   const { conditions = [], recoveryPoint } = inputs.parsed.status;
   // Keep the condition from an earlier process until this one has synced the standby.
   const known = findCondition(conditions, 'StandbyReady');

@@ -15,10 +15,10 @@ import type { Removal, StandbyReport } from '../../../replication/standby-report
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { CaptureOutcome } from '../capture/outcome.ts';
 import type { Decision } from '../decide.ts';
-import type { ActDeps } from '../deps.ts';
+import type { ReplicationDeps } from '../deps.ts';
 import { explainFailure } from '../explain-failure.ts';
-import { isLeft } from '../fencing/view.ts';
-import { identityOf, type ScenarioWorld } from '../world.ts';
+import { isPreviousRegion } from '../fencing/view.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface StandbyTarget {
   readonly scenario: ScenarioIdentity;
@@ -44,14 +44,14 @@ export type StandbyRequest =
     })
   | (StandbyTarget & { readonly kind: 'end' });
 
-export type StandbyAnswer =
+export type StandbyResult =
   | { readonly kind: 'kept'; readonly point: string; readonly report: StandbyReport }
   | { readonly kind: 'ended'; readonly removal: Removal }
   | { readonly kind: 'unknown'; readonly message: string };
 
 /** The in-memory result of the last sync. After a restart everything is synced again. */
 export interface StandbyCache {
-  readonly answer: StandbyAnswer;
+  readonly answer: StandbyResult;
   readonly request: StandbyRequest;
   readonly at: Instant;
   readonly tick: Tick;
@@ -59,7 +59,7 @@ export interface StandbyCache {
   readonly kinds: ReadonlySet<string> | undefined;
 }
 
-export interface StandbyDeps extends Pick<ActDeps, 'clusters' | 'engine' | 'clock'> {
+export interface StandbyDeps extends Pick<ReplicationDeps, 'clusters' | 'engine' | 'clock'> {
   readonly log: Log;
   readonly events: EventRecorder;
   /** Throws when this replica is no longer the leader. */
@@ -77,7 +77,7 @@ const MIN_INTERVAL = seconds(5);
 
 /** @returns undefined if no standby is wanted, or a failover may need the recovery cluster */
 export function standbyRequestOf(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   { effectiveSpec, capture, acceptedGeneration }: Decision,
   captured: CaptureOutcome | undefined,
 ): StandbyRequest | undefined {
@@ -85,9 +85,9 @@ export function standbyRequestOf(
   // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
   if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
   const { status } = inputs.parsed;
-  if (isLeft(status, effectiveSpec.recovery.region)) return undefined;
+  if (isPreviousRegion(status, effectiveSpec.recovery.region)) return undefined;
   const { standby } = status;
-  const wants = isWanted(effectiveSpec);
+  const wants = isStandbyWanted(effectiveSpec);
   const wanted = (region: string): StandbyTarget => ({
     scenario: identityOf(inputs),
     object: inputs.object,
@@ -116,10 +116,10 @@ const massDeletionIn = (captured: CaptureOutcome | undefined) =>
   captured?.kind === 'succeeded' ? captured.vanished : undefined;
 
 /** Requires the native engine. Velero never updates existing objects, so it could not activate a standby. */
-export const isWanted = ({ replication }: DRScenarioSpec): boolean =>
+export const isStandbyWanted = ({ replication }: DRScenarioSpec): boolean =>
   replication.standby === 'Warm' && replication.engine === 'native';
 
-function outageOf(inputs: ScenarioWorld, region: string): string | undefined {
+function outageOf(inputs: ScenarioInputs, region: string): string | undefined {
   const facts = inputs.regions.get(region);
   const isDown = facts?.verdict === 'Unreachable' || facts?.verdict === 'Failed';
   return isDown ? `${region} is ${facts.verdict}: ${facts.message}` : undefined;
@@ -150,7 +150,7 @@ async function syncStandby(
   if (cache !== undefined && !isDue(cache, request, deps.clock.tick())) return cache;
   deps.assertLeading();
   const kinds = cache?.request.region === request.region ? cache.kinds : undefined;
-  const answer = await applyRequest(request, kinds, deps, signal).catch((error: unknown): StandbyAnswer => {
+  const answer = await applyRequest(request, kinds, deps, signal).catch((error: unknown): StandbyResult => {
     signal.throwIfAborted();
     const { namespace, name } = request.scenario;
     const fields = { scenario: `${namespace}/${name}`, cluster: request.region };
@@ -173,7 +173,7 @@ function isDue({ answer, request: before, tick }: StandbyCache, request: Standby
   return age >= (isHealthy(answer) ? SYNC_INTERVAL : RETRY_DELAY);
 }
 
-function isHealthy(answer: StandbyAnswer): boolean {
+function isHealthy(answer: StandbyResult): boolean {
   if (answer.kind === 'unknown') return false;
   if (answer.kind === 'ended') return answer.removal.problems.length === 0;
   const { differences, collisions } = answer.report;
@@ -186,16 +186,20 @@ async function applyRequest(
   kinds: ReadonlySet<string> | undefined,
   deps: StandbyDeps,
   signal: AbortSignal,
-): Promise<StandbyAnswer> {
+): Promise<StandbyResult> {
   const connection = connect(request, deps);
   if (connection.kind === 'unreachable') return { kind: 'unknown', message: connection.message };
   const { cluster } = connection;
   const { scenario, spec } = request;
   const engine = deps.engine(spec);
   if (request.kind === 'end')
-    return { kind: 'ended', removal: await engine.endStandby(scenario, cluster, signal) };
+    return { kind: 'ended', removal: await engine.removeStandby(scenario, cluster, signal) };
   const { point, isPruning } = request;
-  const report = await engine.keepStandby?.({ scenario, spec, point, kinds, isPruning }, cluster, signal);
+  const report = await engine.reconcileStandby?.(
+    { scenario, spec, point, kinds, isPruning },
+    cluster,
+    signal,
+  );
   if (report === undefined)
     return { kind: 'unknown', message: 'the replication engine does not support a standby' };
   return { kind: 'kept', point, report };

@@ -21,7 +21,7 @@ import type { Maintained, RestoreResults } from '../../../replication/volumes/me
 import { StoreError } from '../../../store/store.ts';
 import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
 import type { Decision } from '../decide.ts';
-import { identityOf, type ScenarioWorld } from '../world.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
 
 interface Request extends Omit<MaintenanceRequest, 'task' | 'isCheckDue'> {
   /** Instant of the recovery point (RFC 3339). */
@@ -58,7 +58,7 @@ const FIRST_PRUNE_DELAY = minutes(10);
 
 /** @returns undefined while an execution runs or the scenario is not replicated, which cancels the job */
 export function maintenanceRequestOf(
-  inputs: ScenarioWorld,
+  inputs: ScenarioInputs,
   { effectiveSpec, capture }: Decision,
 ): Request | undefined {
   const { recoveryPoint: point } = inputs.parsed.status;

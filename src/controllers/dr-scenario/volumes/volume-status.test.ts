@@ -29,7 +29,7 @@ function after(before: VolumeStatus[], problem: string | undefined | null, regio
           problem: undefined,
           restores: new Map([[claim, { problem, isPrefilled: true }]]),
         };
-  const news = { seen: undefined, sampled: undefined, maintenance, executions: [] };
+  const news = { source: undefined, sampled: undefined, maintenance, executions: [] };
   const volumes = volumeStatuses(before, news, specTo(region), instant(0)) ?? [];
   return { volumes, reasons: unprotectedOf(volumes, specTo(region)).map(({ reason }) => reason) };
 }

@@ -9,14 +9,14 @@ import {
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
 import { isRestoredByVelero, traitsOf } from '../../../domain/volumes/methods.ts';
-import { isCopied } from '../../../domain/volumes/shared.ts';
+import { isCopied } from '../../../domain/volumes/shared-storage.ts';
 import type { ExecutionView } from '../../executions.ts';
-import type { Seen } from '../preview/preview.ts';
+import type { SourceView } from '../preview/preview.ts';
 import type { MaintenanceResult } from './maintenance.ts';
 
-export interface VolumeNews {
+export interface VolumeObservations {
   /** From a capture that just succeeded, or a preview. */
-  readonly seen: Seen | undefined;
+  readonly source: SourceView | undefined;
   /** Keys of the PVCs for which its verification restored a sample. Undefined without a capture. */
   readonly sampled: readonly string[] | undefined;
   readonly maintenance: MaintenanceResult | undefined;
@@ -25,14 +25,14 @@ export interface VolumeNews {
 
 export function volumeStatuses(
   before: readonly VolumeStatus[] | undefined,
-  observations: VolumeNews,
+  observations: VolumeObservations,
   spec: DRScenarioSpec | undefined,
   now: Instant,
 ): VolumeStatus[] | undefined {
   const earlier = new Map(before?.map((volume) => [volume.claim, volume]));
   const region = spec?.recovery.region ?? '';
   const wasTested = observations.executions.some((execution) => hasRestoredData(execution, region));
-  return (observations.seen === undefined ? before : describeAll(observations.seen))?.map((listed) => {
+  return (observations.source === undefined ? before : describeAll(observations.source))?.map((listed) => {
     const { restored: _, prefill: __, ...volume } = listed;
     const known = earlier.get(volume.claim);
     const isSame = known?.strategy === volume.strategy && isCopied(volume);
@@ -72,7 +72,7 @@ function prefillOf(
 }
 
 /** Lists PVCs without a copy first, because the list is truncated. */
-function describeAll({ volumes, record: { volumesWithoutData } }: Seen): readonly VolumeStatus[] {
+function describeAll({ volumes, record: { volumesWithoutData } }: SourceView): readonly VolumeStatus[] {
   const missing = new Set(volumesWithoutData);
   const rank = ({ claim, consistency }: PointVolume): number =>
     missing.has(claim) ? 0 : consistency === 'None' ? 1 : 2;

@@ -10,9 +10,9 @@ import { hostOf, hostsIn } from '../../graph/infer/host-names.ts';
 import { commandsOf, environmentOf } from '../../graph/infer/settings.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
-import type { Lack } from './lack.ts';
+import type { MissingDependency } from './missing-dependency.ts';
 
-export interface Places {
+export interface RegionNames {
   /** Names of the regions, as scenarios call them. */
   readonly source: string;
   readonly recovery: string;
@@ -31,7 +31,10 @@ interface HostReference {
 }
 
 /** @param objects the replicated objects, as they would be restored */
-export function missingHosts(objects: readonly KubeObject[], regions: Places): readonly Lack[] {
+export function missingHosts(
+  objects: readonly KubeObject[],
+  regions: RegionNames,
+): readonly MissingDependency[] {
   const namespaces = new Set(objects.map(({ metadata }) => metadata.namespace));
   return reportMissing(objects, regions.recovery, (named) =>
     isInCluster(named.host, namespaces) ? undefined : whyMissing(named, regions),
@@ -41,8 +44,8 @@ export function missingHosts(objects: readonly KubeObject[], regions: Places): r
 /** Finds references to the source region's load balancers. @param objects the replicated objects, with their status */
 export function missingBalancers(
   objects: readonly KubeObject[],
-  { source, recovery }: Places,
-): readonly Lack[] {
+  { source, recovery }: RegionNames,
+): readonly MissingDependency[] {
   const balancers = new Set(objects.flatMap(balancersOf));
   if (balancers.size === 0) return [];
   const why = `it is a load balancer in ${source}`;
@@ -64,7 +67,7 @@ function reportMissing(
   objects: readonly KubeObject[],
   recovery: string,
   whyOf: (named: HostReference) => string | undefined,
-): readonly Lack[] {
+): readonly MissingDependency[] {
   const byHost = new Map<
     string,
     { readonly named: HostReference; readonly why: string; readonly by: Set<string> }
@@ -88,7 +91,7 @@ function reportMissing(
 
 function whyMissing(
   { host, port, isStore }: HostReference,
-  { source, provider }: Places,
+  { source, provider }: RegionNames,
 ): string | undefined {
   if (isPrivateAddress(host)) return `it is a private address, probably in ${source}`;
   if (isAddress(host)) return undefined;

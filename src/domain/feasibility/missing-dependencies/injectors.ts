@@ -8,7 +8,7 @@ import { counted } from '../../counted.ts';
 import { kindOf } from '../../graph/kinds.ts';
 import { type Labels, matches, selectorAt } from '../../graph/labels.ts';
 import { podTemplatesOf } from '../../graph/pod-template.ts';
-import type { Lack } from './lack.ts';
+import type { MissingDependency } from './missing-dependency.ts';
 
 /** The Pods that a replicated workload creates. */
 interface PodSource {
@@ -26,7 +26,7 @@ export function missingInjectors(
   objects: readonly KubeObject[],
   webhooks: readonly KubeObject[],
   recovery: string,
-): readonly Lack[] {
+): readonly MissingDependency[] {
   if (webhooks.length === 0) return [];
   const labels = namespaceLabels(objects);
   const pods = objects.flatMap(podsOf);
@@ -87,7 +87,7 @@ function missingInjector(
   others: number,
   objects: readonly KubeObject[],
   recovery: string,
-): Lack {
+): MissingDependency {
   const copied = new Set(objects.map((object) => objectKey(object)));
   const servers = arrayAt(configuration, 'webhooks').flatMap((webhook) => {
     const namespace = textAt(webhook, 'clientConfig', 'service', 'namespace');

@@ -2,17 +2,17 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { millis } from '../../time.ts';
-import { type Compared, type Forecast, isSame, nothing, planDiff } from './plan-diff.ts';
+import { type ComparedGraph, EMPTY_GRAPH, type Forecast, isEmptyDiff, planDiff } from './plan-diff.ts';
 
 const unknown: Forecast = () => undefined;
 const forecasts = { before: unknown, after: unknown };
 
 /** Generates graphs from a small set of names, so that any two overlap. */
 const names = fc.uniqueArray(fc.nat(9).map((index) => `Secret/shop/s${index}`));
-const graphs: fc.Arbitrary<Compared> = fc
+const graphs: fc.Arbitrary<ComparedGraph> = fc
   .tuple(names, fc.array(fc.tuple(fc.nat(9), fc.nat(9))))
   .map(([keys, pairs]) => ({
-    ...nothing,
+    ...EMPTY_GRAPH,
     objects: keys.map((key) => ({ key, bytes: key.length })),
     units: keys.map((id) => ({ id, objects: [id] })),
     edges: [...new Set(pairs.map(([a, b]) => `${Math.max(a, b)} ${Math.min(a, b)}`))]
@@ -22,8 +22,8 @@ const graphs: fc.Arbitrary<Compared> = fc
       ),
   }));
 
-const keysOf = ({ objects }: Compared) => objects.map(({ key }) => key);
-const edgesOf = ({ edges }: Pick<Compared, 'edges'>) => edges.map(({ from, to }) => `${from} ${to}`);
+const keysOf = ({ objects }: ComparedGraph) => objects.map(({ key }) => key);
+const edgesOf = ({ edges }: Pick<ComparedGraph, 'edges'>) => edges.map(({ from, to }) => `${from} ${to}`);
 const applied = (before: readonly string[], dropped: readonly string[], added: readonly string[]) =>
   [...before.filter((key) => !dropped.includes(key)), ...added].toSorted();
 
@@ -32,7 +32,7 @@ describe('the diff of two graphs', () => {
     fc.assert(
       fc.property(graphs, (graph) => {
         const diff = planDiff(graph, graph, forecasts);
-        expect(isSame(diff)).toBe(true);
+        expect(isEmptyDiff(diff)).toBe(true);
         expect(diff.objects.before).toBe(diff.objects.after);
       }),
     );
@@ -74,7 +74,7 @@ describe('the diff of two graphs', () => {
 
   it('lists the dependants of an added object, and the reason and dangling references of a dropped one', () => {
     const key = 'Secret/shop/db-credentials';
-    const without: Compared = {
+    const without: ComparedGraph = {
       ...shopRecord,
       objects: shopRecord.objects.filter((object) => object.key !== key),
       units: shopRecord.units.filter(({ id }) => id !== key),

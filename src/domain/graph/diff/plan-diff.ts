@@ -5,19 +5,22 @@
  */
 
 import type { Millis } from '../../time.ts';
-import { grouped } from '../grouped.ts';
+import { groupBy } from '../group-by.ts';
 import type { Evidence, GraphRecord } from '../render/record.ts';
 import { wavesOf } from '../render/waves.ts';
 import { compareText } from '../sorting.ts';
 
 /** The parts of a graph that are compared. */
-export type Compared = Pick<
+export type ComparedGraph = Pick<
   GraphRecord,
   'objects' | 'units' | 'edges' | 'longestPath' | 'leftOut' | 'dangling'
 >;
 
 /** Predicts the recovery time for a graph. Returns undefined if no prediction is possible. */
-export type Forecast = (units: Compared['units'], edges: Compared['edges']) => Prediction | undefined;
+export type Forecast = (
+  units: ComparedGraph['units'],
+  edges: ComparedGraph['edges'],
+) => Prediction | undefined;
 
 export interface Prediction {
   readonly p50: Millis;
@@ -49,8 +52,8 @@ export interface PlanDiff {
   readonly added: readonly AddedObject[];
   readonly dropped: readonly DroppedObject[];
   /** Edges between units. `because` is taken from the graph that contains the edge. */
-  readonly addedEdges: Compared['edges'];
-  readonly droppedEdges: Compared['edges'];
+  readonly addedEdges: ComparedGraph['edges'];
+  readonly droppedEdges: ComparedGraph['edges'];
   /** Units that are in both graphs but in different waves. */
   readonly reordered: readonly { readonly unit: string; readonly before: number; readonly after: number }[];
   readonly longestPath: { readonly before: readonly string[]; readonly after: readonly string[] };
@@ -72,11 +75,11 @@ export interface Change {
  * @param forecasts one per graph, because the DNS records to switch and the recovery region may differ too
  */
 export function planDiff(
-  before: Compared,
-  after: Compared,
+  before: ComparedGraph,
+  after: ComparedGraph,
   forecasts: { readonly before: Forecast; readonly after: Forecast },
 ): PlanDiff {
-  const bytesOf = ({ objects }: Compared) => objects.reduce((sum, { bytes }) => sum + bytes, 0);
+  const bytesOf = ({ objects }: ComparedGraph) => objects.reduce((sum, { bytes }) => sum + bytes, 0);
   return {
     added: addedObjects(before, after),
     dropped: droppedObjects(before, after),
@@ -94,7 +97,7 @@ export function planDiff(
 }
 
 /** The graph of a scenario that protects nothing yet. */
-export const nothing: Compared = {
+export const EMPTY_GRAPH: ComparedGraph = {
   objects: [],
   units: [],
   edges: [],
@@ -104,15 +107,15 @@ export const nothing: Compared = {
 };
 
 /** Whether the objects, the dependencies and their order are all unchanged. */
-export function isSame(diff: PlanDiff): boolean {
+export function isEmptyDiff(diff: PlanDiff): boolean {
   return [diff.added, diff.dropped, diff.addedEdges, diff.droppedEdges, diff.reordered].every(
     (list) => list.length === 0,
   );
 }
 
-const keysOf = ({ objects }: Compared): ReadonlySet<string> => new Set(objects.map(({ key }) => key));
+const keysOf = ({ objects }: ComparedGraph): ReadonlySet<string> => new Set(objects.map(({ key }) => key));
 
-function addedObjects(before: Compared, after: Compared): readonly AddedObject[] {
+function addedObjects(before: ComparedGraph, after: ComparedGraph): readonly AddedObject[] {
   const known = keysOf(before);
   const needed = referrers(after.edges.flatMap(({ because }) => because));
   const unitOf = new Map(after.units.flatMap(({ id, objects }) => objects.map((key) => [key, id] as const)));
@@ -122,7 +125,7 @@ function addedObjects(before: Compared, after: Compared): readonly AddedObject[]
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
-function droppedObjects(before: Compared, after: Compared): readonly DroppedObject[] {
+function droppedObjects(before: ComparedGraph, after: ComparedGraph): readonly DroppedObject[] {
   const known = keysOf(after);
   const reasons = new Map(after.leftOut.map(({ key, reason }) => [key, reason]));
   const missing = referrers(after.dangling);
@@ -137,16 +140,16 @@ function droppedObjects(before: Compared, after: Compared): readonly DroppedObje
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
-const referrers = (evidence: readonly Evidence[]) => grouped(evidence, ({ to }) => to);
+const referrers = (evidence: readonly Evidence[]) => groupBy(evidence, ({ to }) => to);
 
-function edgesOnlyIn(graph: Compared, other: Compared): Compared['edges'] {
+function edgesOnlyIn(graph: ComparedGraph, other: ComparedGraph): ComparedGraph['edges'] {
   const known = new Set(other.edges.map(({ from, to }) => `${from} ${to}`));
   return graph.edges
     .filter(({ from, to }) => !known.has(`${from} ${to}`))
     .toSorted((a, b) => compareText(a.from, b.from) || compareText(a.to, b.to));
 }
 
-function reorderedUnits(before: Compared, after: Compared): PlanDiff['reordered'] {
+function reorderedUnits(before: ComparedGraph, after: ComparedGraph): PlanDiff['reordered'] {
   const previousWaves = wavesOf(before);
   return [...wavesOf(after)]
     .flatMap(([unit, wave]) => {

@@ -1,11 +1,11 @@
 /** RBAC rules: a binding depends on its role and its subjects, and a ServiceAccount on its Secrets. */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
-import { ACCOUNT_ANNOTATION, accountOfToken, isAccountToken } from '../account-token.ts';
+import { ACCOUNT_ANNOTATION, isAccountToken, tokenServiceAccountOf } from '../account-token.ts';
+import { type Inventory, perInventory, serviceAccountOfSubject } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import { LabelIndex, type LabelSelector, selectorAt } from '../labels.ts';
-import { accountNamed, perWorld, type World } from '../world.ts';
-import { beside, clusterWide, type Found, foundByKey, type Rule } from './rule.ts';
+import { clusterWide, type FoundReference, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 const RBAC = 'rbac.authorization.k8s.io';
 const BINDINGS = [`RoleBinding.${RBAC}`, `ClusterRoleBinding.${RBAC}`];
@@ -20,7 +20,7 @@ export const accessRules: readonly Rule[] = [
     find: (binding) => {
       const name = at(binding, 'roleRef', 'name');
       return textAt(binding, 'roleRef', 'kind') === 'Role'
-        ? beside(binding, { group: RBAC, kind: 'Role', name }, 'roleRef.name')
+        ? inSameNamespace(binding, { group: RBAC, kind: 'Role', name }, 'roleRef.name')
         : clusterWide(RBAC, 'ClusterRole', name, 'roleRef.name');
     },
   },
@@ -86,7 +86,7 @@ export const accessRules: readonly Rule[] = [
 const USER_FACING_ROLE_LABEL = /\/aggregate-to-/;
 
 /** These references are optional, because many operators work without the CRDs of other operators. */
-function watchedCrds(role: KubeObject): readonly Found[] {
+function watchedCrds(role: KubeObject): readonly FoundReference[] {
   if (Object.keys(role.metadata.labels ?? {}).some((label) => USER_FACING_ROLE_LABEL.test(label))) return [];
   return arrayAt(role, 'rules').flatMap((rule, index) => {
     const verbs = arrayAt(rule, 'verbs');
@@ -105,9 +105,9 @@ function watchedCrds(role: KubeObject): readonly Found[] {
 }
 
 /** These references are optional: a binding to a missing ServiceAccount is valid and takes effect once it exists. */
-function subjects(binding: KubeObject): readonly Found[] {
+function subjects(binding: KubeObject): readonly FoundReference[] {
   return arrayAt(binding, 'subjects').flatMap((subject, index) => {
-    const account = accountNamed(subject, binding.metadata.namespace);
+    const account = serviceAccountOfSubject(subject, binding.metadata.namespace);
     if (account === undefined) return [];
     const to = { group: '', kind: 'ServiceAccount', ...account };
     return [{ to, field: `subjects[${index}].name`, optional: true }];
@@ -115,10 +115,10 @@ function subjects(binding: KubeObject): readonly Found[] {
 }
 
 /** The reference to `default` is optional, because every namespace gets that ServiceAccount automatically. */
-function tokenAccount(secret: KubeObject): readonly Found[] {
-  const name = accountOfToken(secret);
+function tokenAccount(secret: KubeObject): readonly FoundReference[] {
+  const name = tokenServiceAccountOf(secret);
   const field = `metadata.annotations["${ACCOUNT_ANNOTATION}"]`;
-  return beside(secret, { kind: 'ServiceAccount', name }, field, name === 'default');
+  return inSameNamespace(secret, { kind: 'ServiceAccount', name }, field, name === 'default');
 }
 
 /**
@@ -130,10 +130,10 @@ function tokenAccount(secret: KubeObject): readonly Found[] {
 function accountSecrets(
   account: KubeObject,
   list: 'secrets' | 'imagePullSecrets',
-  inventory: World,
-): readonly Found[] {
+  inventory: Inventory,
+): readonly FoundReference[] {
   return arrayAt(account, list).flatMap((listed, index) =>
-    beside(account, { kind: 'Secret', name: at(listed, 'name') }, `${list}[${index}].name`).map(
+    inSameNamespace(account, { kind: 'Secret', name: at(listed, 'name') }, `${list}[${index}].name`).map(
       (reference) => {
         const secret = inventory.objects.get(refKey(reference.to));
         return secret === undefined || isAccountToken(secret)
@@ -144,7 +144,7 @@ function accountSecrets(
   );
 }
 
-const rolesByLabel = perWorld((inventory) => {
+const rolesByLabel = perInventory((inventory) => {
   const index = new LabelIndex();
   for (const [key, object] of inventory.objects) {
     if (kindOf(object) === `ClusterRole.${RBAC}`) index.add(key, object.metadata.labels ?? {});
@@ -152,11 +152,11 @@ const rolesByLabel = perWorld((inventory) => {
   return index;
 });
 
-function aggregated(role: KubeObject, inventory: World): readonly Found[] {
+function aggregated(role: KubeObject, inventory: Inventory): readonly FoundReference[] {
   return aggregationSelectors(role).flatMap((selector, index) =>
     rolesByLabel(inventory)
       .find(selector)
-      .flatMap((key) => foundByKey(key, { field: `aggregationRule.clusterRoleSelectors[${index}]` })),
+      .flatMap((key) => referenceByKey(key, { field: `aggregationRule.clusterRoleSelectors[${index}]` })),
   );
 }
 

@@ -5,14 +5,14 @@
  */
 import { arrayAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject } from '../../../api/object.ts';
-import { grouped } from '../grouped.ts';
+import { groupBy } from '../group-by.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { definedKinds, pluralOf } from '../kind-names.ts';
 import { kindOf } from '../kinds.ts';
 import { type LabelSelector, type Labels, matches, selectorAt } from '../labels.ts';
 import { podTemplatesOf } from '../pod-template.ts';
 import { compareText } from '../sorting.ts';
 import type { ObjectEdge } from '../types.ts';
-import { perWorld, type World } from '../world.ts';
 import { WEBHOOK_KINDS, WEBHOOK_RULE } from './extension.ts';
 import type { RuleDescription } from './rule.ts';
 
@@ -27,13 +27,13 @@ export const admissionRule: RuleDescription = {
 };
 
 /** @param edges the edges of all rules, sorted */
-export function admissionEdges(inventory: World, edges: readonly ObjectEdge[]): readonly ObjectEdge[] {
+export function admissionEdges(inventory: Inventory, edges: readonly ObjectEdge[]): readonly ObjectEdge[] {
   const configurations = [...inventory.objects]
     .filter(([, object]) => WEBHOOK_KINDS.includes(kindOf(object)))
     .toSorted(([a], [b]) => compareText(a, b));
   if (configurations.length === 0) return [];
-  const needs = grouped(edges, ({ from }) => from);
-  const attached = grouped(
+  const needs = groupBy(edges, ({ from }) => from);
+  const attached = groupBy(
     edges.filter(({ rule }) => ATTACHING_RULES.has(rule)),
     ({ to }) => to,
   );
@@ -86,7 +86,7 @@ function webhooksOf(configuration: KubeObject): readonly Webhook[] {
   }));
 }
 
-function reviews({ rules, namespaces, objects }: Webhook, object: KubeObject, inventory: World): boolean {
+function reviews({ rules, namespaces, objects }: Webhook, object: KubeObject, inventory: Inventory): boolean {
   const kind = kindOf(object);
   // The API server never sends webhook configurations to admission webhooks.
   if (WEBHOOK_KINDS.includes(kind) || !matchesNamespace(object, namespaces, inventory)) return false;
@@ -125,7 +125,7 @@ function listIncludes(rule: unknown, list: string, value: string): boolean {
 }
 
 /** A namespace selector does not apply to cluster-scoped objects, except to Namespaces themselves. */
-function matchesNamespace(object: KubeObject, selector: LabelSelector, inventory: World): boolean {
+function matchesNamespace(object: KubeObject, selector: LabelSelector, inventory: Inventory): boolean {
   const { name, namespace } = object.metadata;
   const isNamespace = kindOf(object) === 'Namespace';
   if (namespace === undefined && !isNamespace) return true;
@@ -134,13 +134,13 @@ function matchesNamespace(object: KubeObject, selector: LabelSelector, inventory
   return matches(selector, { ...labels, 'kubernetes.io/metadata.name': namespaceName });
 }
 
-const crdKinds = perWorld((inventory) => definedKinds(inventory.objects.values()));
+const crdKinds = perInventory((inventory) => definedKinds(inventory.objects.values()));
 
 /**
  * Webhook rules use plural resource names, which objects do not carry. Built-in kinds have regular English
  * plurals.
  */
-function resourceOf({ apiVersion, kind }: KubeObject, inventory: World): string {
+function resourceOf({ apiVersion, kind }: KubeObject, inventory: Inventory): string {
   const group = groupOf(apiVersion);
   const known = crdKinds(inventory)(group, kind) ?? inventory.lookup(group, kind);
   return known?.resource ?? pluralOf(kind.toLowerCase());

@@ -5,12 +5,12 @@
  */
 import { arrayAt } from '../../../api/fields.ts';
 import { parseRefKey } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { kindName, kindOf } from '../kinds.ts';
 import { type Labels, matches, selectorAt } from '../labels.ts';
 import { podTemplatesOf } from '../pod-template.ts';
-import { perWorld, type World } from '../world.ts';
 import { POD_KINDS } from './pods.ts';
-import { CROWD, foundByKey, type Rule } from './rule.ts';
+import { MAX_AWAITED_WORKLOADS, type Rule, referenceByKey } from './rule.ts';
 
 const REQUIRED = 'requiredDuringSchedulingIgnoredDuringExecution';
 
@@ -26,7 +26,9 @@ export const affinityRule: Rule = {
       arrayAt(template.spec, 'affinity', 'podAffinity', REQUIRED).flatMap((term, index) => {
         const keys = affinityTargets(term, object.metadata.namespace, inventory);
         const field = `${template.path}.affinity.podAffinity.${REQUIRED}[${index}].labelSelector`;
-        return keys.length > CROWD ? [] : keys.flatMap((key) => foundByKey(key, { field, optional: true }));
+        return keys.length > MAX_AWAITED_WORKLOADS
+          ? []
+          : keys.flatMap((key) => referenceByKey(key, { field, optional: true }));
       }),
     ),
 };
@@ -38,7 +40,7 @@ const NOT_RUNNING: ReadonlySet<string> = new Set(['Job.batch', 'CronJob.batch'])
 function affinityTargets(
   term: unknown,
   ownNamespace: string | undefined,
-  inventory: World,
+  inventory: Inventory,
 ): readonly string[] {
   const selector = selectorAt(term, 'labelSelector');
   if (selector === undefined || ownNamespace === undefined) return [];
@@ -51,7 +53,7 @@ function affinityTargets(
 }
 
 /** Returns the namespaces that a term lists or selects. The default is the pod's own namespace. */
-function namespacesOf(term: unknown, ownNamespace: string, inventory: World): readonly string[] {
+function namespacesOf(term: unknown, ownNamespace: string, inventory: Inventory): readonly string[] {
   const listed = arrayAt(term, 'namespaces').filter((name) => typeof name === 'string');
   const selector = selectorAt(term, 'namespaceSelector');
   if (selector === undefined) return listed.length === 0 ? [ownNamespace] : listed;
@@ -61,7 +63,7 @@ function namespacesOf(term: unknown, ownNamespace: string, inventory: World): re
   return [...new Set([...listed, ...selected])];
 }
 
-const namespaceLabels = perWorld((inventory): ReadonlyMap<string, Labels> => {
+const namespaceLabels = perInventory((inventory): ReadonlyMap<string, Labels> => {
   const namespaces = [...inventory.objects.values()].filter((object) => kindOf(object) === 'Namespace');
   return new Map(
     namespaces.map(({ metadata: { name, labels } }) => [

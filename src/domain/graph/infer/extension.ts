@@ -5,8 +5,8 @@
  */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
-import type { World } from '../world.ts';
-import { answeredBy, CUSTOM, clusterWide, type Found, type Rule } from './rule.ts';
+import type { Inventory } from '../inventory.ts';
+import { CUSTOM, clusterWide, type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 
 const ADMISSION = 'admissionregistration.k8s.io';
 const CRD_KIND = 'CustomResourceDefinition.apiextensions.k8s.io';
@@ -27,7 +27,8 @@ export const extensionRules: readonly Rule[] = [
     protectedNamespacesOnly: true,
     description: 'A webhook is registered once the workloads behind its Service are ready.',
     inspects: 'others',
-    find: (object, inventory) => backendsOf(object).flatMap((reference) => answeredBy(reference, inventory)),
+    find: (object, inventory) =>
+      backendsOf(object).flatMap((reference) => serviceWithBackends(reference, inventory)),
   },
   {
     name: 'api-service-backend',
@@ -37,7 +38,8 @@ export const extensionRules: readonly Rule[] = [
     protectedNamespacesOnly: true,
     description: 'An aggregated API is registered once the workloads behind its Service are ready.',
     inspects: 'others',
-    find: (object, inventory) => backendsOf(object).flatMap((reference) => answeredBy(reference, inventory)),
+    find: (object, inventory) =>
+      backendsOf(object).flatMap((reference) => serviceWithBackends(reference, inventory)),
   },
   {
     // The CRD does not wait: its converter is usually the operator, which cannot start without the CRD.
@@ -80,7 +82,7 @@ export const extensionRules: readonly Rule[] = [
  * Returns the Services that an extension calls, without the workloads behind them. The list is empty for an
  * extension that is reached by URL, and for any other object.
  */
-export function backendsOf(object: KubeObject): readonly Found[] {
+export function backendsOf(object: KubeObject): readonly FoundReference[] {
   const configs =
     object.kind === 'APIService'
       ? [{ config: at(object, 'spec'), path: 'spec' }]
@@ -107,12 +109,12 @@ export function backendsOf(object: KubeObject): readonly Found[] {
  * The operator's own objects need no exemption: if it needed one of them to start, that object could never have
  * been created.
  */
-function conversion(object: KubeObject, inventory: World): readonly Found[] {
+function conversion(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const definition = inventory.definitionOf(groupOf(object.apiVersion), object.kind);
   const crd = definition === undefined ? undefined : inventory.objects.get(refKey(definition));
   if (crd === undefined) return [];
   return backendsOf(crd)
-    .flatMap((reference) => answeredBy(reference, inventory))
+    .flatMap((reference) => serviceWithBackends(reference, inventory))
     .map((reference) => ({
       ...reference,
       field: `${reference.field} of ${refKey(crdRef(crd))}`,

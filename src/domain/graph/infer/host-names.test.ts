@@ -3,8 +3,8 @@ import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { recordTiming } from '../../../../test/support/timing.ts';
 import { refKey } from '../../../api/object.ts';
-import { worldOf } from '../world.ts';
-import { hostOf, hostsIn, hostsInCommand, serviceNamed } from './host-names.ts';
+import { buildInventory } from '../inventory.ts';
+import { hostOf, hostsIn, hostsInCommand, resolveServiceName } from './host-names.ts';
 
 const found = (text: string) => hostsIn(text).map(({ matched }) => matched);
 
@@ -120,7 +120,7 @@ describe('hostOf', () => {
 });
 
 describe('serviceNamed', () => {
-  const inventory = worldOf([anObject('Namespace', 'shop-data'), anObject('ConfigMap', 'shop/c')]);
+  const inventory = buildInventory([anObject('Namespace', 'shop-data'), anObject('ConfigMap', 'shop/c')]);
 
   it.each([
     ['db', 'Service/shop/db'],
@@ -135,7 +135,7 @@ describe('serviceNamed', () => {
     ['localhost', undefined],
     ['svc', 'Service/shop/svc'],
   ])('%s from shop is %s', (name, key) => {
-    const to = serviceNamed(name, 'shop', inventory);
+    const to = resolveServiceName(name, 'shop', inventory);
     expect(to && refKey(to)).toBe(key);
   });
 });

@@ -4,7 +4,7 @@
  * whether the Service exists.
  */
 import type { ObjectRef } from '../../../api/object.ts';
-import type { World } from '../world.ts';
+import type { Inventory } from '../inventory.ts';
 
 export interface Host {
   readonly name: string;
@@ -47,7 +47,7 @@ const IN_SCRIPT = [
 const SINGLE_HOST = new RegExp(`^(${NAME})${PORT}$`, 'i');
 
 /** Only this many characters are scanned. Longer texts are data (certificates, scripts, dashboards), not settings. */
-export const LONGEST = 64 * 1024;
+export const MAX_SCANNED_LENGTH = 64 * 1024;
 
 /**
  * Returns the unambiguous hosts in a text: those in a URL, with a port, with a full cluster DNS name, or in a
@@ -56,7 +56,7 @@ export const LONGEST = 64 * 1024;
 export function hostsIn(text: string): readonly Host[] {
   // Most texts contain no host, and a substring search is much cheaper than the patterns.
   if (![':', '.svc', '='].some((mark) => text.includes(mark))) return [];
-  const scanned = text.slice(0, LONGEST);
+  const scanned = text.slice(0, MAX_SCANNED_LENGTH);
   const found = [
     ...hostsInConnection(scanned),
     ...[...scanned.matchAll(IN_URL)].flatMap(([, hosts = '']) =>
@@ -89,7 +89,7 @@ function hostsInConnection(text: string): readonly Host[] {
 /** Returns the result of {@link hostsIn} plus the servers that a command line connects to. */
 export function hostsInCommand(text: string): readonly Host[] {
   const called = IN_SCRIPT.flatMap((pattern) =>
-    [...text.slice(0, LONGEST).matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
+    [...text.slice(0, MAX_SCANNED_LENGTH).matchAll(pattern)].flatMap(([, name = '']) => hostOf(name) ?? []),
   );
   return [...hostsIn(text), ...called];
 }
@@ -111,7 +111,7 @@ const POD_ORDINAL = /-\d+$/;
  * Returns the Service that a name resolves to from the given namespace.
  * @returns undefined if the name appears to be outside the cluster
  */
-export function serviceNamed(name: string, from: string, inventory: World): ObjectRef | undefined {
+export function resolveServiceName(name: string, from: string, inventory: Inventory): ObjectRef | undefined {
   const labels = name.split('.');
   const svc = labels.indexOf('svc');
   if (svc >= 1) return svc < 2 ? undefined : service(labels[svc - 2], labels[svc - 1]);

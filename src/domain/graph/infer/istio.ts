@@ -1,9 +1,9 @@
 /** Rules for Istio, which refers to Services by short or full host name and to Gateways as `namespace/name`. */
 import type { KubeObject } from '../../../api/object.ts';
-import type { World } from '../world.ts';
+import type { Inventory } from '../inventory.ts';
 import { parsePath, valuesAt } from './field-path.ts';
-import { serviceNamed } from './host-names.ts';
-import { answeredBy, type Found, type Rule } from './rule.ts';
+import { resolveServiceName } from './host-names.ts';
+import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 
 const GROUP = 'networking.istio.io';
 const VIRTUAL_SERVICE = `VirtualService.${GROUP}`;
@@ -59,21 +59,21 @@ export const istioRules: readonly Rule[] = [
 
 function hosts(
   object: KubeObject,
-  inventory: World,
+  inventory: Inventory,
   paths: readonly (readonly string[])[],
-): readonly Found[] {
+): readonly FoundReference[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
   return paths.flatMap((path) =>
     valuesAt(object, path).flatMap(({ value, path: field }) => {
-      const to = typeof value === 'string' ? serviceNamed(value, namespace, inventory) : undefined;
+      const to = typeof value === 'string' ? resolveServiceName(value, namespace, inventory) : undefined;
       // The reference is optional because the host may belong to a ServiceEntry instead.
-      return to === undefined ? [] : answeredBy({ to, field, optional: true }, inventory);
+      return to === undefined ? [] : serviceWithBackends({ to, field, optional: true }, inventory);
     }),
   );
 }
 
-function gateways(object: KubeObject): readonly Found[] {
+function gateways(object: KubeObject): readonly FoundReference[] {
   return valuesAt(object, GATEWAYS).flatMap(({ value, path: field }) => {
     const [first, second] = typeof value === 'string' ? value.split('/') : [];
     const [namespace, name] = second === undefined ? [object.metadata.namespace, first] : [first, second];
@@ -83,7 +83,7 @@ function gateways(object: KubeObject): readonly Found[] {
 }
 
 /** These references are optional, because the proxy may run in another namespace. */
-function certificates({ metadata: { namespace }, ...object }: KubeObject): readonly Found[] {
+function certificates({ metadata: { namespace }, ...object }: KubeObject): readonly FoundReference[] {
   return valuesAt(object, CERTIFICATES).flatMap(({ value: name, path: field }) =>
     typeof name === 'string' && namespace !== undefined
       ? [{ to: { group: '', kind: 'Secret', namespace, name }, field, optional: true }]

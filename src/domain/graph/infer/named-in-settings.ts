@@ -4,10 +4,10 @@
  * are handled in service-names.ts.
  */
 import { type KubeObject, type ObjectRef, objectKey, refKey } from '../../../api/object.ts';
+import type { Inventory } from '../inventory.ts';
 import { type PodTemplate, podTemplatesOf } from '../pod-template.ts';
-import type { World } from '../world.ts';
 import { POD_KINDS } from './pods.ts';
-import { answeredBy, type Found, type Rule } from './rule.ts';
+import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 import { commandsOf, environmentOf, type Setting } from './settings.ts';
 
 export const settingRules: readonly Rule[] = [
@@ -80,7 +80,11 @@ const PREFIXES: ReadonlyMap<string, readonly Kind[]> = new Map([
 /** Matches a name with an optional namespace or kind prefix. */
 const NAME = /^(?:([A-Za-z0-9][-A-Za-z0-9]*)\/)?([a-z0-9](?:[-a-z0-9.]{0,251}[a-z0-9])?)$/;
 
-function namedBy({ name, value, field }: Setting, object: KubeObject, inventory: World): readonly Found[] {
+function namedBy(
+  { name, value, field }: Setting,
+  object: KubeObject,
+  inventory: Inventory,
+): readonly FoundReference[] {
   const { namespace } = object.metadata;
   const [, prefix, target] = NAME.exec(value) ?? [];
   if (target === undefined || namespace === undefined) return [];
@@ -93,7 +97,7 @@ function namedBy({ name, value, field }: Setting, object: KubeObject, inventory:
     // Only known objects count. The value may be something else, even a password, and must not be sent in a query.
     if (!inventory.objects.has(refKey(to)) || isOwnService(to, object, inventory)) return [];
     const reference = { to, field, optional: true };
-    return kind === 'Service' ? answeredBy(reference, inventory) : [reference];
+    return kind === 'Service' ? serviceWithBackends(reference, inventory) : [reference];
   });
 }
 
@@ -105,5 +109,5 @@ function kindsOfOption(name: string): readonly Kind[] {
 }
 
 /** Workloads are often configured with the name of their own Service, for example in `OTEL_SERVICE_NAME`. */
-const isOwnService = (to: ObjectRef, object: KubeObject, inventory: World): boolean =>
+const isOwnService = (to: ObjectRef, object: KubeObject, inventory: Inventory): boolean =>
   to.kind === 'Service' && inventory.workloadsBehind(refKey(to)).includes(objectKey(object));

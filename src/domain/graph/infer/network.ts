@@ -6,10 +6,10 @@
  */
 import { arrayAt, at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { kindOf } from '../kinds.ts';
-import { perWorld, type World } from '../world.ts';
-import { serviceNamed } from './host-names.ts';
-import { beside, clusterWide, type Found, foundByKey, type Rule } from './rule.ts';
+import { resolveServiceName } from './host-names.ts';
+import { clusterWide, type FoundReference, inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 const INGRESS = 'Ingress.networking.k8s.io';
 const LEGACY_CLASS = 'kubernetes.io/ingress.class';
@@ -22,7 +22,8 @@ export const networkRules: readonly Rule[] = [
     reads: 'spec.serviceName',
     certainty: 'certain',
     description: 'The pods of a StatefulSet find each other through its governing Service.',
-    find: (set) => beside(set, { kind: 'Service', name: at(set, 'spec', 'serviceName') }, 'spec.serviceName'),
+    find: (set) =>
+      inSameNamespace(set, { kind: 'Service', name: at(set, 'spec', 'serviceName') }, 'spec.serviceName'),
   },
   {
     name: 'external-name',
@@ -75,7 +76,11 @@ export const networkRules: readonly Rule[] = [
     description: 'An Ingress serves the TLS certificate in a Secret.',
     find: (ingress) =>
       arrayAt(ingress, 'spec', 'tls').flatMap((tls, index) =>
-        beside(ingress, { kind: 'Secret', name: at(tls, 'secretName') }, `spec.tls[${index}].secretName`),
+        inSameNamespace(
+          ingress,
+          { kind: 'Secret', name: at(tls, 'secretName') },
+          `spec.tls[${index}].secretName`,
+        ),
       ),
   },
   {
@@ -96,26 +101,34 @@ export const networkRules: readonly Rule[] = [
 ];
 
 /** An Ingress backend: a Service, or any object that the controller understands. */
-function backend(ingress: KubeObject, value: unknown, path: string): readonly Found[] {
+function backend(ingress: KubeObject, value: unknown, path: string): readonly FoundReference[] {
   const kind = textAt(value, 'resource', 'kind');
   const group = textAt(value, 'resource', 'apiGroup') ?? '';
   return [
-    ...beside(ingress, { kind: 'Service', name: at(value, 'service', 'name') }, `${path}.service.name`),
+    ...inSameNamespace(
+      ingress,
+      { kind: 'Service', name: at(value, 'service', 'name') },
+      `${path}.service.name`,
+    ),
     ...(kind !== undefined
-      ? beside(ingress, { group, kind, name: at(value, 'resource', 'name') }, `${path}.resource.name`)
+      ? inSameNamespace(
+          ingress,
+          { group, kind, name: at(value, 'resource', 'name') },
+          `${path}.resource.name`,
+        )
       : []),
   ];
 }
 
 /** The legacy annotation only selects a controller, so no IngressClass has to exist for it. */
-function ingressClass(name: unknown, field: string, optional: boolean): readonly Found[] {
+function ingressClass(name: unknown, field: string, optional: boolean): readonly FoundReference[] {
   return clusterWide('networking.k8s.io', 'IngressClass', name, field).map((reference) => ({
     ...reference,
     optional,
   }));
 }
 
-function classParameters(ingressClassObject: KubeObject): readonly Found[] {
+function classParameters(ingressClassObject: KubeObject): readonly FoundReference[] {
   const parameters = at(ingressClassObject, 'spec', 'parameters');
   const kind = textAt(parameters, 'kind');
   const name = textAt(parameters, 'name');
@@ -126,21 +139,21 @@ function classParameters(ingressClassObject: KubeObject): readonly Found[] {
   return [{ to: isNamespaced ? { ...ref, namespace } : ref, field: 'spec.parameters.name' }];
 }
 
-function externalName(service: KubeObject, inventory: World): readonly Found[] {
+function externalName(service: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const { namespace } = service.metadata;
   const name = textAt(service, 'spec', 'externalName');
   if (namespace === undefined || name === undefined || textAt(service, 'spec', 'type') !== 'ExternalName') {
     return [];
   }
   // Search domains do not apply to an ExternalName, so only a full name resolves to a Service.
-  const to = name.includes('.svc') ? serviceNamed(name, namespace, inventory) : undefined;
+  const to = name.includes('.svc') ? resolveServiceName(name, namespace, inventory) : undefined;
   return to === undefined ? [] : [{ to, field: 'spec.externalName' }];
 }
 
 const SERVICE_NAME_LABEL = 'kubernetes.io/service-name';
 
 /** The slices of each Service, by the Service's key. */
-const slicesByService = perWorld((inventory) => {
+const slicesByService = perInventory((inventory) => {
   const slices = new Map<string, string[]>();
   for (const [key, object] of inventory.objects) {
     const service = sliceOwner(object);
@@ -159,15 +172,15 @@ export function sliceOwner(object: KubeObject): string | undefined {
   return name === undefined ? undefined : `Service/${object.metadata.namespace}/${name}`;
 }
 
-function endpoints(service: KubeObject, inventory: World): readonly Found[] {
+function endpoints(service: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const { namespace, name } = service.metadata;
   const hasNoSelector = at(service, 'spec', 'selector') === undefined;
   if (!hasNoSelector || textAt(service, 'spec', 'type') === 'ExternalName') return [];
   const field = 'metadata.name';
   return [
-    ...beside(service, { kind: 'Endpoints', name }, field, true),
+    ...inSameNamespace(service, { kind: 'Endpoints', name }, field, true),
     ...(slicesByService(inventory).get(`Service/${namespace}/${name}`) ?? []).flatMap((key) =>
-      foundByKey(key, { field }),
+      referenceByKey(key, { field }),
     ),
   ];
 }

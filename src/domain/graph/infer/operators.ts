@@ -4,11 +4,11 @@
  */
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef, refKey, refOf } from '../../../api/object.ts';
-import { grouped } from '../grouped.ts';
+import { groupBy } from '../group-by.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { kindName, kindOf } from '../kinds.ts';
 import type { OperatorReference } from '../operators/reference.ts';
 import { CLUSTER_WIDE_KINDS, operatorProducts, operatorReferences } from '../operators.ts';
-import { perWorld, type World } from '../world.ts';
 import { parsePath, type ValueAt, valuesAt } from './field-path.ts';
 import type { Rule } from './rule.ts';
 
@@ -42,7 +42,7 @@ function targetOf(
   row: OperatorReference,
   { value }: ValueAt,
   object: KubeObject,
-  inventory: World,
+  inventory: Inventory,
 ): ObjectRef | undefined {
   const [name, explicitNamespace] = nameOf(value, row);
   if (name === '') return undefined;
@@ -81,7 +81,7 @@ function typeOf(
   row: OperatorReference,
   value: unknown,
   object: KubeObject,
-  inventory: World,
+  inventory: Inventory,
 ): GroupKind | undefined {
   const { to, defaultKind, secondIf } = row;
   const { kind, group } = specifiedType(row, value, object);
@@ -117,7 +117,7 @@ function specifiedType(
 }
 
 /** Finds a kind of the same operator, in the referrer's API group or its nearest parent (`aws.x` for `s3.aws.x`). */
-function siblingOf(object: KubeObject, kind: string, inventory: World): GroupKind | undefined {
+function siblingOf(object: KubeObject, kind: string, inventory: Inventory): GroupKind | undefined {
   const labels = groupOf(object.apiVersion).split('.');
   const groups = labels.map((_, index) => labels.slice(index).join('.'));
   const group = groups.find(
@@ -128,7 +128,7 @@ function siblingOf(object: KubeObject, kind: string, inventory: World): GroupKin
   return group === undefined ? undefined : { group, kind };
 }
 
-function isClusterWide({ group, kind }: GroupKind, inventory: World): boolean {
+function isClusterWide({ group, kind }: GroupKind, inventory: Inventory): boolean {
   if (CLUSTER_WIDE_KINDS.has(kindName(group, kind))) return true;
   const definition = inventory.definitionOf(group, kind);
   if (definition === undefined) return inventory.lookup(group, kind)?.namespaced === false;
@@ -140,10 +140,10 @@ function parseGroupKind(text: string): GroupKind {
   return dot < 0 ? { group: '', kind: text } : { group: text.slice(dot + 1), kind: text.slice(0, dot) };
 }
 
-const PRODUCTS = grouped(operatorProducts, ({ from }) => from);
+const PRODUCTS = groupBy(operatorProducts, ({ from }) => from);
 
 /** Maps the key of each object that an operator creates to the custom resource that causes it to be created. */
-const producers = perWorld((inventory) => {
+const producers = perInventory((inventory) => {
   const found = new Map<string, ObjectRef>();
   for (const object of inventory.objects.values()) {
     const { namespace } = object.metadata;
@@ -162,5 +162,5 @@ const producers = perWorld((inventory) => {
 const isName = (value: unknown): value is string => typeof value === 'string' && value !== '';
 
 /** Returns the custom resource that will produce a missing object, or undefined if none is known. */
-export const makerOf = (key: string, inventory: World): ObjectRef | undefined =>
+export const producerOf = (key: string, inventory: Inventory): ObjectRef | undefined =>
   producers(inventory).get(key);

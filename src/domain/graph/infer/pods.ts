@@ -1,6 +1,7 @@
 /** Rules for what pods need in order to start: everything that their template mounts, reads or runs as. */
 import { arrayAt, at, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import type { Inventory } from '../inventory.ts';
 import {
   containersOf,
   type PodTemplate,
@@ -8,9 +9,15 @@ import {
   serviceAccountOf,
   WORKLOAD_KINDS,
 } from '../pod-template.ts';
-import type { World } from '../world.ts';
-import { beside, CUSTOM, clusterWide, type Found, type Rule, type RuleDescription } from './rule.ts';
-import { volumeClaims, volumeConfigMaps, volumeSecretProviders, volumeSecrets } from './volumes.ts';
+import {
+  CUSTOM,
+  clusterWide,
+  type FoundReference,
+  inSameNamespace,
+  type Rule,
+  type RuleDescription,
+} from './rule.ts';
+import { volumeConfigMaps, volumePvcs, volumeSecretProviders, volumeSecrets } from './volumes.ts';
 
 /** Kinds that run pods: the built-in workloads, and custom kinds that embed a pod template. */
 export const POD_KINDS: readonly string[] = [...WORKLOAD_KINDS, CUSTOM];
@@ -46,7 +53,7 @@ export const podRules: readonly Rule[] = [
   }),
   podRule('volume-claim', 'volumes[*].persistentVolumeClaim.claimName', {
     description: 'A pod mounts a PVC.',
-    find: volumeClaims,
+    find: volumePvcs,
   }),
   podRule('resource-claim', 'resourceClaims[*].resourceClaimName', {
     description: 'A pod uses a device that a ResourceClaim or ResourceClaimTemplate requests.',
@@ -84,7 +91,7 @@ export const podRules: readonly Rule[] = [
 
 interface PodRuleParts {
   readonly description: string;
-  readonly find: (object: KubeObject, template: PodTemplate) => readonly Found[];
+  readonly find: (object: KubeObject, template: PodTemplate) => readonly FoundReference[];
 }
 
 function podRule(name: string, reads: string, { description, find }: PodRuleParts): Rule {
@@ -110,12 +117,12 @@ function environmentKeys(
   template: PodTemplate,
   kind: string,
   source: 'configMapKeyRef' | 'secretKeyRef',
-): readonly Found[] {
+): readonly FoundReference[] {
   return containersOf(template).flatMap(({ container, path }) =>
     arrayAt(container, 'env').flatMap((variable, index) => {
       const reference = at(variable, 'valueFrom', source);
       const field = `${path}.env[${index}].valueFrom.${source}.name`;
-      return beside(object, { kind, name: at(reference, 'name') }, field, at(reference, 'optional'));
+      return inSameNamespace(object, { kind, name: at(reference, 'name') }, field, at(reference, 'optional'));
     }),
   );
 }
@@ -125,28 +132,28 @@ function wholeEnvironment(
   template: PodTemplate,
   kind: string,
   source: 'configMapRef' | 'secretRef',
-): readonly Found[] {
+): readonly FoundReference[] {
   return containersOf(template).flatMap(({ container, path }) =>
     arrayAt(container, 'envFrom').flatMap((origin, index) => {
       const reference = at(origin, source);
       const field = `${path}.envFrom[${index}].${source}.name`;
-      return beside(object, { kind, name: at(reference, 'name') }, field, at(reference, 'optional'));
+      return inSameNamespace(object, { kind, name: at(reference, 'name') }, field, at(reference, 'optional'));
     }),
   );
 }
 
-function resourceClaims(object: KubeObject, template: PodTemplate): readonly Found[] {
+function resourceClaims(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   const group = 'resource.k8s.io';
   return arrayAt(template.spec, 'resourceClaims').flatMap((claim, index) => {
     const path = `${template.path}.resourceClaims[${index}]`;
     const { resourceClaimName, resourceClaimTemplateName } = isFields(claim) ? claim : {};
     return [
-      ...beside(
+      ...inSameNamespace(
         object,
         { group, kind: 'ResourceClaim', name: resourceClaimName },
         `${path}.resourceClaimName`,
       ),
-      ...beside(
+      ...inSameNamespace(
         object,
         { group, kind: 'ResourceClaimTemplate', name: resourceClaimTemplateName },
         `${path}.resourceClaimTemplateName`,
@@ -155,9 +162,9 @@ function resourceClaims(object: KubeObject, template: PodTemplate): readonly Fou
   });
 }
 
-function imagePullSecrets(object: KubeObject, template: PodTemplate): readonly Found[] {
+function imagePullSecrets(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   return arrayAt(template.spec, 'imagePullSecrets').flatMap((secret, index) =>
-    beside(
+    inSameNamespace(
       object,
       { kind: 'Secret', name: at(secret, 'name') },
       `${template.path}.imagePullSecrets[${index}].name`,
@@ -166,16 +173,16 @@ function imagePullSecrets(object: KubeObject, template: PodTemplate): readonly F
 }
 
 /** Pods run as `default` unless they name a ServiceAccount. That reference is optional: every namespace has one. */
-function serviceAccount(object: KubeObject, template: PodTemplate): readonly Found[] {
+function serviceAccount(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   const name = serviceAccountOf(template);
   const field = `${template.path}.serviceAccountName`;
-  return beside(object, { kind: 'ServiceAccount', name }, field, name === 'default');
+  return inSameNamespace(object, { kind: 'ServiceAccount', name }, field, name === 'default');
 }
 
 /**
  * Bindings come before pods, because an application that starts without its permissions fails its first API calls.
  */
-function grants(object: KubeObject, template: PodTemplate, inventory: World): readonly Found[] {
+function grants(object: KubeObject, template: PodTemplate, inventory: Inventory): readonly FoundReference[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
   const field = `${template.path}.serviceAccountName`;

@@ -3,10 +3,10 @@
  * are listed in rules.ts. Each is tested individually, including the field path, which users see as evidence.
  */
 import { type KubeObject, type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
+import type { Inventory } from '../inventory.ts';
 import type { Certainty } from '../types.ts';
-import type { World } from '../world.ts';
 
-export interface Found {
+export interface FoundReference {
   readonly to: ObjectRef;
   /** The exact path of the referring value, e.g. `spec.scaleTargetRef`. */
   readonly field: string;
@@ -45,29 +45,29 @@ interface RuleParts extends RuleDescription {
 }
 
 /** A rule that reads only the object itself, so its result can be cached for the lifetime of the object. */
-export interface OwnRule extends RuleParts {
+export interface ObjectRule extends RuleParts {
   readonly inspects?: never;
-  readonly find: (object: KubeObject) => readonly Found[];
+  readonly find: (object: KubeObject) => readonly FoundReference[];
 }
 
 /** A rule that also reads other objects, so it is evaluated again whenever objects are added. */
-export interface WorldRule extends RuleParts {
+export interface InventoryRule extends RuleParts {
   readonly inspects: 'others';
-  readonly find: (object: KubeObject, inventory: World) => readonly Found[];
+  readonly find: (object: KubeObject, inventory: Inventory) => readonly FoundReference[];
 }
 
-export type Rule = OwnRule | WorldRule;
+export type Rule = ObjectRule | InventoryRule;
 
 /** In `kinds`, stands for every kind that a CRD or an aggregated API provides. */
 export const CUSTOM = 'custom kinds';
 
 /** Builds a reference into the referrer's own namespace. Returns none if the name is absent or empty. */
-export function beside(
+export function inSameNamespace(
   object: KubeObject,
   target: { readonly group?: string; readonly kind: string; readonly name: unknown },
   field: string,
   optional: unknown = false,
-): readonly Found[] {
+): readonly FoundReference[] {
   const { namespace } = object.metadata;
   const { group = '', kind, name } = target;
   if (namespace === undefined || typeof name !== 'string' || name === '') return [];
@@ -75,25 +75,33 @@ export function beside(
 }
 
 /** Builds a reference to a cluster-scoped object. Returns none if the name is absent or empty. */
-export function clusterWide(group: string, kind: string, name: unknown, field: string): readonly Found[] {
+export function clusterWide(
+  group: string,
+  kind: string,
+  name: unknown,
+  field: string,
+): readonly FoundReference[] {
   return typeof name === 'string' && name !== '' ? [{ to: { group, kind, name }, field }] : [];
 }
 
 /** If more workloads than this are interchangeable, none is waited for, because some of them will be up anyway. */
-export const CROWD = 8;
+export const MAX_AWAITED_WORKLOADS = 8;
 
 /**
  * Returns references to a Service and to the workloads behind it. A Service alone serves no requests, and one that
  * selects several workloads is in none of their units.
  */
-export function answeredBy(service: Found, inventory: World): readonly Found[] {
+export function serviceWithBackends(
+  service: FoundReference,
+  inventory: Inventory,
+): readonly FoundReference[] {
   const workloads = inventory.workloadsBehind(refKey(service.to));
-  if (workloads.length > CROWD) return [service];
-  return [service, ...workloads.flatMap((key) => foundByKey(key, { ...service, optional: true }))];
+  if (workloads.length > MAX_AWAITED_WORKLOADS) return [service];
+  return [service, ...workloads.flatMap((key) => referenceByKey(key, { ...service, optional: true }))];
 }
 
 /** Builds a reference to an object from its key. */
-export function foundByKey(key: string, evidence: Omit<Found, 'to'>): readonly Found[] {
+export function referenceByKey(key: string, evidence: Omit<FoundReference, 'to'>): readonly FoundReference[] {
   const to = parseRefKey(key);
   return to === undefined ? [] : [{ ...evidence, to }];
 }

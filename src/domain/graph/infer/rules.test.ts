@@ -1,14 +1,14 @@
 import { describe, expect, it } from 'vitest';
-import { outside, policy, promotion, volume, web } from '../../../../test/support/graph/infer/row.ts';
-import { inAccess } from '../../../../test/support/graph/infer/rows-access.ts';
-import { inConfines } from '../../../../test/support/graph/infer/rows-confines.ts';
-import { inCustomResources } from '../../../../test/support/graph/infer/rows-custom-resources.ts';
-import { backend, crd, guard, inExtensions } from '../../../../test/support/graph/infer/rows-extensions.ts';
-import { inNetwork } from '../../../../test/support/graph/infer/rows-network.ts';
-import { inPods } from '../../../../test/support/graph/infer/rows-pods.ts';
-import { inScaling } from '../../../../test/support/graph/infer/rows-scaling.ts';
-import { inStorage } from '../../../../test/support/graph/infer/rows-storage.ts';
-import { inStructure } from '../../../../test/support/graph/infer/rows-structure.ts';
+import { dbService, policy, promotion, volume, web } from '../../../../test/support/graph/infer/row.ts';
+import { rbacRows } from '../../../../test/support/graph/infer/rows-access.ts';
+import { customResourceRows } from '../../../../test/support/graph/infer/rows-custom-resources.ts';
+import { backend, crd, extensionRows, guard } from '../../../../test/support/graph/infer/rows-extensions.ts';
+import { networkRows } from '../../../../test/support/graph/infer/rows-network.ts';
+import { podConstraintRows } from '../../../../test/support/graph/infer/rows-pod-constraints.ts';
+import { podRows } from '../../../../test/support/graph/infer/rows-pods.ts';
+import { scalingRows } from '../../../../test/support/graph/infer/rows-scaling.ts';
+import { storageRows } from '../../../../test/support/graph/infer/rows-storage.ts';
+import { structureRows } from '../../../../test/support/graph/infer/rows-structure.ts';
 import { anObject, ownedBy } from '../../../../test/support/objects.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { objectKey, refKey } from '../../../api/object.ts';
@@ -25,15 +25,15 @@ const lookup: KindLookup = (group, kind) => {
 };
 
 const tables = [
-  { family: 'pods', rows: inPods, always: false },
-  { family: 'custom resources that run pods', rows: inCustomResources, always: false },
-  { family: 'extensions', rows: inExtensions, always: false },
-  { family: 'storage', rows: inStorage, always: false },
-  { family: 'network', rows: inNetwork, always: false },
-  { family: 'pod constraints', rows: inConfines, always: false },
-  { family: 'access', rows: inAccess, always: false },
-  { family: 'scaling', rows: inScaling, always: false },
-  { family: 'structure', rows: inStructure, always: true },
+  { family: 'pods', rows: podRows, always: false },
+  { family: 'custom resources that run pods', rows: customResourceRows, always: false },
+  { family: 'extensions', rows: extensionRows, always: false },
+  { family: 'storage', rows: storageRows, always: false },
+  { family: 'network', rows: networkRows, always: false },
+  { family: 'pod constraints', rows: podConstraintRows, always: false },
+  { family: 'access', rows: rbacRows, always: false },
+  { family: 'scaling', rows: scalingRows, always: false },
+  { family: 'structure', rows: structureRows, always: true },
 ];
 
 /** Returns the references that one rule finds, whether or not their targets exist. */
@@ -161,12 +161,12 @@ describe('values that are not references', () => {
     {
       what: 'a name outside of the cluster',
       rule: 'external-name',
-      objects: [outside({ type: 'ExternalName', externalName: 'db.example.com' })],
+      objects: [dbService({ type: 'ExternalName', externalName: 'db.example.com' })],
     },
     {
       what: 'a Service with a selector',
       rule: 'service-endpoints',
-      objects: [outside({ selector: { app: 'db' } })],
+      objects: [dbService({ selector: { app: 'db' } })],
     },
     {
       what: 'an API that the cluster serves itself',

@@ -4,14 +4,14 @@ import { isCustom, kindOf } from '../kinds.ts';
 import { accessRules } from './access.ts';
 import { admissionRule } from './admission.ts';
 import { affinityRule } from './affinity.ts';
-import { confiningRules } from './confines.ts';
 import { extensionRules } from './extension.ts';
 import { istioRules } from './istio.ts';
 import { settingRules } from './named-in-settings.ts';
 import { networkRules } from './network.ts';
 import { operatorRules } from './operators.ts';
+import { podConstraintRules } from './pod-constraints.ts';
 import { podRules } from './pods.ts';
-import { CUSTOM, type OwnRule, type Rule, type RuleDescription, type WorldRule } from './rule.ts';
+import { CUSTOM, type InventoryRule, type ObjectRule, type Rule, type RuleDescription } from './rule.ts';
 import { scalingRules } from './scaling.ts';
 import { serviceNameRules } from './service-names.ts';
 import { stateRule } from './state-first.ts';
@@ -23,7 +23,7 @@ export const inferenceRules: readonly Rule[] = [
   ...podRules,
   ...storageRules,
   ...networkRules,
-  ...confiningRules,
+  ...podConstraintRules,
   ...accessRules,
   ...scalingRules,
   ...extensionRules,
@@ -44,7 +44,7 @@ export const ruleCatalogue: readonly RuleDescription[] = [
 ].map(({ name, kinds, reads, certainty, description }) => ({ name, kinds, reads, certainty, description }));
 
 /** The rules whose targets are only looked up in protected namespaces. See `Rule.protectedNamespacesOnly`. */
-export const stayingRules: ReadonlySet<string> = new Set(
+export const protectedNamespaceRules: ReadonlySet<string> = new Set(
   inferenceRules
     .filter(
       ({ protectedNamespacesOnly, certainty }) => protectedNamespacesOnly === true || certainty === 'likely',
@@ -54,8 +54,8 @@ export const stayingRules: ReadonlySet<string> = new Set(
 
 /** The rules that apply to one kind. */
 export interface KindRules {
-  readonly own: readonly OwnRule[];
-  readonly inventory: readonly WorldRule[];
+  readonly own: readonly ObjectRule[];
+  readonly inventory: readonly InventoryRule[];
 }
 
 /** Returns the rules for an object's kind. It is called for every object, so it must not search. */

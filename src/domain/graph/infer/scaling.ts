@@ -2,7 +2,7 @@
 import { at, textAt } from '../../../api/fields.ts';
 import { groupOf } from '../../../api/object.ts';
 import { selectorAt } from '../labels.ts';
-import { beside, foundByKey, type Rule } from './rule.ts';
+import { inSameNamespace, type Rule, referenceByKey } from './rule.ts';
 
 export const scalingRules: readonly Rule[] = [
   {
@@ -16,7 +16,7 @@ export const scalingRules: readonly Rule[] = [
       const kind = textAt(target, 'kind');
       const group = groupOf(textAt(target, 'apiVersion') ?? '');
       if (kind === undefined) return [];
-      return beside(autoscaler, { group, kind, name: at(target, 'name') }, 'spec.scaleTargetRef');
+      return inSameNamespace(autoscaler, { group, kind, name: at(target, 'name') }, 'spec.scaleTargetRef');
     },
   },
   {
@@ -32,7 +32,7 @@ export const scalingRules: readonly Rule[] = [
       if (namespace === undefined || selector === undefined) return [];
       return inventory
         .workloadsMatching(namespace, selector)
-        .flatMap((key) => foundByKey(key, { field: 'spec.selector', optional: true }));
+        .flatMap((key) => referenceByKey(key, { field: 'spec.selector', optional: true }));
     },
   },
 ];

@@ -5,11 +5,18 @@
  */
 import { arrayAt, at, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { containersOf, type PodTemplate, podTemplatesOf } from '../pod-template.ts';
-import { perWorld, type World } from '../world.ts';
-import { type Host, hostOf, hostsIn, hostsInCommand, LONGEST, serviceNamed } from './host-names.ts';
+import {
+  type Host,
+  hostOf,
+  hostsIn,
+  hostsInCommand,
+  MAX_SCANNED_LENGTH,
+  resolveServiceName,
+} from './host-names.ts';
 import { POD_KINDS } from './pods.ts';
-import { answeredBy, type Found, type Rule } from './rule.ts';
+import { type FoundReference, type Rule, serviceWithBackends } from './rule.ts';
 import { commandsOf, environmentOf } from './settings.ts';
 
 export const serviceNameRules: readonly Rule[] = [
@@ -50,16 +57,16 @@ interface HostMention {
   readonly field: string;
 }
 
-type Reader = (object: KubeObject, template: PodTemplate, inventory: World) => readonly HostMention[];
+type Reader = (object: KubeObject, template: PodTemplate, inventory: Inventory) => readonly HostMention[];
 
-function namesIn(object: KubeObject, inventory: World, read: Reader): readonly Found[] {
+function namesIn(object: KubeObject, inventory: Inventory, read: Reader): readonly FoundReference[] {
   const { namespace } = object.metadata;
   if (namespace === undefined) return [];
   return podTemplatesOf(object).flatMap((template) =>
     read(object, template, inventory).flatMap(({ host, field }) => {
-      const to = serviceNamed(host.name, namespace, inventory);
+      const to = resolveServiceName(host.name, namespace, inventory);
       if (to === undefined || isApiServer(to) || !listensOn(to, host, inventory)) return [];
-      return answeredBy({ to, field, matched: host.matched, optional: true }, inventory);
+      return serviceWithBackends({ to, field, matched: host.matched, optional: true }, inventory);
     }),
   );
 }
@@ -68,7 +75,7 @@ const isApiServer = ({ namespace, name }: ObjectRef): boolean =>
   namespace === 'default' && name === 'kubernetes';
 
 /** A Service matches only if it exposes the named port. A headless Service matches any port. */
-function listensOn(to: ObjectRef, { port }: Host, inventory: World): boolean {
+function listensOn(to: ObjectRef, { port }: Host, inventory: Inventory): boolean {
   const service = inventory.objects.get(refKey(to));
   const ports = arrayAt(service, 'spec', 'ports');
   if (port === undefined || ports.length === 0 || at(service, 'spec', 'clusterIP') === 'None') return true;
@@ -102,9 +109,9 @@ const commands: Reader = (object, template) =>
   });
 
 /** Caches the hosts in each ConfigMap entry, so that it is scanned once however many workloads use it. */
-const configMapHosts = perWorld(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
+const configMapHosts = perInventory(() => new Map<string, ReadonlyMap<string, readonly Host[]>>());
 
-function hostsOfConfigMap(key: string, inventory: World): ReadonlyMap<string, readonly Host[]> {
+function hostsOfConfigMap(key: string, inventory: Inventory): ReadonlyMap<string, readonly Host[]> {
   const read = configMapHosts(inventory);
   const known = read.get(key);
   if (known !== undefined) return known;
@@ -128,11 +135,15 @@ const IN_FILE =
   /(?<![\w.-])([\w.-]{1,64})["']?[ \t]{0,8}[:=][ \t]{0,8}["']?([a-z][-a-z0-9.]{0,252})["']?(?=[ \t]{0,8}(?:[,;}\]#\r\n]|$))/gi;
 
 const hostsOfFile = (text: string): readonly Host[] =>
-  [...text.slice(0, LONGEST).matchAll(IN_FILE)].flatMap(([, name = '', value = '']) =>
+  [...text.slice(0, MAX_SCANNED_LENGTH).matchAll(IN_FILE)].flatMap(([, name = '', value = '']) =>
     isHostSetting(name) ? (hostOf(value) ?? []) : [],
   );
 
-function configuration(object: KubeObject, template: PodTemplate, inventory: World): readonly HostMention[] {
+function configuration(
+  object: KubeObject,
+  template: PodTemplate,
+  inventory: Inventory,
+): readonly HostMention[] {
   const { namespace } = object.metadata;
   const entry = (name: unknown, only?: string): readonly HostMention[] => {
     if (typeof name !== 'string') return [];

@@ -5,9 +5,9 @@
  * edges to know what the operator's workloads use.
  */
 import { groupOf, type KubeObject, refKey } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import type { ObjectEdge } from '../types.ts';
-import { perWorld, type World } from '../world.ts';
 import { CUSTOM, type RuleDescription } from './rule.ts';
 
 /** Edges of this rule are the first to be dropped when they lie on a cycle. See certain-order.ts. */
@@ -31,7 +31,7 @@ const STATE_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'Persis
 const SEALED_SECRET_KIND = 'SealedSecret.bitnami.com';
 
 /** @param inferred the edges of all rules, which show what the operator's workloads use */
-export function stateEdges(inventory: World, inferred: readonly ObjectEdge[]): readonly ObjectEdge[] {
+export function stateEdges(inventory: Inventory, inferred: readonly ObjectEdge[]): readonly ObjectEdge[] {
   const edges = new Map<string, ObjectEdge>();
   const add = (from: string | undefined, to: string, field: string) => {
     if (from === undefined || from === to || edges.has(`${from} ${to}`)) return;
@@ -50,22 +50,22 @@ export function stateEdges(inventory: World, inferred: readonly ObjectEdge[]): r
 }
 
 /** Whether an object is operator-managed state, and therefore comes before its owners. */
-export const isStateOfOperator = (object: KubeObject, inventory: World): boolean =>
+export const isOperatorState = (object: KubeObject, inventory: Inventory): boolean =>
   isState(object) && managingResourceOf(object, inventory) !== undefined;
 
 const isState = (object: KubeObject): boolean => STATE_KINDS.has(kindOf(object));
 
 /** Returns the key of the topmost custom resource in an object's chain of controlling owners. */
-function managingResourceOf(object: KubeObject, inventory: World): string | undefined {
+function managingResourceOf(object: KubeObject, inventory: Inventory): string | undefined {
   const controller = controllerOf(object, inventory);
   return controller === undefined ? undefined : topmostCustomResource(controller, inventory);
 }
 
 /** Caches, by object key, the topmost custom resource in the owner chain that ends with that object. */
-const topmostByKey = perWorld(() => new Map<string, string | undefined>());
+const topmostByKey = perInventory(() => new Map<string, string | undefined>());
 
 /** Visits each object once and avoids recursion, because anyone who can write ConfigMaps can make a chain long. */
-function topmostCustomResource(last: string, inventory: World): string | undefined {
+function topmostCustomResource(last: string, inventory: Inventory): string | undefined {
   const known = topmostByKey(inventory);
   const chain: string[] = [];
   let next: string | undefined = last;
@@ -86,7 +86,7 @@ function topmostCustomResource(last: string, inventory: World): string | undefin
 }
 
 /** Returns the key of an object's controlling owner, if that owner is among the objects. */
-function controllerOf({ metadata }: KubeObject, inventory: World): string | undefined {
+function controllerOf({ metadata }: KubeObject, inventory: Inventory): string | undefined {
   const owner = metadata.ownerReferences?.find(({ controller }) => controller === true);
   if (owner === undefined) return undefined;
   const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };

@@ -1,15 +1,15 @@
 /** Rules for the dependencies of PVCs, and for the PVCs that a StatefulSet derives from its templates. */
 import { arrayAt, at, fieldsAt, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { kindOf } from '../kinds.ts';
 import { podTemplatesOf } from '../pod-template.ts';
 import { storageClassOf } from '../storage-class.ts';
-import { perWorld, type World } from '../world.ts';
 import { POD_KINDS } from './pods.ts';
-import { beside, clusterWide, type Found, type Rule } from './rule.ts';
+import { clusterWide, type FoundReference, inSameNamespace, type Rule } from './rule.ts';
 
 /** @param path the path of the PVC template including a trailing dot, or empty for a PVC */
-function storageClass(pvc: unknown, path = ''): readonly Found[] {
+function storageClass(pvc: unknown, path = ''): readonly FoundReference[] {
   const requested = storageClassOf(pvc);
   return requested === undefined
     ? []
@@ -114,7 +114,7 @@ export const storageRules: readonly Rule[] = [
  * These references are optional: volume data is replicated separately, and the source of a PVC that was populated
  * long ago often no longer exists.
  */
-function dataSources(pvc: KubeObject): readonly Found[] {
+function dataSources(pvc: KubeObject): readonly FoundReference[] {
   return ['dataSource', 'dataSourceRef'].flatMap((field) => {
     const kind = textAt(pvc, 'spec', field, 'kind');
     const name = textAt(pvc, 'spec', field, 'name');
@@ -133,8 +133,8 @@ const MAX_PVC_LOOKUPS = 256;
  * otherwise. Applied first, they keep their size, class and data. Applied later, the StatefulSet would already
  * have created empty ones. The first ordinals are always returned, and higher ones only if the PVC is known.
  */
-function pvcsOfTemplates(set: KubeObject, inventory: World): readonly Found[] {
-  const prefixes = claimPrefixes(set);
+function pvcsOfTemplates(set: KubeObject, inventory: Inventory): readonly FoundReference[] {
+  const prefixes = pvcPrefixes(set);
   const { first, end } = ordinalsOf(set);
   const lookupCount = Math.max(0, Math.min(end - first, Math.ceil(MAX_PVC_LOOKUPS / prefixes.length)));
   return prefixes.flatMap((prefix, index) => {
@@ -144,13 +144,13 @@ function pvcsOfTemplates(set: KubeObject, inventory: World): readonly Found[] {
     const field = `spec.volumeClaimTemplates[${index}].metadata.name`;
     const stem = prefix.slice(prefix.indexOf('/') + 1);
     return [...ordinals, ...others].flatMap((ordinal) =>
-      beside(set, { kind: 'PersistentVolumeClaim', name: `${stem}-${ordinal}` }, field, true),
+      inSameNamespace(set, { kind: 'PersistentVolumeClaim', name: `${stem}-${ordinal}` }, field, true),
     );
   });
 }
 
 /** Returns the names of a StatefulSet's PVCs without their ordinals, one per template: `shop/data-db`. */
-export function claimPrefixes(set: KubeObject): readonly string[] {
+export function pvcPrefixes(set: KubeObject): readonly string[] {
   if (kindOf(set) !== 'StatefulSet.apps') return [];
   const { namespace, name } = set.metadata;
   return arrayAt(set, 'spec', 'volumeClaimTemplates').map(
@@ -171,17 +171,17 @@ export function hasOrdinal(set: KubeObject, ordinal: number): boolean {
 }
 
 /** Splits a PVC name into a prefix (see {@link pvcPrefixes}) and an ordinal, which is NaN if the name has none. */
-export function claimPlace({ metadata }: KubeObject): { readonly place: string; readonly ordinal: number } {
+export function parsePvcName({ metadata }: KubeObject): { readonly place: string; readonly ordinal: number } {
   const [, prefix = '', ordinal] = /^(.+)-(0|[1-9]\d*)$/.exec(metadata.name) ?? [];
   return { place: `${metadata.namespace}/${prefix}`, ordinal: Number(ordinal) };
 }
 
 /** Indexes the ordinals of the known PVCs by prefix. */
-const pvcOrdinals = perWorld((inventory) => {
+const pvcOrdinals = perInventory((inventory) => {
   const ordinals = new Map<string, number[]>();
   for (const object of inventory.objects.values()) {
     if (kindOf(object) !== 'PersistentVolumeClaim') continue;
-    const { place, ordinal } = claimPlace(object);
+    const { place, ordinal } = parsePvcName(object);
     const known = ordinals.get(place);
     if (known === undefined) ordinals.set(place, [ordinal]);
     else known.push(ordinal);
@@ -192,7 +192,7 @@ const pvcOrdinals = perWorld((inventory) => {
 /**
  * Parameters come in pairs, `…-secret-name` and `…-secret-namespace`. Values with `${…}` are per-volume templates.
  */
-function classSecrets(object: KubeObject): readonly Found[] {
+function classSecrets(object: KubeObject): readonly FoundReference[] {
   const parameters = fieldsAt(object, 'parameters') ?? {};
   return Object.entries(parameters).flatMap(([parameter, name]) => {
     const namespace = parameters[`${parameter}space`];

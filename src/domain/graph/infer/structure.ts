@@ -3,10 +3,10 @@
  * owners. They apply even when inference is off, because an object cannot be created without them.
  */
 import { groupOf, type KubeObject, type ObjectRef, refKey } from '../../../api/object.ts';
-import type { World } from '../world.ts';
+import type { Inventory } from '../inventory.ts';
 import { NAMESPACE_RULE } from './namespace-rule.ts';
-import { CUSTOM, clusterWide, type Found, type Rule } from './rule.ts';
-import { isStateOfOperator } from './state-first.ts';
+import { CUSTOM, clusterWide, type FoundReference, type Rule } from './rule.ts';
+import { isOperatorState } from './state-first.ts';
 
 /** Edges of this rule are dropped when they lie on a cycle. See certain-order.ts. */
 export const OWNER_RULE = 'owner';
@@ -53,7 +53,7 @@ export const structureRules: readonly Rule[] = [
   },
 ];
 
-function definition(object: KubeObject, inventory: World): readonly Found[] {
+function definition(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const group = groupOf(object.apiVersion);
   // An aggregated API has no CRDs.
   if (inventory.apiServiceOf(object.apiVersion) !== undefined) return [];
@@ -65,11 +65,11 @@ function definition(object: KubeObject, inventory: World): readonly Found[] {
   return clusterWide('apiextensions.k8s.io', 'CustomResourceDefinition', name, 'apiVersion');
 }
 
-function owners(object: KubeObject, inventory: World): readonly Found[] {
-  const comesBeforeOwner = isStateOfOperator(object, inventory);
+function owners(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
+  const comesBeforeOwner = isOperatorState(object, inventory);
   return (object.metadata.ownerReferences ?? []).map((owner, index) => {
     const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
-    const reference: Found = {
+    const reference: FoundReference = {
       to: ownerRef(object, ref, inventory),
       field: `metadata.ownerReferences[${index}]`,
     };
@@ -78,7 +78,7 @@ function owners(object: KubeObject, inventory: World): readonly Found[] {
 }
 
 /** An owner reference does not record the owner's scope. A namespaced owner is always in the object's namespace. */
-function ownerRef(object: KubeObject, owner: ObjectRef, inventory: World): ObjectRef {
+function ownerRef(object: KubeObject, owner: ObjectRef, inventory: Inventory): ObjectRef {
   const { namespace } = object.metadata;
   if (namespace === undefined || inventory.objects.has(refKey(owner))) return owner;
   const namespaced = inventory.lookup(owner.group, owner.kind)?.namespaced ?? true;

@@ -2,7 +2,7 @@
 import { arrayAt, at, isFields } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { PodTemplate } from '../pod-template.ts';
-import { beside, type Found } from './rule.ts';
+import { type FoundReference, inSameNamespace } from './rule.ts';
 
 /** Returns the volumes and the sources of projected volumes, which have the same fields one level deeper. */
 function volumeSources(template: PodTemplate): readonly { source: unknown; path: string }[] {
@@ -16,10 +16,10 @@ function volumeSources(template: PodTemplate): readonly { source: unknown; path:
   });
 }
 
-export function volumeConfigMaps(object: KubeObject, template: PodTemplate): readonly Found[] {
+export function volumeConfigMaps(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   return volumeSources(template).flatMap(({ source, path }) => {
     const configMap = at(source, 'configMap');
-    return beside(
+    return inSameNamespace(
       object,
       { kind: 'ConfigMap', name: at(configMap, 'name') },
       `${path}.configMap.name`,
@@ -35,14 +35,14 @@ const SECRET_FIELDS: readonly (readonly string[])[] = [
   ['nodePublishSecretRef', 'name'],
 ];
 
-export function volumeSecrets(object: KubeObject, template: PodTemplate): readonly Found[] {
+export function volumeSecrets(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   return volumeSources(template).flatMap(({ source, path }) => {
     const types = isFields(source) ? Object.entries(source) : [];
     return types.flatMap(([type, settings]) => {
       // A projected `secret` source uses `name`. In other volume types, `name` does not refer to a Secret.
       const fields = type === 'secret' ? [...SECRET_FIELDS, ['name']] : SECRET_FIELDS;
       return fields.flatMap((field) =>
-        beside(
+        inSameNamespace(
           object,
           { kind: 'Secret', name: at(settings, ...field) },
           `${path}.${type}.${field.join('.')}`,
@@ -54,7 +54,7 @@ export function volumeSecrets(object: KubeObject, template: PodTemplate): readon
 }
 
 /** A StatefulSet's volumeClaimTemplate replaces a volume of the same name. */
-export function volumeClaims(object: KubeObject, template: PodTemplate): readonly Found[] {
+export function volumePvcs(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   const replaced = new Set(
     arrayAt(object, 'spec', 'volumeClaimTemplates').map((claim) => at(claim, 'metadata', 'name')),
   );
@@ -62,19 +62,19 @@ export function volumeClaims(object: KubeObject, template: PodTemplate): readonl
     if (replaced.has(at(volume, 'name'))) return [];
     const field = `${template.path}.volumes[${index}].persistentVolumeClaim.claimName`;
     const name = at(volume, 'persistentVolumeClaim', 'claimName');
-    return beside(object, { kind: 'PersistentVolumeClaim', name }, field);
+    return inSameNamespace(object, { kind: 'PersistentVolumeClaim', name }, field);
   });
 }
 
 const SECRETS_STORE = 'secrets-store.csi.k8s.io';
 
 /** The driver cannot mount the volume without the SecretProviderClass, so the pod would not start. */
-export function volumeSecretProviders(object: KubeObject, template: PodTemplate): readonly Found[] {
+export function volumeSecretProviders(object: KubeObject, template: PodTemplate): readonly FoundReference[] {
   const target = { group: 'secrets-store.csi.x-k8s.io', kind: 'SecretProviderClass' };
   return arrayAt(template.spec, 'volumes').flatMap((volume, index) => {
     if (at(volume, 'csi', 'driver') !== SECRETS_STORE) return [];
     const name = at(volume, 'csi', 'volumeAttributes', 'secretProviderClass');
     const field = `${template.path}.volumes[${index}].csi.volumeAttributes.secretProviderClass`;
-    return beside(object, { ...target, name }, field);
+    return inSameNamespace(object, { ...target, name }, field);
   });
 }

@@ -3,11 +3,11 @@
  * healthy before those in a higher one. The edges are only likely, because waves are often set for tidiness.
  */
 import { groupOf, type KubeObject } from '../../../api/object.ts';
+import { type Inventory, perInventory } from '../inventory.ts';
 import { isCustom, kindOf } from '../kinds.ts';
 import { podTemplatesOf } from '../pod-template.ts';
 import { compareText } from '../sorting.ts';
-import { perWorld, type World } from '../world.ts';
-import { type Found, foundByKey, type Rule } from './rule.ts';
+import { type FoundReference, type Rule, referenceByKey } from './rule.ts';
 
 const WAVE = 'argocd.argoproj.io/sync-wave';
 const TRACKING = 'argocd.argoproj.io/tracking-id';
@@ -31,7 +31,7 @@ interface Wave {
   readonly keys: readonly string[];
 }
 
-function earlierWave(object: KubeObject, inventory: World): readonly Found[] {
+function earlierWave(object: KubeObject, inventory: Inventory): readonly FoundReference[] {
   const application = applicationOf(object);
   const number = waveOf(object);
   const waves = application === undefined ? undefined : wavesByApplication(inventory).get(application);
@@ -39,11 +39,11 @@ function earlierWave(object: KubeObject, inventory: World): readonly Found[] {
   const index = waves.findIndex((wave) => wave.number === number);
   const before = waves[index - 1];
   const field = `metadata.annotations["${WAVE}"]`;
-  return (before?.keys ?? []).flatMap((key) => foundByKey(key, { field, optional: true }));
+  return (before?.keys ?? []).flatMap((key) => referenceByKey(key, { field, optional: true }));
 }
 
 /** Indexes the waves of each application, lowest first, keeping only the objects that the next wave waits for. */
-const wavesByApplication = perWorld((inventory) => {
+const wavesByApplication = perInventory((inventory) => {
   const applications = new Map<string, Map<number, string[]>>();
   for (const [key, object] of inventory.objects) {
     const application = applicationOf(object);
@@ -60,7 +60,7 @@ const wavesByApplication = perWorld((inventory) => {
   );
 });
 
-function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, inventory: World): readonly Wave[] {
+function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, inventory: Inventory): readonly Wave[] {
   return [...waves]
     .toSorted(([a], [b]) => a - b)
     .map(([number, keys]) => ({ number, keys: awaited(keys, inventory) }));
@@ -70,7 +70,7 @@ function sortedWaves(waves: ReadonlyMap<number, readonly string[]>, inventory: W
  * Picks the objects that take time to become ready. If there are none, picks all, so that earlier waves still
  * count.
  */
-function awaited(keys: readonly string[], inventory: World): readonly string[] {
+function awaited(keys: readonly string[], inventory: Inventory): readonly string[] {
   const active = keys.filter((key) => isActive(inventory.objects.get(key)));
   return (active.length > 0 ? active : keys).toSorted(compareText).slice(0, MAX_AWAITED_PER_WAVE);
 }

@@ -6,7 +6,7 @@
  */
 
 /** A status value that shows that a run has finished. Any one of them is sufficient. */
-export type EndSign =
+export type FinishSignal =
   | { readonly condition: string; readonly is: readonly ('True' | 'False')[] }
   /** `path` is relative to `status`. Without `is`, any value matches. */
   | { readonly path: readonly string[]; readonly is?: readonly string[] };
@@ -14,10 +14,10 @@ export type EndSign =
 export interface RunOnce {
   /** Kinds with their group, such as `PipelineRun.tekton.dev`. */
   readonly kinds: readonly string[];
-  readonly ends: readonly EndSign[];
+  readonly ends: readonly FinishSignal[];
 }
 
-const trueConditions = (...conditions: readonly string[]): readonly EndSign[] =>
+const trueConditions = (...conditions: readonly string[]): readonly FinishSignal[] =>
   conditions.map((condition) => ({ condition, is: ['True'] }));
 
 export const runOnceKinds: readonly RunOnce[] = [

@@ -3,10 +3,17 @@ import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../kinds.ts';
 import type { Readiness, ReadinessRule } from '../types.ts';
-import { conditionOf, explain, failed, observed, progressing, ready } from './verdict.ts';
+import {
+  awaitObservedGeneration,
+  conditionOf,
+  describeCondition,
+  failed,
+  progressing,
+  ready,
+} from './verdict.ts';
 
 export const deployment: ReadinessRule = (object) => {
-  const unobserved = observed(object);
+  const unobserved = awaitObservedGeneration(object);
   if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const total = numberAt(object, 'status', 'replicas') ?? 0;
@@ -33,7 +40,7 @@ function withPassedDeadline(object: KubeObject, state: Readiness): Readiness {
 }
 
 export const statefulSet: ReadinessRule = (object) => {
-  const unobserved = observed(object);
+  const unobserved = awaitObservedGeneration(object);
   if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const counts = countsOf(object, 'updatedReplicas', 'availableReplicas');
@@ -46,7 +53,7 @@ export const statefulSet: ReadinessRule = (object) => {
 };
 
 export const daemonSet: ReadinessRule = (object) => {
-  const unobserved = observed(object);
+  const unobserved = awaitObservedGeneration(object);
   if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'status', 'desiredNumberScheduled') ?? 0;
   const counts = countsOf(object, 'updatedNumberScheduled', 'numberAvailable');
@@ -56,7 +63,7 @@ export const daemonSet: ReadinessRule = (object) => {
 
 /** ReplicaSets and ReplicationControllers have a single template, so their replicas are never outdated. */
 export const replicaSet: ReadinessRule = (object) => {
-  const unobserved = observed(object);
+  const unobserved = awaitObservedGeneration(object);
   if (unobserved !== undefined) return unobserved;
   const wanted = numberAt(object, 'spec', 'replicas') ?? 1;
   const total = numberAt(object, 'status', 'replicas') ?? 0;
@@ -120,5 +127,7 @@ function rolledOut(object: KubeObject, { wanted, total, updated, available }: Co
 /** Appends the reason why pods cannot be created, such as an exceeded quota, if the controller reports one. */
 function withCause(object: KubeObject, message: string): string {
   const failure = conditionOf(object, 'ReplicaFailure');
-  return failure?.status === 'True' ? `${message}: ${explain(failure, 'pods cannot be created')}` : message;
+  return failure?.status === 'True'
+    ? `${message}: ${describeCondition(failure, 'pods cannot be created')}`
+    : message;
 }

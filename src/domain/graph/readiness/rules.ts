@@ -4,22 +4,22 @@ import { objectKey } from '../../../api/object.ts';
 import { isAccountToken } from '../account-token.ts';
 import { storageClassOf } from '../storage-class.ts';
 import type { ReadinessRule } from '../types.ts';
-import { lackOf } from './signs.ts';
+import { describeMissingSignal } from './signals.ts';
 import {
+  awaitObservedGeneration,
   conditionOf,
-  explain,
+  describeCondition,
   failed,
-  holds,
+  isCurrentlyTrue,
   isStale,
-  observed,
+  NOT_OBSERVED_MESSAGE,
   progressing,
   ready,
-  UNSEEN,
 } from './verdict.ts';
 
 export const job: ReadinessRule = (object) => {
   const failure = conditionOf(object, 'Failed');
-  if (failure?.status === 'True') return failed(explain(failure, 'the job has failed'));
+  if (failure?.status === 'True') return failed(describeCondition(failure, 'the job has failed'));
   if (conditionOf(object, 'Complete')?.status === 'True') return ready;
   // A Job that was suspended in the source stays suspended, so there is nothing to wait for.
   if (at(object, 'spec', 'suspend') === true) return ready;
@@ -37,7 +37,8 @@ export const pod: ReadinessRule = (object) => {
     (status) => textAt(status, 'state', 'waiting', 'reason') ?? [],
   );
   const scheduled = conditionOf(object, 'PodScheduled');
-  if (scheduled?.status === 'False') return progressing(explain(scheduled, 'not scheduled to a node yet'));
+  if (scheduled?.status === 'False')
+    return progressing(describeCondition(scheduled, 'not scheduled to a node yet'));
   return progressing(
     waiting[0] === undefined ? 'its containers are not ready yet' : `waiting: ${waiting[0]}`,
   );
@@ -47,7 +48,7 @@ export const pod: ReadinessRule = (object) => {
  * A pending PVC with a WaitForFirstConsumer class counts as ready: it is bound only when a pod uses it, and that
  * pod is restored later.
  */
-export const claim: ReadinessRule = (object, context) => {
+export const pvc: ReadinessRule = (object, context) => {
   const phase = textAt(object, 'status', 'phase');
   if (phase === 'Bound') return ready;
   if (phase === 'Lost') return failed('its volume is lost');
@@ -59,9 +60,10 @@ export const claim: ReadinessRule = (object, context) => {
   );
 };
 
-export const definition: ReadinessRule = (object) => {
+export const crd: ReadinessRule = (object) => {
   const names = conditionOf(object, 'NamesAccepted');
-  if (names?.status === 'False') return failed(explain(names, 'its names conflict with another CRD'));
+  if (names?.status === 'False')
+    return failed(describeCondition(names, 'its names conflict with another CRD'));
   return conditionOf(object, 'Established')?.status === 'True' ? ready : progressing('not established yet');
 };
 
@@ -93,7 +95,9 @@ export const quota: ReadinessRule = (object) => {
 export const apiService: ReadinessRule = (object) => {
   const available = conditionOf(object, 'Available');
   if (available?.status === 'True') return ready;
-  return progressing(available === undefined ? 'not available yet' : explain(available, 'not available yet'));
+  return progressing(
+    available === undefined ? 'not available yet' : describeCondition(available, 'not available yet'),
+  );
 };
 
 /**
@@ -103,17 +107,21 @@ export const apiService: ReadinessRule = (object) => {
  */
 export const customResource: ReadinessRule = (object, context) => {
   const stalled = conditionOf(object, 'Stalled');
-  if (stalled?.status === 'True') return failed(explain(stalled, 'its controller reports Stalled'));
+  if (stalled?.status === 'True') return failed(describeCondition(stalled, 'its controller reports Stalled'));
   const unobserved =
-    numberAt(object, 'status', 'observedGeneration') === undefined ? undefined : observed(object);
+    numberAt(object, 'status', 'observedGeneration') === undefined
+      ? undefined
+      : awaitObservedGeneration(object);
   if (unobserved !== undefined) return unobserved;
   const reconciling = conditionOf(object, 'Reconciling');
   if (reconciling?.status === 'True')
-    return progressing(explain(reconciling, 'its controller is still reconciling it'));
+    return progressing(describeCondition(reconciling, 'its controller is still reconciling it'));
   const condition = conditionOf(object, 'Ready') ?? conditionOf(object, 'Available');
-  if (condition !== undefined && !holds(condition, object)) {
-    return progressing(isStale(condition, object) ? UNSEEN : explain(condition, 'not ready yet'));
+  if (condition !== undefined && !isCurrentlyTrue(condition, object)) {
+    return progressing(
+      isStale(condition, object) ? NOT_OBSERVED_MESSAGE : describeCondition(condition, 'not ready yet'),
+    );
   }
-  const missingSignal = lackOf(object, context.shown(objectKey(object)));
+  const missingSignal = describeMissingSignal(object, context.shown(objectKey(object)));
   return missingSignal === undefined ? ready : progressing(missingSignal);
 };

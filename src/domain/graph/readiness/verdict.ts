@@ -32,19 +32,19 @@ export const isStale = ({ observedGeneration }: StatusCondition, { metadata }: K
   observedGeneration !== undefined && observedGeneration < (metadata.generation ?? 0);
 
 /** Whether a condition is true for the current generation. */
-export const holds = (condition: StatusCondition | undefined, object: KubeObject): boolean =>
+export const isCurrentlyTrue = (condition: StatusCondition | undefined, object: KubeObject): boolean =>
   condition?.status === 'True' && !isStale(condition, object);
 
-export const UNSEEN = 'its controller has not seen it yet';
+export const NOT_OBSERVED_MESSAGE = 'its controller has not seen it yet';
 
 /** @returns a progressing result while the status refers to an older generation, otherwise undefined */
-export function observed(object: KubeObject): Readiness | undefined {
+export function awaitObservedGeneration(object: KubeObject): Readiness | undefined {
   const generation = object.metadata.generation ?? 0;
   const observedAt = numberAt(object, 'status', 'observedGeneration') ?? 0;
-  return observedAt < generation ? progressing(UNSEEN) : undefined;
+  return observedAt < generation ? progressing(NOT_OBSERVED_MESSAGE) : undefined;
 }
 
 /** Describes a condition by its message, its reason or the fallback text, whichever is set first. */
-export function explain(condition: StatusCondition, fallback: string): string {
+export function describeCondition(condition: StatusCondition, fallback: string): string {
   return condition.message || condition.reason || fallback;
 }

@@ -10,7 +10,7 @@ import { progressing, ready } from './verdict.ts';
  */
 export const webhooks: ReadinessRule = (object, context) => {
   const unready = backendsOf(object).find(
-    ({ namespace, name }) => context.isAnswered(namespace, name) === false,
+    ({ namespace, name }) => context.hasReadyEndpoint(namespace, name) === false,
   );
   return unready === undefined
     ? ready

@@ -2,8 +2,8 @@
  * Renders a graph as Graphviz DOT, Mermaid or complete JSON. Arrows point from a dependant to its dependency.
  * Object names appear only in quoted labels, and node IDs are generated.
  */
-import { grouped } from '../grouped.ts';
-import { count, shortener } from './names.ts';
+import { groupBy } from '../group-by.ts';
+import { count, keyShortener } from './names.ts';
 import type { GraphRecord } from './record.ts';
 import { keysOf } from './tree.ts';
 import { byWave } from './waves.ts';
@@ -24,7 +24,7 @@ interface Diagram {
 }
 
 function diagramOf(record: GraphRecord): Diagram {
-  const short = shortener(keysOf(record));
+  const short = keyShortener(keysOf(record));
   const ids = new Map(record.units.map(({ id }, index) => [id, `u${index + 1}`]));
   const sizes = new Map(record.units.map(({ id, objects }) => [id, objects.length]));
   const steps = new Set(record.longestPath.slice(1).map((to, index) => `${to} ${record.longestPath[index]}`));
@@ -51,7 +51,7 @@ const labelOf = (name: string, objects = 1): readonly string[] =>
 export function renderDot(record: GraphRecord): string {
   const { nodes, links } = diagramOf(record);
   const { namespace, name } = record.scenario;
-  const ranks = grouped(nodes, ({ wave }) => wave);
+  const ranks = groupBy(nodes, ({ wave }) => wave);
   const lines = [
     `digraph ${dotText([`${namespace}/${name}`])} {`,
     '  rankdir=RL;',

@@ -4,7 +4,7 @@
  */
 
 /** Returns a function that shortens the keys of one graph. A kind that exists in two groups keeps its group. */
-export function shortener(keys: Iterable<string>): (key: string) => string {
+export function keyShortener(keys: Iterable<string>): (key: string) => string {
   const groups = new Map<string, string>();
   const ambiguous = new Set<string>();
   for (const key of keys) {
@@ -46,7 +46,7 @@ export function bytesText(bytes: number): string {
 const MAX_PARTIAL_WORD = 12;
 
 /** Removes the middle of a text that is longer than `width`, because the ends of a field path matter most. */
-export function shortened(text: string, width: number): string {
+export function truncateMiddle(text: string, width: number): string {
   if (text.length <= width) return text;
   const kept = Math.max(width - 1, 2);
   const head = Math.min(Math.floor(kept / 3), 13);

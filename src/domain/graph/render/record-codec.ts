@@ -4,7 +4,7 @@
  */
 import { promisify } from 'node:util';
 import { gzip } from 'node:zlib';
-import { everSmaller, type GraphRecord } from './record.ts';
+import { type GraphRecord, shrinkingRecords } from './record.ts';
 
 /**
  * In characters. A ConfigMap holds at most 1 MiB of data and an etcd object 1.5 MiB. The rest is left for
@@ -18,7 +18,7 @@ export type Packed =
 
 /** Packs as much of the record as fits into `limit` characters. */
 export async function pack(record: GraphRecord, limit = PACKED_LIMIT): Promise<Packed> {
-  for (const smaller of everSmaller(record)) {
+  for (const smaller of shrinkingRecords(record)) {
     const text = (await promisify(gzip)(JSON.stringify(smaller))).toString('base64');
     if (text.length <= limit) return { kind: 'packed', text, record: smaller };
   }

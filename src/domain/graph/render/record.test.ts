@@ -2,7 +2,7 @@ import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
 import { manifestOf } from '../../../../test/support/execution/manifest.ts';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
-import { essenceOf, type GraphRecord, recordOf } from './record.ts';
+import { type GraphRecord, graphFingerprint, recordOf } from './record.ts';
 import { pack } from './record-codec.ts';
 import { unpack } from './unpack.ts';
 
@@ -86,7 +86,7 @@ describe('the record of a point', () => {
 
 describe('whether a graph changed', () => {
   const manifest = manifestOf({ units: ['Secret/shop/a'], objects: [] });
-  const essence = (changes: Partial<GraphRecord>) => essenceOf({ ...recordOf(manifest), ...changes });
+  const essence = (changes: Partial<GraphRecord>) => graphFingerprint({ ...recordOf(manifest), ...changes });
 
   it('does not depend on the point, on sizes, or on short-lived Pods', () => {
     const objects = [{ key: 'Secret/shop/a', bytes: 1 }];

@@ -103,7 +103,7 @@ const SHORT_LIVED_REASONS: ReadonlySet<string> = new Set([
  * Returns the text that is hashed to detect a changed graph. It ignores the recovery point, object sizes and
  * short-lived objects such as Pods.
  */
-export function essenceOf(record: GraphRecord): string {
+export function graphFingerprint(record: GraphRecord): string {
   const { point: _point, sequence: _sequence, capturedAt: _capturedAt, ...graph } = record;
   const { notChosen: _notChosen, objects, leftOut, ...rest } = graph;
   return JSON.stringify({
@@ -114,7 +114,7 @@ export function essenceOf(record: GraphRecord): string {
 }
 
 /** Yields the record and then progressively smaller versions, each listing what it omits. */
-export function* everSmaller(whole: GraphRecord): Generator<GraphRecord> {
+export function* shrinkingRecords(whole: GraphRecord): Generator<GraphRecord> {
   yield whole;
   const objects = whole.objects.map(({ key, bytes }) => ({ key, bytes }));
   const hadWhy = whole.objects.some(({ why }) => why !== undefined);

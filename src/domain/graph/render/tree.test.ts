@@ -1,7 +1,7 @@
 import { describe, expect, it } from 'vitest';
 import { shopRecord } from '../../../../test/support/graph/render/shop.ts';
 import { coloured } from './style.ts';
-import { renderTree, wrapped } from './tree.ts';
+import { renderTree, wrapText } from './tree.ts';
 
 describe('the tree of a graph', () => {
   it('shows the units in waves, with their dependencies and evidence', () => {
@@ -142,7 +142,7 @@ describe('the tree of a graph', () => {
 
 describe('text wrapping', () => {
   it('breaks only at spaces, indents continuation lines, and yields no lines for an empty text', () => {
-    expect(wrapped('aa bb cc', 5, '  ')).toEqual(['aa bb', '  cc']);
-    expect(wrapped('', 5, '')).toEqual([]);
+    expect(wrapText('aa bb cc', 5, '  ')).toEqual(['aa bb', '  cc']);
+    expect(wrapText('', 5, '')).toEqual([]);
   });
 });

@@ -3,9 +3,9 @@
  * can start, followed by its objects and its dependencies. A dependency is shown with its name, its wave and the
  * field that causes it.
  */
-import { grouped } from '../grouped.ts';
+import { groupBy } from '../group-by.ts';
 import { NAMESPACE_RULE } from '../infer/namespace-rule.ts';
-import { bytesText, count, leftOutText, shortened, shortener } from './names.ts';
+import { bytesText, count, keyShortener, leftOutText, truncateMiddle } from './names.ts';
 import { type Evidence, type GraphRecord, omissionText } from './record.ts';
 import { plain, type Style } from './style.ts';
 import { byWave, wavesOf } from './waves.ts';
@@ -30,9 +30,9 @@ interface Context {
 export function renderTree(record: GraphRecord, style: Style = plain): string {
   const context: Context = {
     record,
-    short: shortener(keysOf(record)),
+    short: keyShortener(keysOf(record)),
     waves: wavesOf(record),
-    needs: grouped(record.edges, ({ from }) => from),
+    needs: groupBy(record.edges, ({ from }) => from),
     style,
   };
   const waves = byWave(record).flatMap((ids, index) => ['', ...waveLines(ids, index + 1, context)]);
@@ -86,7 +86,7 @@ function unitLines(id: string, objects: readonly string[], context: Context): re
   const others = objects.filter((key) => key !== id).map(short);
   return [
     style.bold(short(id)),
-    ...(others.length === 0 ? [] : wrapped(`with ${others.join(', ')}`, WIDTH - 3, '     ')),
+    ...(others.length === 0 ? [] : wrapText(`with ${others.join(', ')}`, WIDTH - 3, '     ')),
     ...(needs.get(id) ?? []).flatMap((edge) => needLines(edge, context)),
   ];
 }
@@ -122,20 +122,20 @@ function reasonLines(evidence: Evidence, short: (key: string) => string): readon
   // Subtract 3 for the branch, 4 for the indent and 2 for the spaces between the parts.
   const room = WIDTH - 3 - 4 - 2 - name.length - why.length;
   if (room >= Math.min(field.length, MIN_FIELD_WIDTH))
-    return [`    ${name} ${shortened(field, room)} ${why}`];
-  return [`    ${name}`, `      ${shortened(field, WIDTH - 3 - 6 - 1 - why.length)} ${why}`];
+    return [`    ${name} ${truncateMiddle(field, room)} ${why}`];
+  return [`    ${name}`, `      ${truncateMiddle(field, WIDTH - 3 - 6 - 1 - why.length)} ${why}`];
 }
 
 function footer({ record, short, style }: Context): readonly string[] {
   const { longestPath, leftOut, dangling, missingNamespaces, volumesWithoutData } = record;
   const path = longestPath.map(short).join(' → ');
-  const reasons = [...grouped(leftOut, ({ reason }) => reason)].map(([reason, { length }]) => ({
+  const reasons = [...groupBy(leftOut, ({ reason }) => reason)].map(([reason, { length }]) => ({
     reason,
     // The record may list only some of the unselected objects.
     number: reason === 'NotChosen' ? Math.max(length, record.notChosen ?? 0) : length,
   }));
   const sections = [
-    longestPath.length === 0 ? [] : wrapped(`Longest path (${longestPath.length}): ${path}`, WIDTH, '  '),
+    longestPath.length === 0 ? [] : wrapText(`Longest path (${longestPath.length}): ${path}`, WIDTH, '  '),
     leftOut.length === 0
       ? []
       : [
@@ -159,14 +159,14 @@ function footer({ record, short, style }: Context): readonly string[] {
       : [style.warning(`Selected namespaces missing in the source: ${missingNamespaces.join(', ')}`)],
     volumesWithoutData.length === 0
       ? []
-      : wrapped(`PVCs without replicated data: ${volumesWithoutData.map(short).join(', ')}`, WIDTH, '  '),
-    wrapped(omissionText(record) ?? '', WIDTH, '  '),
+      : wrapText(`PVCs without replicated data: ${volumesWithoutData.map(short).join(', ')}`, WIDTH, '  '),
+    wrapText(omissionText(record) ?? '', WIDTH, '  '),
   ];
   return sections.filter((lines) => lines.length > 0).flatMap((lines) => ['', ...lines]);
 }
 
 /** Wraps a text at spaces to `width` columns and indents the continuation lines. An empty text yields no lines. */
-export function wrapped(text: string, width: number, indent: string): readonly string[] {
+export function wrapText(text: string, width: number, indent: string): readonly string[] {
   const lines: string[] = [];
   let line = '';
   for (const word of text.split(' ')) {

@@ -3,8 +3,8 @@
  * not wait for a whole wave: each unit starts as soon as its dependencies are ready, so its wave is the earliest
  * in which it can start.
  */
-import { grouped } from '../grouped.ts';
-import { components } from '../topology.ts';
+import { groupBy } from '../group-by.ts';
+import { stronglyConnectedComponents } from '../topology.ts';
 
 export interface WaveInput {
   readonly units: readonly { readonly id: string }[];
@@ -14,11 +14,11 @@ export interface WaveInput {
 /** Returns the wave of each unit, counted from 1. In the map, every unit comes after its dependencies. */
 export function wavesOf({ units, edges }: WaveInput): ReadonlyMap<string, number> {
   const needs = new Map(
-    [...grouped(edges, ({ from }) => from)].map(([from, all]) => [from, all.map(({ to }) => to)] as const),
+    [...groupBy(edges, ({ from }) => from)].map(([from, all]) => [from, all.map(({ to }) => to)] as const),
   );
   const ids = units.map(({ id }) => id);
   const waves = new Map<string, number>();
-  for (const id of components(ids, needs).flat()) {
+  for (const id of stronglyConnectedComponents(ids, needs).flat()) {
     const before = (needs.get(id) ?? []).map((need) => waves.get(need) ?? 0);
     waves.set(id, 1 + before.reduce((most, wave) => Math.max(most, wave), 0));
   }

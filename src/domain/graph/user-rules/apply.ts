@@ -19,9 +19,9 @@ import {
   tooManyEdges,
 } from './findings.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from './meter.ts';
-import { type Named, nameFinder } from './names.ts';
+import { nameResolver, type ResolvedName } from './names.ts';
 import { Trials } from './trials.ts';
-import { type Seen, seenIn } from './visible.ts';
+import { type VisibleObject, visibleObjectsOf } from './visible.ts';
 
 export interface RuleReferences {
   /** Edges between the objects. They are sorted and never lead from an object to itself. */
@@ -65,13 +65,13 @@ const STEPS_PER_NAME = 10;
 const STEPS_PER_DEPENDENCY = 40;
 
 interface ObjectIndex {
-  readonly all: readonly Seen[];
-  readonly find: (text: string) => Named;
+  readonly all: readonly VisibleObject[];
+  readonly find: (text: string) => ResolvedName;
 }
 
 function indexObjects(objects: readonly KubeObject[]): ObjectIndex {
-  const all = seenIn(objects);
-  return { all, find: nameFinder(all.map(({ key }) => key)) };
+  const all = visibleObjectsOf(objects);
+  return { all, find: nameResolver(all.map(({ key }) => key)) };
 }
 
 interface Run {
@@ -102,9 +102,9 @@ function applyRule(rule: CompiledRule, index: ObjectIndex, meter: Meter, budget:
 }
 
 const locationOf = ({ rule }: Run, object: string) => ({ list: 'rules' as const, rule: rule.name, object });
-const scopeOf = ({ object }: Seen): Scope => ({ name: 'object', value: object });
+const scopeOf = ({ object }: VisibleObject): Scope => ({ name: 'object', value: object });
 
-function dependantsOf(run: Run): readonly Seen[] {
+function dependantsOf(run: Run): readonly VisibleObject[] {
   const trials = new Trials(run.rule.match.expression, run.meter);
   const found = run.index.all.filter((dependant) => {
     run.at = dependant.key;
@@ -121,7 +121,7 @@ function reportFailure(run: Run, field: string, { alwaysFailed }: Trials): void 
 }
 
 /** @returns whether the number of dependencies is within the limit */
-function addNamed(run: Run, dependants: readonly Seen[]): boolean {
+function addNamed(run: Run, dependants: readonly VisibleObject[]): boolean {
   const trials = new Trials(run.rule.needs.expression, run.meter);
   for (const dependant of dependants) {
     run.at = dependant.key;
@@ -174,7 +174,7 @@ function reportOnce(run: Run, finding: RuleFinding): void {
 }
 
 /** @returns whether the number of dependencies is within the limit */
-function addMatching(run: Run, dependants: readonly Seen[]): boolean {
+function addMatching(run: Run, dependants: readonly VisibleObject[]): boolean {
   const [first] = dependants;
   if (first === undefined) return true;
   const { alone, together } = splitPair(run.rule.needs.expression);
@@ -221,7 +221,7 @@ function conjunction([first, ...others]: readonly Expression[]): Expression | un
   return others.reduce((left, right): Expression => ({ op: 'and', left, right }), first);
 }
 
-function candidates(run: Run, alone: Expression): readonly Seen[] {
+function candidates(run: Run, alone: Expression): readonly VisibleObject[] {
   const trials = new Trials(alone, run.meter);
   const found = run.index.all.filter((other) => {
     run.at = other.key;

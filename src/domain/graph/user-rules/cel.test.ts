@@ -1,9 +1,9 @@
 import { describe, expect, it } from 'vitest';
-import { type Gives, parseExpression } from './cel.ts';
+import { parseExpression, type ResultType } from './cel.ts';
 
 const problemOf = (
   text: string,
-  { pair = false, gives = 'bool' }: { pair?: boolean; gives?: Gives } = {},
+  { pair = false, gives = 'bool' }: { pair?: boolean; gives?: ResultType } = {},
 ) => {
   const parsed = parseExpression(text, pair, gives);
   return parsed.kind === 'problem' ? parsed.problem : undefined;

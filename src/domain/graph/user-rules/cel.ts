@@ -9,7 +9,7 @@ import { FUNCTIONS } from './functions.ts';
 import { OPERATORS } from './operators.ts';
 
 /** The required result of an expression: a boolean, or an object name or list of object names. */
-export type Gives = 'bool' | 'names';
+export type ResultType = 'bool' | 'names';
 
 export interface ExpressionProblem {
   readonly message: string;
@@ -40,18 +40,18 @@ const oneObject = new Environment({ limits: LIMITS, homogeneousAggregateLiterals
 );
 const twoObjects = oneObject.clone().registerVariable('other', 'map<string, dyn>');
 
-const TYPES: Readonly<Record<Gives, readonly string[]>> = {
+const TYPES: Readonly<Record<ResultType, readonly string[]>> = {
   bool: ['bool', 'dyn'],
   // `list<T>` is the type of an empty list.
   names: ['string', 'list', 'list<string>', 'list<T>', 'dyn'],
 };
-const EXPECTED: Readonly<Record<Gives, string>> = {
+const EXPECTED: Readonly<Record<ResultType, string>> = {
   bool: 'true or false',
   names: "a string such as 'StatefulSet/shop/db', or a list of such strings",
 };
 
 /** @param pair whether the expression may use `other` in addition to `object` */
-export function parseExpression(text: string, pair: boolean, resultType: Gives): ParsedExpression {
+export function parseExpression(text: string, pair: boolean, resultType: ResultType): ParsedExpression {
   if (text.length > MAX_LENGTH) return problem(`is longer than ${MAX_LENGTH} characters`);
   const environment = pair ? twoObjects : oneObject;
   const checked = environment.check(text);

@@ -1,7 +1,7 @@
 import { Environment } from '@marcbachmann/cel-js';
 import fc from 'fast-check';
 import { describe, expect, it } from 'vitest';
-import { type Gives, parseExpression } from './cel.ts';
+import { parseExpression, type ResultType } from './cel.ts';
 import { evaluate } from './evaluate.ts';
 import { DEFAULT_BUDGET, Meter, OverBudgetError } from './meter.ts';
 import { Failure } from './values.ts';
@@ -205,7 +205,7 @@ describe('arbitrary input', () => {
   const big = { kind: 'a'.repeat(1000), l: Array.from({ length: 500 }, (_, index) => `${index}`) };
   const budget = { ...DEFAULT_BUDGET, evaluation: 2000 };
 
-  function end(text: string, gives: Gives): 'refused' | 'failed' | 'done' | 'stopped' {
+  function end(text: string, gives: ResultType): 'refused' | 'failed' | 'done' | 'stopped' {
     const parsed = parseExpression(text, false, gives);
     if (parsed.kind === 'problem') return 'refused';
     const meter = new Meter(budget);
@@ -221,7 +221,7 @@ describe('arbitrary input', () => {
 
   it('is refused, or has a result, or is stopped by the budget', () => {
     fc.assert(
-      fc.property(fc.oneof(soup, balanced), fc.constantFrom<Gives>('bool', 'names'), (text, gives) => {
+      fc.property(fc.oneof(soup, balanced), fc.constantFrom<ResultType>('bool', 'names'), (text, gives) => {
         expect(['refused', 'failed', 'done', 'stopped']).toContain(end(text, gives));
       }),
       { numRuns: 2000 },

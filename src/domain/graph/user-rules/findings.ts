@@ -32,14 +32,14 @@ export interface RuleFinding {
 }
 
 /** The rule and object that a finding refers to. */
-export interface Place {
+export interface FindingLocation {
   readonly list: RuleList;
   readonly rule: string;
   readonly object: string;
 }
 
 const finding = (
-  { list, rule, object }: Place,
+  { list, rule, object }: FindingLocation,
   code: FindingCode,
   severity: RuleFinding['severity'],
   problem: string,
@@ -51,7 +51,7 @@ const finding = (
   message: `spec.dependencies.${list}: rule "${rule}" ${problem}`,
 });
 
-export function overBudget(location: Place, { limit, message }: OverBudgetError): RuleFinding {
+export function overBudget(location: FindingLocation, { limit, message }: OverBudgetError): RuleFinding {
   const exceeded = {
     evaluation: `takes ${message} on ${location.object}`,
     rule: `takes ${message} on all objects, and was stopped at ${location.object}`,
@@ -62,7 +62,7 @@ export function overBudget(location: Place, { limit, message }: OverBudgetError)
   return finding(location, 'OverBudget', 'refused', `${exceeded[limit]}: ${remedy}`);
 }
 
-export const tooManyEdges = (location: Place, maxEdges: number): RuleFinding =>
+export const tooManyEdges = (location: FindingLocation, maxEdges: number): RuleFinding =>
   finding(
     location,
     'TooManyEdges',
@@ -70,7 +70,7 @@ export const tooManyEdges = (location: Place, maxEdges: number): RuleFinding =>
     `creates more than ${maxEdges} dependencies, and was stopped at ${location.object}: narrow match or needs`,
   );
 
-export const alwaysFails = (location: Place, field: string, message: string): RuleFinding =>
+export const alwaysFails = (location: FindingLocation, field: string, message: string): RuleFinding =>
   finding(
     location,
     'AlwaysFails',
@@ -78,7 +78,7 @@ export const alwaysFails = (location: Place, field: string, message: string): Ru
     `has no effect: ${field} fails on every object, first on ${location.object}, because ${message}; guard the field with has(), or correct its name`,
   );
 
-export const neverReady = (location: Place, message: string): RuleFinding =>
+export const neverReady = (location: FindingLocation, message: string): RuleFinding =>
   finding(
     location,
     'AlwaysFails',
@@ -86,13 +86,13 @@ export const neverReady = (location: Place, message: string): RuleFinding =>
     `never reports an object as ready: ready fails on every matching object in the source, first on ${location.object}, because ${message}; correct the field name, or use another field`,
   );
 
-export const matchesNothing = (location: Place): RuleFinding =>
+export const matchesNothing = (location: FindingLocation): RuleFinding =>
   finding(location, 'MatchesNothing', 'warning', 'matches no object: correct match, or remove the rule');
 
 /** The maximum number of characters of a returned string that a message quotes. */
 const MAX_QUOTED_LENGTH = 80;
 
-export const notAName = (location: Place, text: string): RuleFinding =>
+export const notAName = (location: FindingLocation, text: string): RuleFinding =>
   finding(
     location,
     'NotAName',
@@ -100,7 +100,11 @@ export const notAName = (location: Place, text: string): RuleFinding =>
     `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which is not an object name: use Kind/namespace/name, or Kind/name for a cluster-scoped object`,
   );
 
-export const ambiguous = (location: Place, text: string, candidates: readonly string[]): RuleFinding =>
+export const ambiguous = (
+  location: FindingLocation,
+  text: string,
+  candidates: readonly string[],
+): RuleFinding =>
   finding(
     location,
     'Ambiguous',
@@ -108,7 +112,7 @@ export const ambiguous = (location: Place, text: string, candidates: readonly st
     `returns "${text.slice(0, MAX_QUOTED_LENGTH)}" for ${location.object}, which could be any of ${candidates.join(', ')}: add the group to the kind`,
   );
 
-export const nothingFound = (location: Place, dependants: readonly string[]): RuleFinding =>
+export const nothingFound = (location: FindingLocation, dependants: readonly string[]): RuleFinding =>
   finding(
     location,
     'NothingFound',

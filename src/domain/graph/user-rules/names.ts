@@ -5,7 +5,7 @@
 import { type ObjectRef, parseRefKey, refKey } from '../../../api/object.ts';
 import { compareText } from '../sorting.ts';
 
-export type Named =
+export type ResolvedName =
   /** The object is known. */
   | { readonly kind: 'object'; readonly key: string }
   /** The object is not known and must be looked up in the source. */
@@ -22,7 +22,7 @@ const MAX_NAME_LENGTH = 2048;
  * @returns the resolver. A kind without a group means the core group, or else the group of a known object of that
  *   kind.
  */
-export function nameFinder(keys: Iterable<string>): (text: string) => Named {
+export function nameResolver(keys: Iterable<string>): (text: string) => ResolvedName {
   const keysByShortName = new Map<string, string[]>();
   const groups = new Map<string, Set<string>>();
   const all = new Set(keys);

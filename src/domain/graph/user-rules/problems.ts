@@ -1,5 +1,5 @@
 /** Compiles a list of rules and describes the invalid ones by location, expression, problem and remedy. */
-import { cut } from '../../../api/fitted.ts';
+import { truncate } from '../../../api/truncate.ts';
 import type { ExpressionProblem } from './cel.ts';
 
 /** The lists of `spec.dependencies` that hold rules in CEL. */
@@ -74,5 +74,5 @@ export function describeProblem({
 }: RuleProblem): string {
   const location = `spec.dependencies.${list}[${index}] ("${rule}"), ${field}`;
   if (expression === '') return `${location} ${message}`;
-  return `${location}: "${cut(expression, MAX_QUOTED_LENGTH)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
+  return `${location}: "${truncate(expression, MAX_QUOTED_LENGTH)}" ${message}${column === undefined ? '' : ` (at character ${column})`}`;
 }

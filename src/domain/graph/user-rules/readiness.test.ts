@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { UserReadiness } from './compile.ts';
 import { compiledReadiness } from './compiled.ts';
 import { type Budget, DEFAULT_BUDGET } from './meter.ts';
-import { readinessByRules, tryReadiness } from './readiness.ts';
+import { dryRunReadinessRules, readinessByRules } from './readiness.ts';
 
 const rule = (changes: Partial<UserReadiness> = {}): UserReadiness => ({
   name: 'mine',
@@ -87,7 +87,7 @@ describe('a readiness rule', () => {
 
 describe('a dry run of readiness rules on the source', () => {
   const attempt = (objects: readonly KubeObject[], rules: readonly UserReadiness[], budget?: Budget) =>
-    tryReadiness(compiledReadiness(rules), objects, budget).map(
+    dryRunReadinessRules(compiledReadiness(rules), objects, budget).map(
       ({ severity, message }) => `${severity}: ${message}`,
     );
 

@@ -6,14 +6,14 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { failed as hasFailed, ready as isReady, progressing } from '../readiness/verdict.ts';
 import type { Readiness } from '../types.ts';
+import { evaluateCached } from './cached-evaluation.ts';
 import type { CompiledReadiness, CompiledText } from './compile.ts';
 import { evaluate, type Scope } from './evaluate.ts';
 import { alwaysFails, matchesNothing, neverReady, overBudget, type RuleFinding } from './findings.ts';
 import { type Budget, DEFAULT_BUDGET, Meter, OverBudgetError } from './meter.ts';
-import { evaluateOnce } from './once.ts';
 import { Trials } from './trials.ts';
 import { Failure } from './values.ts';
-import { type Seen, seenIn, visibleTo } from './visible.ts';
+import { type VisibleObject, visibleObjectsOf, withoutSecretData } from './visible.ts';
 
 /**
  * @param object the live object, including its status
@@ -26,7 +26,7 @@ export function readinessByRules(
   budget: Budget = DEFAULT_BUDGET,
 ): Readiness | undefined {
   if (rules.length === 0) return undefined;
-  const scope = scopeOf(visibleTo(object));
+  const scope = scopeOf(withoutSecretData(object));
   const meter = new Meter(budget);
   const verdicts = rules.flatMap((rule) => verdictOf(rule, scope, meter) ?? []);
   return (
@@ -74,7 +74,7 @@ export function keysWithReadinessRule(
     ({ match }: CompiledReadiness): boolean => {
       meter.startRule();
       try {
-        return evaluateOnce(match.expression, scopeOf(visibleTo(object)), meter) === true;
+        return evaluateCached(match.expression, scopeOf(withoutSecretData(object)), meter) === true;
       } catch (error) {
         if (!(error instanceof OverBudgetError)) throw error;
         return true;
@@ -86,20 +86,20 @@ export function keysWithReadinessRule(
 const scopeOf = (object: KubeObject): Scope => ({ name: 'object', value: object });
 
 /** Dry-runs the rules on the objects and returns the findings in rule order. `budget` bounds the work. */
-export function tryReadiness(
+export function dryRunReadinessRules(
   rules: readonly CompiledReadiness[],
   objects: readonly KubeObject[],
   budget: Budget = DEFAULT_BUDGET,
 ): readonly RuleFinding[] {
   if (rules.length === 0) return [];
-  const visibleObjects = seenIn(objects);
+  const visibleObjects = visibleObjectsOf(objects);
   const meter = new Meter(budget);
   return rules.flatMap((rule) => dryRunRule(rule, visibleObjects, meter));
 }
 
 function dryRunRule(
   rule: CompiledReadiness,
-  visibleObjects: readonly Seen[],
+  visibleObjects: readonly VisibleObject[],
   meter: Meter,
 ): readonly RuleFinding[] {
   const trialsOf = ({ expression }: CompiledText) => new Trials(expression, meter);

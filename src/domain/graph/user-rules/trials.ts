@@ -2,10 +2,11 @@
  * Evaluates one rule expression on many objects and counts the failures. It is normal for one object to lack a
  * field, but an expression that fails on every object is a mistake.
  */
+
+import { evaluateCached } from './cached-evaluation.ts';
 import type { Scope } from './evaluate.ts';
 import type { Expression } from './expression.ts';
 import type { Meter } from './meter.ts';
-import { evaluateOnce } from './once.ts';
 import { describeType, Failure } from './values.ts';
 
 export class Trials {
@@ -53,7 +54,7 @@ export class Trials {
   #run(scope: Scope): unknown {
     this.#tried += 1;
     this.#meter.startEvaluation();
-    return evaluateOnce(this.#expression, scope, this.#meter);
+    return evaluateCached(this.#expression, scope, this.#meter);
   }
 
   #fail(key: string, value: unknown, wanted: string): void {

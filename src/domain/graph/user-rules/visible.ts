@@ -8,15 +8,15 @@ import { kindOf } from '../kinds.ts';
 import { compareText } from '../sorting.ts';
 
 /** One object as rules see it. */
-export interface Seen {
+export interface VisibleObject {
   readonly key: string;
   readonly object: KubeObject;
 }
 
 /** The result is sorted, so that the first object in a finding is deterministic. */
-export function seenIn(objects: readonly KubeObject[]): readonly Seen[] {
+export function visibleObjectsOf(objects: readonly KubeObject[]): readonly VisibleObject[] {
   return objects
-    .map((object) => ({ key: objectKey(object), object: visibleTo(object) }))
+    .map((object) => ({ key: objectKey(object), object: withoutSecretData(object) }))
     .toSorted((a, b) => compareText(a.key, b.key));
 }
 
@@ -26,7 +26,7 @@ const LAST_APPLIED = 'kubectl.kubernetes.io/last-applied-configuration';
 /** Keeps the identity of each redacted Secret stable, so that cached evaluations of it are reused. */
 const secrets = new WeakMap<KubeObject, KubeObject>();
 
-export function visibleTo(object: KubeObject): KubeObject {
+export function withoutSecretData(object: KubeObject): KubeObject {
   if (kindOf(object) !== 'Secret') return object;
   const redacted = secrets.get(object) ?? withoutContent(object);
   secrets.set(object, redacted);

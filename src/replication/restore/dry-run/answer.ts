@@ -7,9 +7,9 @@ import { type KubeObject, refKey } from '../../../api/object.ts';
 import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
 import type { KubeError } from '../../../kube/errors.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { type Obstacle, obstacleOf } from '../obstacles.ts';
+import { blockerFromError, type RestoreBlocker } from '../blockers.ts';
 
-export interface ObjectAnswer {
+export interface ObjectDryRunResult {
   readonly key: string;
   readonly verdict: /** `newAs` is the plural resource name, set if the object does not exist in the target yet. */
     | { readonly kind: 'accepted'; readonly newAs: string | undefined }
@@ -20,35 +20,35 @@ export interface ObjectAnswer {
   readonly notes: readonly string[];
 }
 
-type Verdict = ObjectAnswer['verdict'];
+type Verdict = ObjectDryRunResult['verdict'];
 /** The result of one request: the target's verdict, or a blocker. */
-export type Answer =
+export type DryRunAnswer =
   | (Exclude<Verdict, { kind: 'refused' }> & { readonly note?: string | undefined })
-  | { readonly kind: 'obstacle'; readonly obstacle: Obstacle };
+  | { readonly kind: 'obstacle'; readonly obstacle: RestoreBlocker };
 
 export const NO_NAMESPACE = 'namespace does not exist yet';
-export const NO_DEFINITION = 'its CRD is part of the recovery';
+export const NO_CRD = 'its CRD is part of the recovery';
 const NO_ROLE = 'the role it binds is part of the recovery';
 const NO_DRY_RUN = 'an admission webhook does not support dry-run';
 export const NOT_IN_POINT = 'it is not in the recovery point';
 const NO_SERVICE_ACCOUNT = 'its namespace has no default ServiceAccount yet';
 const MODIFIED_CONCURRENTLY = 'it was modified during the dry run';
 
-export const notRehearsed = (why: string): Answer => ({ kind: 'not-rehearsed', why });
+export const notChecked = (why: string): DryRunAnswer => ({ kind: 'not-rehearsed', why });
 
 /**
  * Interprets the error from an object's dry run.
  * @throws KubeError `error` itself, if it concerns the server rather than the object
  */
-export function explain(point: OpenPoint, key: string, object: KubeObject, error: KubeError): Answer {
+export function explain(point: OpenPoint, key: string, object: KubeObject, error: KubeError): DryRunAnswer {
   if (isServerError(error)) throw error;
-  if (/does not support dry run/i.test(error.message)) return notRehearsed(NO_DRY_RUN);
+  if (/does not support dry run/i.test(error.message)) return notChecked(NO_DRY_RUN);
   // The ServiceAccount admission plugin returns this for a namespace that has only just been created.
   if (object.kind === 'Pod' && /error looking up service account/i.test(error.message))
-    return notRehearsed(NO_SERVICE_ACCOUNT);
-  if (error.code === 'NotFound' && bindsRoleOf(point, object)) return notRehearsed(NO_ROLE);
-  if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notRehearsed(MODIFIED_CONCURRENTLY);
-  return { kind: 'obstacle', obstacle: obstacleOf(key, error) };
+    return notChecked(NO_SERVICE_ACCOUNT);
+  if (error.code === 'NotFound' && bindsRoleOf(point, object)) return notChecked(NO_ROLE);
+  if (error.code === 'Conflict' || error.code === 'AlreadyExists') return notChecked(MODIFIED_CONCURRENTLY);
+  return { kind: 'obstacle', obstacle: blockerFromError(key, error) };
 }
 
 /** Whether every object would get the same error. If so, the object is not at fault and continuing is pointless. */

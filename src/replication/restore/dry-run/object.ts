@@ -13,40 +13,40 @@ import type { OpenPoint } from '../../engine.ts';
 import type { Decision } from '../../objects/decide.ts';
 import { normalize } from '../../objects/normalize.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { asBound } from '../../volumes/place/own-volume.ts';
-import { VolumesOfTarget } from '../../volumes/place/volumes-of-target.ts';
-import { type DecisionContext, decideIn, type Found } from '../decide-in.ts';
-import { forgottenBy } from '../kept-fields.ts';
+import { asBound } from '../../volumes/place/pre-bind.ts';
+import { VolumePreflight } from '../../volumes/place/volume-preflight.ts';
+import { beingDeleted, foreign, type RestoreBlocker } from '../blockers.ts';
+import { type DecisionContext, decideInTarget, type RestoreCandidate } from '../decide-in-target.ts';
+import { avoidSecondDefault } from '../default-class.ts';
+import { completeNamespace } from '../existing-namespace.ts';
 import { nodePortNote, withFreePorts } from '../node-ports.ts';
-import { beingDeleted, foreign, type Obstacle } from '../obstacles.ts';
-import { besideDefault } from '../only-default.ts';
-import { completePlace } from '../place.ts';
 import { prepare } from '../prepare.ts';
+import { checkPrunedFields } from '../pruned-fields.ts';
 import { type Served, Target } from '../target.ts';
 import {
-  type Answer,
+  type DryRunAnswer,
   explain,
-  NO_DEFINITION,
+  NO_CRD,
   NO_NAMESPACE,
   NOT_IN_POINT,
-  notRehearsed,
-  type ObjectAnswer,
+  notChecked,
+  type ObjectDryRunResult,
 } from './answer.ts';
 import { ClassesOfTarget } from './classes.ts';
 import { podOf } from './pod.ts';
 import { NodesOfTarget } from './topology.ts';
 
 /** Runs the dry runs of one call. Lookups that many objects share are cached. */
-export class Rehearser {
+export class ObjectDryRunner {
   readonly #point: OpenPoint;
   readonly #scenario: ScenarioIdentity;
   readonly #target: Target;
   readonly #cluster: Cluster;
   readonly #classes: ClassesOfTarget;
   readonly #nodes: NodesOfTarget;
-  readonly #volumes: VolumesOfTarget;
+  readonly #volumes: VolumePreflight;
   readonly #served = new Map<string, Promise<Served>>();
-  readonly #namespaces = new Map<string, Promise<Answer | undefined>>();
+  readonly #namespaces = new Map<string, Promise<DryRunAnswer | undefined>>();
 
   constructor(point: OpenPoint, scenario: ScenarioIdentity, cluster: Cluster) {
     this.#point = point;
@@ -55,15 +55,15 @@ export class Rehearser {
     this.#target = new Target(cluster, point);
     this.#classes = new ClassesOfTarget(cluster, point);
     this.#nodes = new NodesOfTarget(cluster);
-    this.#volumes = new VolumesOfTarget(cluster, point);
+    this.#volumes = new VolumePreflight(cluster, point);
   }
 
   /** @throws KubeError if the target cannot be queried */
-  async ask(key: string, signal: AbortSignal): Promise<ObjectAnswer> {
+  async check(key: string, signal: AbortSignal): Promise<ObjectDryRunResult> {
     const captured = this.#point.object(key);
     if (captured === undefined)
       return { key, verdict: { kind: 'not-rehearsed', why: NOT_IN_POINT }, findings: [], notes: [] };
-    const volume = await this.#volumes.look(key, captured, signal);
+    const volume = await this.#volumes.check(key, captured, signal);
     const missingDependencies = [
       ...volume.findings,
       ...(volume.needsClass ? await this.#classes.findings(key, captured, signal) : []),
@@ -87,15 +87,19 @@ export class Rehearser {
   }
 
   /** @throws KubeError */
-  async #object(key: string, captured: KubeObject, signal: AbortSignal): Promise<Answer> {
+  async #object(key: string, captured: KubeObject, signal: AbortSignal): Promise<DryRunAnswer> {
     const served = await this.#serves(key, captured, signal);
-    if (served.kind === 'obstacle')
-      return this.#target.defines(captured) ? notRehearsed(NO_DEFINITION) : served;
+    if (served.kind === 'obstacle') return this.#target.defines(captured) ? notChecked(NO_CRD) : served;
     const { namespace } = captured.metadata;
     const blocker = namespace === undefined ? undefined : await this.#namespace(namespace, signal);
     if (blocker !== undefined) return blocker;
     const existing = await this.#cluster.get(served.type, captured.metadata, signal);
-    const { captured: adjusted, note } = await besideDefault(this.#cluster, captured, served.type, signal);
+    const { captured: adjusted, note } = await avoidSecondDefault(
+      this.#cluster,
+      captured,
+      served.type,
+      signal,
+    );
     const inVersion = { ...adjusted, apiVersion: served.apiVersion };
     const written = await this.#write(key, { captured: inVersion, existing, type: served.type }, signal);
     if (written.kind !== 'accepted') return written;
@@ -111,27 +115,29 @@ export class Rehearser {
   }
 
   /** Returns undefined if a dry run is possible in the namespace. */
-  #namespace(namespace: string, signal: AbortSignal): Promise<Answer | undefined> {
+  #namespace(namespace: string, signal: AbortSignal): Promise<DryRunAnswer | undefined> {
     return once(this.#namespaces, namespace, async () => {
       const isRestored = this.#point.object(`Namespace/${namespace}`) !== undefined;
       const found = await this.#target.namespace(namespace, signal);
-      if (found === undefined && isRestored) return notRehearsed(NO_NAMESPACE);
-      const obstacle = this.#target.namespaceObstacle(`Namespace/${namespace}`, namespace, found);
+      if (found === undefined && isRestored) return notChecked(NO_NAMESPACE);
+      const obstacle = this.#target.namespaceBlocker(`Namespace/${namespace}`, namespace, found);
       return obstacle && { kind: 'obstacle', obstacle };
     });
   }
 
   /** Sends exactly the write that a restore would send, as a dry run. @throws KubeError */
-  async #write(key: string, found: Found, signal: AbortSignal): Promise<Answer> {
+  async #write(key: string, found: RestoreCandidate, signal: AbortSignal): Promise<DryRunAnswer> {
     const { captured, existing, type } = found;
     const context = { cluster: this.#cluster, point: this.#point, scenario: this.#scenario };
-    const decision = await decideIn(context, key, found, signal);
+    const decision = await decideInTarget(context, key, found, signal);
     const { name: cluster } = this.#cluster;
     switch (decision.kind) {
       case 'create':
       case 'update': {
         const isNew = decision.kind === 'create';
-        const pruned = isNew ? await forgottenBy(this.#target, { key, captured, type }, signal) : undefined;
+        const pruned = isNew
+          ? await checkPrunedFields(this.#target, { key, captured, type }, signal)
+          : undefined;
         if (pruned !== undefined) return { kind: 'obstacle', obstacle: pruned };
         const owners = await this.#target.owners.of(captured, signal);
         const prepared = prepare(captured, owners, this.#scenario, this.#point.manifest);
@@ -169,14 +175,14 @@ export class Rehearser {
     { existing, note }: Extract<Decision, { kind: 'accept' }>,
     context: DecisionContext,
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<DryRunAnswer> {
     if (captured.kind !== 'Namespace') return { kind: 'accepted', newAs: undefined, note };
-    const completed = await completePlace(context, captured, existing, { dryRun: true }, signal);
+    const completed = await completeNamespace(context, captured, existing, { dryRun: true }, signal);
     return { kind: 'accepted', newAs: undefined, note: completed.note };
   }
 
   /** Pod policies check Pods, not workloads, so one Pod per workload is dry-run as well. @throws KubeError */
-  async #pods(key: string, captured: KubeObject, signal: AbortSignal): Promise<Answer> {
+  async #pods(key: string, captured: KubeObject, signal: AbortSignal): Promise<DryRunAnswer> {
     const pod = await podOf(captured, (ref) => this.#classes.has(ref, signal));
     if (pod === undefined) return { kind: 'accepted', newAs: undefined };
     return this.#dryRun(key, pod, { force: true, newAs: undefined }, signal);
@@ -187,7 +193,7 @@ export class Rehearser {
     object: KubeObject,
     { force, newAs }: { readonly force: boolean; readonly newAs: string | undefined },
     signal: AbortSignal,
-  ): Promise<Answer> {
+  ): Promise<DryRunAnswer> {
     try {
       const options = { fieldManager: FIELD_MANAGER, force, dryRun: true };
       const written = await withFreePorts(object, (candidate) =>
@@ -218,7 +224,7 @@ async function once<Value>(
   return answer;
 }
 
-function findingOf({ kind, key, message, why }: Obstacle): Finding {
+function findingOf({ kind, key, message, why }: RestoreBlocker): Finding {
   const { cause, remedy } = why ?? { cause: message, remedy: 'see the message' };
   const finding = { object: key, reason: 'RecoveryRefuses' as const, message: cause, remedy };
   return kind === 'foreign' ? { ...finding, isForeign: true } : finding;

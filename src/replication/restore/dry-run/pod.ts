@@ -4,7 +4,7 @@
  */
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { groupOf, type KubeObject, type ObjectRef } from '../../../api/object.ts';
-import { bounded } from '../../../api/ownership.ts';
+import { boundedName } from '../../../api/ownership.ts';
 import { isCustom } from '../../../domain/graph/kinds.ts';
 import { podTemplatesOf } from '../../../domain/graph/pod-template.ts';
 import { omit } from '../../objects/editing.ts';
@@ -35,7 +35,7 @@ export async function podOf(
     apiVersion: 'v1',
     kind: 'Pod',
     metadata: {
-      name: bounded(`${name}-rehearsal`, MAX_NAME_LENGTH),
+      name: boundedName(`${name}-rehearsal`, MAX_NAME_LENGTH),
       namespace,
       labels: template.labels,
       annotations: annotationsOf(workload, path),

@@ -1,10 +1,10 @@
 /** Computes the desired standby objects for a point, and which objects are held back until a failover. Pure. */
 import type { KubeObject } from '../../../api/object.ts';
 import { kindOf } from '../../../domain/graph/kinds.ts';
-import { operatedFor } from '../../../domain/operated.ts';
+import { owningCustomResource } from '../../../domain/operator-managed.ts';
 import { inert } from '../../../domain/standby/inert.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { definitionsIn } from '../../objects/definitions.ts';
+import { crdKeysByKind } from '../../objects/crds.ts';
 import { objectDigest } from '../../objects/digest.ts';
 import type { TransformedPoint } from '../../points/transformed-point.ts';
 
@@ -22,7 +22,7 @@ export interface DesiredStandby {
 
 export function desiredStandby(point: TransformedPoint): DesiredStandby {
   const keys = point.manifest.units.flatMap((unit) => unit.objects);
-  const crds = definitionsIn(keys, point);
+  const crds = crdKeysByKind(keys, point);
   const objects = new Map<string, KubeObject>();
   const heldBack = new Map<string, string>();
   const failed = new Map<string, string>();
@@ -37,7 +37,8 @@ export function desiredStandby(point: TransformedPoint): DesiredStandby {
     const standby = inert(object, crd);
     if (standby.kind === 'held-back') heldBack.set(key, standby.reason);
     else if (crd !== undefined && inert(crd).kind === 'held-back') heldBack.set(key, 'its CRD is held back');
-    else if (operatedFor(object, point) !== undefined) heldBack.set(key, "its owner's operator creates it");
+    else if (owningCustomResource(object, point) !== undefined)
+      heldBack.set(key, "its owner's operator creates it");
     else objects.set(key, withDigest(standby.object));
   }
   return { objects, heldBack, failed };

@@ -2,7 +2,7 @@ import { describe, expect, it } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
 import { partialCluster } from '../../../../test/support/region.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { marked } from '../../../domain/standby/mark.ts';
+import { withStandbyAnnotation } from '../../../domain/standby/annotation.ts';
 import type { ResourceType } from '../../../kube/cluster.ts';
 import { onlyStandby } from './guard.ts';
 
@@ -43,7 +43,7 @@ function guarded(live: KubeObject) {
 
 describe('a cluster restricted to standby objects', () => {
   it('makes every change conditional on the version at which the object was a standby', async () => {
-    const { cluster, sent } = guarded(marked(working, []));
+    const { cluster, sent } = guarded(withStandbyAnnotation(working, []));
     await cluster.get(type, key, signal);
     await cluster.apply(working, options, signal);
     await cluster.mergePatch(type, key, { metadata: { managedFields: [] } }, signal);

@@ -20,7 +20,7 @@ export interface Live {
  * @param needed the kinds for which a forbidden list is an error; other forbidden kinds cannot have our objects
  * @throws KubeError
  */
-export async function ours(
+export async function listScenarioObjects(
   cluster: Cluster,
   scenario: ScenarioIdentity,
   kinds: ReadonlySet<string> | undefined,

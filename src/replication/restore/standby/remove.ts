@@ -9,7 +9,7 @@ import { inParallel } from '../../../kube/parallel.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import type { Difference, Removal } from '../../standby-report.ts';
 import { isRemovable } from './decide.ts';
-import { type Live, ours } from './live.ts';
+import { type Live, listScenarioObjects } from './live.ts';
 
 /** The maximum number of concurrent deletes. */
 const PARALLEL = 4;
@@ -49,7 +49,7 @@ export async function endStandby(
   scenario: ScenarioIdentity,
   signal: AbortSignal,
 ): Promise<Removal> {
-  const live = await ours(cluster, scenario, undefined, new Set(), signal);
+  const live = await listScenarioObjects(cluster, scenario, undefined, new Set(), signal);
   const found = [...live.values()].filter(({ object }) => isRemovable(object));
   return removeStandbyObjects(cluster, found, signal);
 }

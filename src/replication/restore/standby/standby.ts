@@ -5,24 +5,24 @@
 
 import { kindOf } from '../../../domain/graph/kinds.ts';
 import type { Difference, StandbyReport } from '../../standby-report.ts';
-import type { Obstacle } from '../obstacles.ts';
+import type { RestoreBlocker } from '../blockers.ts';
 import { preflight } from '../preflight.ts';
 import { Target } from '../target.ts';
 import { decideStandby, type StandbyDecision, toPrune } from './decide.ts';
 import { type DesiredStandby, desiredStandby, standbyPoint } from './desired.ts';
 import { onlyStandby } from './guard.ts';
-import type { Standby } from './kept.ts';
-import { type Live, ours } from './live.ts';
+import type { StandbyInputs } from './inputs.ts';
+import { type Live, listScenarioObjects } from './live.ts';
 import { removeStandbyObjects } from './remove.ts';
 import { writeStandby } from './write.ts';
 
 /** @throws KubeError when the cluster cannot be read, and the reason of `signal` */
-export async function keepStandby(standby: Standby, signal: AbortSignal): Promise<StandbyReport> {
+export async function keepStandby(standby: StandbyInputs, signal: AbortSignal): Promise<StandbyReport> {
   const { point, scenario, target, kinds, isPruning = true } = standby;
   const desired = desiredStandby(point);
   const needed = new Set([...desired.objects.values()].map(kindOf));
   const kindsToScan = kinds === undefined ? undefined : new Set([...kinds, ...needed]);
-  const live = await ours(target, scenario, kindsToScan, needed, signal);
+  const live = await listScenarioObjects(target, scenario, kindsToScan, needed, signal);
   const decisions = decideAll(desired, live);
   const base = {
     objects: point.manifest.objects.length,
@@ -81,7 +81,7 @@ const keysOf = (decisions: Decisions, kind: StandbyDecision['kind']): readonly s
 
 const countAsDesired = (decisions: Decisions): number => keysOf(decisions, 'as-desired').length;
 
-const difference = ({ key, message }: Obstacle): Difference => ({ object: key, message });
+const difference = ({ key, message }: RestoreBlocker): Difference => ({ object: key, message });
 
 function repairs(decisions: Decisions, kept: ReadonlySet<string>): readonly Difference[] {
   return [...decisions].flatMap(([key, decision]) =>
@@ -99,11 +99,11 @@ function countBy(reasons: ReadonlyMap<string, string>): ReadonlyMap<string, numb
 
 /** Only missing objects can conflict, so no request is sent if nothing is missing. */
 async function findBlockers(
-  { point, scenario, target }: Standby,
+  { point, scenario, target }: StandbyInputs,
   desired: DesiredStandby,
   missing: readonly string[],
   signal: AbortSignal,
-): Promise<readonly Obstacle[]> {
+): Promise<readonly RestoreBlocker[]> {
   if (missing.length === 0) return [];
   const absent = standbyPoint(point, desired.objects, new Set(missing));
   return preflight(absent, scenario, new Target(onlyStandby(target), absent), signal);

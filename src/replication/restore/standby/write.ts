@@ -12,7 +12,7 @@ import { ownByApply } from '../write.ts';
 import { fieldsThatDiffer } from './decide.ts';
 import { standbyPoint } from './desired.ts';
 import { onlyStandby } from './guard.ts';
-import type { Standby } from './kept.ts';
+import type { StandbyInputs } from './inputs.ts';
 
 /** The maximum number of concurrent requests that only prepare for a failover. */
 const PARALLEL = 4;
@@ -26,7 +26,7 @@ export interface Written {
 
 /** @throws KubeError, and the reason of `signal` */
 export async function writeStandby(
-  { point, scenario, target, log }: Standby,
+  { point, scenario, target, log }: StandbyInputs,
   desired: ReadonlyMap<string, KubeObject>,
   keys: ReadonlySet<string>,
   signal: AbortSignal,

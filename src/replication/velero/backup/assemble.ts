@@ -10,9 +10,9 @@ import type { LeftOut } from '../../../domain/graph/types.ts';
 import { excludedSince } from '../../../domain/protection/excluded-since.ts';
 import type { PointManifest, PointObject } from '../../../domain/protection/point.ts';
 import type { Clock, Instant } from '../../../domain/time.ts';
-import { type Collection, collectFrom, evidenceOf } from '../../capture/collect.ts';
+import { baselinesFromManifest, updateBaselines } from '../../capture/baselines.ts';
+import { type Collection, collectFrom, dependencyDetailsOf } from '../../capture/collect.ts';
 import { draftOf } from '../../capture/draft.ts';
-import { standingsIn, standingsNow } from '../../capture/standings.ts';
 import type { CaptureResult } from '../../engine.ts';
 import { objectDigest, sha256 } from '../../objects/digest.ts';
 import { readArchive } from '../../points/archive.ts';
@@ -84,15 +84,15 @@ export async function assemble(
   const { infer, edges } = spec.dependencies;
   const order = buildGraph(included, edges, infer, collection.leftOut, collection.support.rules);
   if (order.kind !== 'graph') return { kind: 'unorderable', problem: order };
-  const known = standingsIn(before, spec.source.region);
+  const known = baselinesFromManifest(before, spec.source.region);
   const excluded = excludedSince(before, collection.leftOut);
   const draft = draftOf({
     name,
     scenario,
     spec,
     collection,
-    evidence: evidenceOf(collection),
-    standings: standingsNow(collection, known, { isHealthy, at: clock.now() }),
+    dependencies: dependencyDetailsOf(collection),
+    baselines: updateBaselines(collection, known, { isHealthy, at: clock.now() }),
     graph: order.graph,
     warnings: [...order.warnings, ...excluded.warnings, ...(contents.warnings ?? [])],
     excluded,

@@ -12,7 +12,7 @@ import type { ScenarioIdentity } from '../../scenario.ts';
 import {
   API_VERSION,
   INSTANT_ANNOTATION,
-  marks,
+  ownerLabels,
   REQUEST_ANNOTATION,
   type VeleroSettings,
 } from '../settings.ts';
@@ -52,7 +52,7 @@ export function backupFor(request: BackupRequest): KubeObject {
     metadata: {
       name,
       namespace: settings.namespace,
-      labels: marks(scenario, 'Point'),
+      labels: ownerLabels(scenario, 'Point'),
       annotations: {
         [INSTANT_ANNOTATION]: capturedAt,
         [REQUEST_ANNOTATION]: sha256(canonicalJson(requested)),

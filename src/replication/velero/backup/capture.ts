@@ -9,21 +9,21 @@ import { toRfc3339 } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError, type KubeErrorCode } from '../../../kube/errors.ts';
 import { type Collection, collect } from '../../capture/collect.ts';
-import { withheldWarnings } from '../../capture/reader-warnings.ts';
+import { forbiddenReadWarnings } from '../../capture/reader-warnings.ts';
 import type { CaptureResult, Regions } from '../../engine.ts';
-import { aroundCapture, type Surrounded } from '../../hooks/around-capture.ts';
+import { type HookedResult, withCaptureHooks } from '../../hooks/around-capture.ts';
 import { newestPoint } from '../../points/points.ts';
-import { tryWriting } from '../../points/trial.ts';
+import { checkStoreWritable } from '../../points/write-check.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { failedApiWarnings, refuseToForget } from '../../source/failed-apis.ts';
+import { assertCapturedKindsServed, failedApiWarnings } from '../../source/failed-apis.ts';
 import { discardBackup } from '../clean.ts';
 import { checkLocation } from '../location.ts';
 import type { VeleroSettings } from '../settings.ts';
 import type { Stage } from '../stage.ts';
-import { carryThrough, follow, type VeleroDeps } from './publish-ended.ts';
+import { awaitAndPublish, type VeleroDeps, waitForBackup } from './publish.ts';
 import { type Requested, requestBackup } from './request.ts';
 import { requestedClass } from './requested-volumes.ts';
-import { FROZEN_IN_QUEUE, untilIdle } from './until-idle.ts';
+import { FROZEN_QUEUE_TIMEOUT, untilIdle } from './until-idle.ts';
 
 /** See Engine.capture. @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
 export async function capture(
@@ -36,7 +36,7 @@ export async function capture(
   const { settings, clock, store } = deps;
   // Check the location first, because Velero's status explains problems with the shared bucket better.
   await checkLocation(source, settings, 'write', signal);
-  await tryWriting(store, scenario, signal);
+  await checkStoreWritable(store, scenario, signal);
   const recoveryWarnings = await checkRecovery(recovery, settings, signal);
   const capturedAt = toRfc3339(clock.now());
   const live = await collectKnown(spec, scenario, source, deps, signal);
@@ -58,11 +58,11 @@ export async function capture(
     const copied = await copyBetweenHooks(request, scenario, spec, source, deps, signal);
     if (copied.kind === 'done') {
       const { value: requested } = copied;
-      const withheld = withheldWarnings(live.withheld, spec.source.region);
-      const sourceWarnings = [...live.strange, ...withheld, ...failedApiWarnings(live.kinds)];
+      const withheld = forbiddenReadWarnings(live.forbidden, spec.source.region);
+      const sourceWarnings = [...live.unknownNameWarnings, ...withheld, ...failedApiWarnings(live.kinds)];
       const warnings = [...recoveryWarnings, ...sourceWarnings, ...copied.warnings];
       const run = { requested, warnings, live, scenario, spec, source, recovery, isSourceHealthy };
-      const result = await carryThrough(run, deps, signal);
+      const result = await awaitAndPublish(run, deps, signal);
       return result.kind === 'captured' && requested.isAdopted ? { ...result, isResumed: true } : result;
     }
     for (const name of requestedNames) await discardBackup(name, scenario, source, deps, signal);
@@ -84,7 +84,7 @@ async function collectKnown(
   if (live.kinds.failed.length === 0) return live;
   const newest = await newestPoint(store, scenario, manifests, log, signal);
   const captured = newest?.manifest.objects.map(({ key }) => key) ?? [];
-  refuseToForget(live.kinds, captured, spec.resources, source.name);
+  assertCapturedKindsServed(live.kinds, captured, spec.resources, source.name);
   return live;
 }
 
@@ -129,16 +129,16 @@ async function copyBetweenHooks(
   source: Cluster,
   deps: VeleroDeps,
   signal: AbortSignal,
-): Promise<Surrounded<Requested>> {
+): Promise<HookedResult<Requested>> {
   const captureHooks = hooks.filter(({ when }) => when !== 'AfterRestore');
   if (captureHooks.length === 0) return { kind: 'done', value: await request(), warnings: [] };
   await untilIdle(source, deps.settings.namespace, scenario, deps.clock, signal);
-  const copied = await aroundCapture(captureHooks, source, deps, signal, async () => {
+  const copied = await withCaptureHooks(captureHooks, source, deps, signal, async () => {
     const requested = await request();
     if (requested.isAdopted) return requested;
-    await follow(
+    await waitForBackup(
       requested.name,
-      { source, volumes, enough: isCopied, queued: FROZEN_IN_QUEUE },
+      { source, volumes, stopAt: isCopied, queued: FROZEN_QUEUE_TIMEOUT },
       deps,
       signal,
     );

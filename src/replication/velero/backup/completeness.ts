@@ -6,7 +6,7 @@ import { parseRefKey } from '../../../api/object.ts';
 import type { Cluster, ResourceType } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Collection } from '../../capture/collect.ts';
-import { about, type Complaint, readResults } from '../results/results.ts';
+import { messagesAbout, type ResultMessage, readResults } from '../results/results.ts';
 import type { Requested } from './request.ts';
 
 const MAX_CONCURRENT_REQUESTS = 8;
@@ -48,11 +48,11 @@ export async function missingObjects(
   return messages.flat();
 }
 
-function errorsFor(key: string, type: ResourceType, errors: readonly Complaint[]): readonly string[] {
+function errorsFor(key: string, type: ResourceType, errors: readonly ResultMessage[]): readonly string[] {
   const ref = parseRefKey(key);
   if (ref === undefined) return [];
   const resource = type.group === '' ? type.resource : `${type.resource}.${type.group}`;
-  return about(errors, { resource, namespace: ref.namespace, name: ref.name });
+  return messagesAbout(errors, { resource, namespace: ref.namespace, name: ref.name });
 }
 
 const kindOf = (key: string): string => key.slice(0, key.indexOf('/'));

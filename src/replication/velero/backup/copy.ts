@@ -4,20 +4,20 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { createUnlessThere } from '../../../kube/create-unless-there.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import { copyOf } from './backup-request.ts';
 
 /** A failure is only logged, because a missing copy only delays users of the `velero` CLI. */
-export async function giveCopy(
+export async function copyBackupObject(
   backup: KubeObject,
   recovery: Cluster,
   { log }: { readonly log: Log },
   signal: AbortSignal,
 ): Promise<void> {
   try {
-    await createUnlessThere(copyOf(backup), recovery, signal);
+    await createIfAbsent(copyOf(backup), recovery, signal);
   } catch (error) {
     if (!(error instanceof KubeError) || signal.aborted) throw error;
     log.warn(

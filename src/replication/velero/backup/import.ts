@@ -9,16 +9,16 @@ import { type PointManifest, pointManifest } from '../../../domain/protection/po
 import { type Clock, fromRfc3339 } from '../../../domain/time.ts';
 import type { Store } from '../../../store/store.ts';
 import { type CaptureResult, type Imported, PointDamagedError } from '../../engine.ts';
-import { parseJson } from '../../points/claims.ts';
 import { archiveKey, backupKey, manifestKey } from '../../points/layout.ts';
+import { parseJson } from '../../points/ownership-marker.ts';
 import { pointDigest } from '../../points/publish.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
-import { extra, logKey } from '../results/extra.ts';
-import { claimOperations } from '../results/operations.ts';
+import { logKey, readBackupFile } from '../results/backup-files.ts';
+import { pvcOperations } from '../results/operations.ts';
 import { withLog } from '../results/velero-log.ts';
 import { failedVolumes } from '../results/volume-info.ts';
 import { type Assembled, assemble } from './assemble.ts';
-import { errorsOfSelection, withErrors, withTexts } from './partially-failed.ts';
+import { errorsOfSelection, withErrorTexts, withErrorWarning } from './partially-failed.ts';
 
 /**
  * Returns the recovery point `name`, importing the Velero backup of that name if necessary. The import happens once,
@@ -47,7 +47,7 @@ export async function importVeleroBackup(
     return unusable(
       `Velero backup ${name} in ${store.location} is incomplete: its archive or start time is missing`,
     );
-  const volumeInfo = await extra(store, name, 'volumeinfo.json.gz', signal);
+  const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
   const contents = { name, archive, volumeInfo, live: undefined, capturedAt };
   try {
     const assembled = await assemble(contents, scenario, spec, clock, signal);
@@ -89,7 +89,7 @@ async function checkPartiallyFailed(
 ): Promise<PointManifest | string> {
   const { name } = manifest;
   const summary = `Velero backup ${name} is PartiallyFailed`;
-  const results = await extra(store, name, 'results.gz', signal);
+  const results = await readBackupFile(store, name, 'results.gz', signal);
   if (results === undefined)
     return withLog(
       `${summary}, and its results file is missing from ${store.location}`,
@@ -97,13 +97,13 @@ async function checkPartiallyFailed(
       store,
       signal,
     );
-  const operations = claimOperations(await extra(store, name, 'itemoperations.json.gz', signal));
+  const operations = pvcOperations(await readBackupFile(store, name, 'itemoperations.json.gz', signal));
   const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
   if (failed.length > 0) return `${summary}: ${failed.slice(0, 3).join('; ')}`;
   const errors = errorsOfSelection(results, manifest, archived, spec);
   if (errors.length > 0)
-    return withTexts(`${summary} with errors in objects that the scenario selects`, errors);
-  return withErrors(manifest, results, numberAt(record, 'status', 'errors'));
+    return withErrorTexts(`${summary} with errors in objects that the scenario selects`, errors);
+  return withErrorWarning(manifest, results, numberAt(record, 'status', 'errors'));
 }
 
 const unusable = (message: string): Imported => ({ kind: 'unusable', message });

@@ -6,7 +6,7 @@ import { parseRefKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { CLUSTER_WIDE_SERVING_KINDS } from '../../../domain/graph/serving-kinds.ts';
 import type { PointManifest } from '../../../domain/protection/point.ts';
-import { type Complaint, readResults } from '../results/results.ts';
+import { type ResultMessage, readResults } from '../results/results.ts';
 
 const MAX_LISTED_ERRORS = 3;
 
@@ -15,18 +15,18 @@ const MAX_LISTED_ERRORS = 3;
  * @param results the content of `<backup>-results.gz`
  * @param count the number of errors, if the Backup's status reports it
  */
-export function withErrors(
+export function withErrorWarning(
   manifest: PointManifest,
   results: unknown,
   count: number | undefined,
 ): PointManifest {
   const { errors } = readResults(results);
   const what = `Velero backup ${manifest.name} is PartiallyFailed with ${count ?? errors.length} errors; the recovery point is complete`;
-  return { ...manifest, warnings: [...(manifest.warnings ?? []), withTexts(what, errors)] };
+  return { ...manifest, warnings: [...(manifest.warnings ?? []), withErrorTexts(what, errors)] };
 }
 
 /** @returns `what`, followed by the first few distinct error texts */
-export function withTexts(what: string, messages: readonly Complaint[]): string {
+export function withErrorTexts(what: string, messages: readonly ResultMessage[]): string {
   const texts = [...new Set(messages.map(({ text }) => text))].slice(0, MAX_LISTED_ERRORS);
   return texts.length === 0 ? what : `${what}: ${texts.join('; ')}`;
 }
@@ -41,7 +41,7 @@ export function errorsOfSelection(
   manifest: PointManifest,
   archived: ReadonlySet<string>,
   { resources }: DRScenarioSpec,
-): readonly Complaint[] {
+): readonly ResultMessage[] {
   const selected = nameKeys(manifest.objects.map(({ key }) => key));
   const referenced = nameKeys((manifest.dangling ?? []).map(({ to }) => to));
   const others = nameKeys([...archived]);

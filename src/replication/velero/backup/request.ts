@@ -6,11 +6,11 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Store } from '../../../store/store.ts';
-import { claimBody, claimName, type Owner } from '../../points/claims.ts';
 import { manifestKey, pointName } from '../../points/layout.ts';
+import { type Owner, ownershipMarkerBody, reservePointName } from '../../points/ownership-marker.ts';
 import { freeName } from '../../points/publish.ts';
 import { veleroType } from '../location.ts';
-import { INSTANT_ANNOTATION, isMarked, selectorFor } from '../settings.ts';
+import { hasOwnerLabels, INSTANT_ANNOTATION, selectorFor } from '../settings.ts';
 import { stageOf } from '../stage.ts';
 import { type BackupRequest, backupFor, isSameRequest } from './backup-request.ts';
 
@@ -41,7 +41,7 @@ export async function requestBackup(
   const desired = pointName(request.scenario, request.capturedAt, MAX_NAME_LENGTH);
   const name = await freeName(store, desired, new Set(), signal);
   // The ownership marker identifies any files that a crash leaves under this name.
-  await claimName(store, name, claimBody(request.capturedAt, owner), signal);
+  await reservePointName(store, name, ownershipMarkerBody(request.capturedAt, owner), signal);
   await source.create(backupFor({ ...request, name }), signal);
   return { name, capturedAt: request.capturedAt, isAdopted: false };
 }
@@ -62,7 +62,7 @@ async function pendingBackup(
   const { items } = await source.list(type, { namespace, labelSelector }, signal);
   const wanted = backupFor({ ...request, name: 'any' });
   const newestFirst = items
-    .filter((item) => isMarked(item, request.scenario, 'Point'))
+    .filter((item) => hasOwnerLabels(item, request.scenario, 'Point'))
     .toSorted((a, b) => (sortKey(a) < sortKey(b) ? 1 : -1));
   const deletions = await veleroType(source, 'DeleteBackupRequest', signal);
   for (const candidate of newestFirst) {

@@ -49,7 +49,7 @@ export function unmetRequests(
  * Returns the bound PVCs whose data is missing from the point although the scenario does not exclude it. Pure.
  * @param objectOf looks up a PVC by refKey
  */
-export function leftOut(
+export function omittedVolumes(
   volumes: readonly PointVolume[],
   spec: DRScenarioSpec,
   objectOf: (claim: string) => KubeObject | undefined,
@@ -65,7 +65,10 @@ export function leftOut(
  * refuses this too (see chooseStrategy). Pure.
  * @param copied the refKeys of the PVCs whose data is in the newest point
  */
-export function dataLost(omitted: readonly PointVolume[], copied: ReadonlySet<string>): readonly string[] {
+export function dataLossMessages(
+  omitted: readonly PointVolume[],
+  copied: ReadonlySet<string>,
+): readonly string[] {
   return omitted
     .filter(({ claim }) => copied.has(claim))
     .map(

@@ -10,11 +10,11 @@ import { pollUntil } from '../../../kube/poll.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { veleroType } from '../location.ts';
 import { VeleroProblem } from '../problem.ts';
-import { QUEUED, stageOf } from '../stage.ts';
+import { QUEUE_TIMEOUT, stageOf } from '../stage.ts';
 
 const POLL_INTERVAL = seconds(1);
 /** How long a frozen application may wait if another backup gets into the queue first. */
-export const FROZEN_IN_QUEUE = minutes(1);
+export const FROZEN_QUEUE_TIMEOUT = minutes(1);
 
 /**
  * @param namespace Velero's namespace
@@ -34,10 +34,10 @@ export async function untilIdle(
     const { items } = await cluster.list(type, { namespace }, signal);
     const [first] = items.filter((backup) => isAhead(backup) && !belongsTo(scenario, backup));
     if (first === undefined) return true;
-    if (between(since, clock.tick()) >= QUEUED)
+    if (between(since, clock.tick()) >= QUEUE_TIMEOUT)
       throw new VeleroProblem(
         'Stalled',
-        `Velero in ${cluster.name} has been busy with other backups for ${QUEUED / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
+        `Velero in ${cluster.name} has been busy with other backups for ${QUEUE_TIMEOUT / 60_000} minutes, currently ${namespace}/${first.metadata.name}: the hooks were not run, so that the application is not frozen while its backup is queued`,
       );
     return undefined;
   });

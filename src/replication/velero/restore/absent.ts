@@ -6,7 +6,7 @@ import { groupOf, type KubeObject } from '../../../api/object.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { OpenPoint } from '../../engine.ts';
-import { claimsOfNoMover } from './claim-data.ts';
+import { pvcsWithoutDataMover } from './pvc-uploads.ts';
 
 const MAX_CONCURRENT_REQUESTS = 8;
 
@@ -17,7 +17,7 @@ export async function absentOf(
   target: Cluster,
   signal: AbortSignal,
 ): Promise<readonly string[]> {
-  const nativePvcs = claimsOfNoMover(point.manifest);
+  const nativePvcs = pvcsWithoutDataMover(point.manifest);
   const veleroKeys = keys.filter((key) => !nativePvcs.has(key));
   const absent = await inParallel(veleroKeys, MAX_CONCURRENT_REQUESTS, async (key) => {
     const object = point.object(key);

@@ -7,7 +7,7 @@ import type { ApplyOutcome } from '../../apply-outcome.ts';
 import { restoreFile } from '../settings.ts';
 import type { End } from '../stage.ts';
 import { withWarnings } from './restore.ts';
-import { outcome } from './restore-outcome.ts';
+import { readRestoreOutcome } from './restore-outcome.ts';
 
 const { signal } = new AbortController();
 const WEB = 'Deployment.apps/shop/web';
@@ -23,7 +23,7 @@ async function ended(stage: End, files: Readonly<Record<string, object | string>
     const text = typeof content === 'string' ? content : JSON.stringify(content);
     await store.put(restoreFile('r', file), gzipSync(text), signal);
   }
-  return outcome('r', [WEB], stage, { store, log: silent }, signal);
+  return readRestoreOutcome('r', [WEB], stage, { store, log: silent }, signal);
 }
 
 const log = 'time="2026-01-02T03:04:05Z" level=error msg="no such bucket"\n';

@@ -3,8 +3,8 @@ import { parseRefKey } from '../../../api/object.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { Store } from '../../../store/store.ts';
 import {
-  type Complaint,
   type RestoredAs,
+  type ResultMessage,
   readRestored,
   readResults,
   unpackJson,
@@ -17,14 +17,14 @@ export interface RestoreOutcome {
   /** The error for each object that Velero could not restore, by refKey. */
   readonly failed: ReadonlyMap<string, string>;
   /** Velero's warnings, and its errors that name no object. */
-  readonly warnings: readonly Complaint[];
+  readonly warnings: readonly ResultMessage[];
 }
 
 /** This warning is ignored, because Antipode applies the point's state to existing objects afterwards. */
 const ALREADY_EXISTS = /already exists/;
 
 /** @param keys the objects that the Restore should have created. @throws StoreError */
-export async function outcome(
+export async function readRestoreOutcome(
   restore: string,
   keys: readonly string[],
   stage: End,
@@ -65,7 +65,7 @@ export async function outcome(
 function failureOf(
   key: string,
   action: RestoredAs | undefined,
-  errors: readonly Complaint[],
+  errors: readonly ResultMessage[],
 ): readonly string[] | undefined {
   if (action === 'created' || action === 'updated') return undefined;
   const ref = parseRefKey(key);

@@ -5,23 +5,23 @@
  */
 
 import type { KubeObject } from '../../../api/object.ts';
-import { operatedFor } from '../../../domain/operated.ts';
+import { owningCustomResource } from '../../../domain/operator-managed.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { StoreError } from '../../../store/store.ts';
 import type { ApplyOutcome, RestoreOptions } from '../../apply-outcome.ts';
 import type { Engine, OpenPoint } from '../../engine.ts';
-import { isDefault } from '../../restore/only-default.ts';
+import { isDefault } from '../../restore/default-class.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { VeleroProblem } from '../problem.ts';
-import type { Complaint } from '../results/results.ts';
-import { claimsOfNoMover } from './claim-data.ts';
-import { runWave, type WaveAnswer, type WaveDeps } from './run-wave.ts';
+import type { ResultMessage } from '../results/results.ts';
+import { pvcsWithoutDataMover } from './pvc-uploads.ts';
+import { runWave, type WaveDeps, type WaveResult } from './run-wave.ts';
 import { createWaves, type Waves } from './waves.ts';
 
 export interface RestoreDeps extends WaveDeps {
   readonly native: Pick<Engine, 'restore'>;
   /** Keyed by point and target. Concurrent restores of the same point share one Restore. */
-  readonly waves: Map<string, Waves<WaveAnswer>>;
+  readonly waves: Map<string, Waves<WaveResult>>;
 }
 
 /** See Engine.restore. @throws KubeError */
@@ -34,7 +34,7 @@ export async function restore(
   options: RestoreOptions,
   signal: AbortSignal,
 ): Promise<readonly ApplyOutcome[]> {
-  const nativePvcs = claimsOfNoMover(point.manifest);
+  const nativePvcs = pvcsWithoutDataMover(point.manifest);
   const pvcs = keys.filter((key) => nativePvcs.has(key));
   // PVCs come first. Otherwise the controller of a restored StatefulSet would create them empty.
   const created =
@@ -59,7 +59,7 @@ export async function restore(
  * the cluster may have another.
  */
 const needsDecision = (object: KubeObject | undefined, point: OpenPoint): boolean =>
-  object !== undefined && (operatedFor(object, point) !== undefined || isDefault(object));
+  object !== undefined && (owningCustomResource(object, point) !== undefined || isDefault(object));
 
 /** Limits the warnings reported per object. */
 const MAX_WARNINGS_PER_OBJECT = 3;
@@ -70,9 +70,9 @@ const MAX_WARNINGS_PER_OBJECT = 3;
  */
 export function withWarnings(
   outcomes: readonly ApplyOutcome[],
-  warnings: readonly Complaint[],
+  warnings: readonly ResultMessage[],
 ): readonly ApplyOutcome[] {
-  const attached = new Set<Complaint>();
+  const attached = new Set<ResultMessage>();
   return outcomes.map((outcome) => {
     if (outcome.kind !== 'applied') return outcome;
     const { name, namespace } = outcome.object.metadata;
@@ -105,7 +105,7 @@ function failure(key: string, cause: string): ApplyOutcome {
   return { kind, key, message: `${key}: ${cause} (${remedy})`, why: { cause, remedy } };
 }
 
-function problemAsAnswer(error: unknown): WaveAnswer {
+function problemAsAnswer(error: unknown): WaveResult {
   if (error instanceof VeleroProblem || error instanceof StoreError)
     return { kind: 'unfinished', message: error.message };
   throw error;
@@ -116,11 +116,11 @@ function wavesFor(
   point: OpenPoint,
   scenario: ScenarioIdentity,
   target: Cluster,
-): Waves<WaveAnswer> {
+): Waves<WaveResult> {
   const id = `${target.name} ${target.server} ${point.digest}`;
   const known = deps.waves.get(id);
   if (known !== undefined) return known;
-  const created = createWaves<WaveAnswer>(deps.clock, (keys, signal) =>
+  const created = createWaves<WaveResult>(deps.clock, (keys, signal) =>
     runWave(keys, { point, scenario, target }, deps, signal),
   );
   // Only restores of the same point are batched, and few run concurrently, so one entry is enough.

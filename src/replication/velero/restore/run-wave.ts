@@ -4,24 +4,24 @@
  */
 import type { KubeObject } from '../../../api/object.ts';
 import { type Clock, millis, minutes, toRfc3339 } from '../../../domain/time.ts';
-import { isOpen } from '../../../domain/volumes/moved.ts';
+import { awaitsDataMover } from '../../../domain/volumes/velero-data-mover.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { createUnlessThere } from '../../../kube/create-unless-there.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import type { Log } from '../../../kube/log.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import type { OpenPoint } from '../../engine.ts';
 import type { ScenarioIdentity } from '../../scenario.ts';
 import { removeOldWaves, removeWave } from '../clean.ts';
-import { describeMoves } from '../data-moves.ts';
+import { describeTransfers } from '../data-transfers.ts';
 import { checkLocation, veleroType } from '../location.ts';
-import type { Complaint } from '../results/results.ts';
-import { API_VERSION, GROUP, marks, selectorFor, type VeleroSettings, waveName } from '../settings.ts';
+import type { ResultMessage } from '../results/results.ts';
+import { API_VERSION, GROUP, ownerLabels, selectorFor, type VeleroSettings, waveName } from '../settings.ts';
 import { describeStage, ITEM_OPERATION_HOURS, isEnd, type Stage } from '../stage.ts';
 import { type Followed, untilEnded } from '../until-ended.ts';
 import { absentOf } from './absent.ts';
-import { type Derived, derive } from './derived.ts';
-import { movedClaims, unfilled } from './moved-claims.ts';
-import { outcome } from './restore-outcome.ts';
+import { dataMoverPvcs, unpopulatedPvcs } from './data-mover-pvcs.ts';
+import { type Derived, derive } from './derived-backup.ts';
+import { readRestoreOutcome } from './restore-outcome.ts';
 
 export interface WaveDeps {
   readonly store: Store;
@@ -32,19 +32,19 @@ export interface WaveDeps {
   readonly busy: Set<string>;
 }
 
-export interface WaveOf {
+export interface WaveContext {
   readonly point: OpenPoint;
   readonly scenario: ScenarioIdentity;
   readonly target: Cluster;
 }
 
-export type WaveAnswer =
+export type WaveResult =
   /** `failed` has Velero's errors by refKey. Other objects were restored, or were not Velero's to create. */
   | {
       readonly kind: 'ended';
       readonly failed: ReadonlyMap<string, string>;
       /** Velero's other messages, about these objects or about none. */
-      readonly warnings: readonly Complaint[];
+      readonly warnings: readonly ResultMessage[];
     }
   /** The next call finds the Restore and continues to wait for it. */
   | { readonly kind: 'unfinished'; readonly message: string };
@@ -55,16 +55,16 @@ const MAX_WAIT_PER_CALL = millis(15_000);
 /** @throws VeleroProblem, KubeError, StoreError */
 export async function runWave(
   keys: readonly string[],
-  wave: WaveOf,
+  wave: WaveContext,
   deps: WaveDeps,
   signal: AbortSignal,
-): Promise<WaveAnswer> {
+): Promise<WaveResult> {
   const { point, scenario, target } = wave;
-  const pvcs = await movedClaims(keys, point, target, signal);
-  const isOver = ![...pvcs.values()].some(isOpen);
+  const pvcs = await dataMoverPvcs(keys, point, target, signal);
+  const isOver = ![...pvcs.values()].some(awaitsDataMover);
   if (isOver && (await absentOf(keys, point, target, signal)).length === 0) {
     await cleanUp(wave, deps, signal);
-    return { kind: 'ended', failed: unfilled(pvcs), warnings: [] };
+    return { kind: 'ended', failed: unpopulatedPvcs(pvcs), warnings: [] };
   }
   const { settings, store, clock } = deps;
   // Read access is enough: Antipode writes the temporary backup, and Velero writes restore results even if ReadOnly.
@@ -73,7 +73,7 @@ export async function runWave(
   if (earlier.kind === 'unfinished' || earlier.failed.size > 0) return earlier;
   const absent = await absentOf(keys, point, target, signal);
   if (absent.length === 0)
-    return { ...earlier, failed: unfilled(await movedClaims(keys, point, target, signal)) };
+    return { ...earlier, failed: unpopulatedPvcs(await dataMoverPvcs(keys, point, target, signal)) };
   const name = waveName(point.manifest.name, absent);
   const type = await veleroType(target, 'Restore', signal);
   // A Restore of the same name that Velero is still deleting would be mistaken for the new one.
@@ -81,8 +81,8 @@ export async function runWave(
     return { kind: 'unfinished', message: describeRemoval(name, target) };
   const derivation = { name, point, keys: absent, scenario, settings, target };
   const derived = await derive(derivation, toRfc3339(clock.now()), store, signal);
-  await createUnlessThere(derived.record, target, signal);
-  await createUnlessThere(restoreRequest(derived, scenario, settings), target, signal);
+  await createIfAbsent(derived.record, target, signal);
+  await createIfAbsent(restoreRequest(derived, scenario, settings), target, signal);
   const answer = await awaitWave(name, absent, wave, deps, signal);
   if (answer.kind === 'unfinished') return answer;
   return { ...answer, warnings: [...earlier.warnings, ...answer.warnings] };
@@ -92,7 +92,11 @@ export async function runWave(
  * Cleans up when there is nothing to restore. A killed operator may have left a finished Restore, and after a failover
  * no pruning runs soon that would remove it.
  */
-async function cleanUp({ scenario, target }: WaveOf, deps: WaveDeps, signal: AbortSignal): Promise<void> {
+async function cleanUp(
+  { scenario, target }: WaveContext,
+  deps: WaveDeps,
+  signal: AbortSignal,
+): Promise<void> {
   if ((await target.typeFor({ group: GROUP, kind: 'Restore' }, signal)) === undefined) return;
   try {
     await removeOldWaves(scenario, target, deps.busy, deps, signal);
@@ -111,15 +115,15 @@ async function cleanUp({ scenario, target }: WaveOf, deps: WaveDeps, signal: Abo
  */
 async function awaitEarlierWaves(
   keys: readonly string[],
-  wave: WaveOf,
+  wave: WaveContext,
   deps: WaveDeps,
   signal: AbortSignal,
-): Promise<WaveAnswer> {
+): Promise<WaveResult> {
   const { scenario, target } = wave;
   const type = await veleroType(target, 'Restore', signal);
   const labelSelector = selectorFor(scenario, 'Wave');
   const { items } = await target.list(type, { namespace: deps.settings.namespace, labelSelector }, signal);
-  const warnings: Complaint[] = [];
+  const warnings: ResultMessage[] = [];
   for (const { metadata } of items) {
     // The results of a Restore that is being deleted have already been read.
     if (metadata.deletionTimestamp !== undefined) continue;
@@ -134,25 +138,25 @@ async function awaitEarlierWaves(
 async function awaitWave(
   name: string,
   keys: readonly string[],
-  { point, target }: WaveOf,
+  { point, target }: WaveContext,
   deps: WaveDeps,
   signal: AbortSignal,
-): Promise<WaveAnswer> {
+): Promise<WaveResult> {
   const type = await veleroType(target, 'Restore', signal);
   const followed = { cluster: target, type, namespace: deps.settings.namespace, name };
   deps.busy.add(name);
   try {
     const { stage } = await untilEnded(
       followed,
-      { snapshots: minutes(5), atMost: MAX_WAIT_PER_CALL },
+      { snapshots: minutes(5), maxWait: MAX_WAIT_PER_CALL },
       deps,
       signal,
     );
     if (!isEnd(stage)) return { kind: 'unfinished', message: await describeWait(followed, stage, signal) };
-    const { failed, warnings } = await outcome(name, keys, stage, deps, signal);
+    const { failed, warnings } = await readRestoreOutcome(name, keys, stage, deps, signal);
     await removeWave(name, target, deps, signal);
-    const pvcs = await movedClaims(keys, point, target, signal);
-    return { kind: 'ended', failed: new Map([...failed, ...unfilled(pvcs)]), warnings };
+    const pvcs = await dataMoverPvcs(keys, point, target, signal);
+    return { kind: 'ended', failed: new Map([...failed, ...unpopulatedPvcs(pvcs)]), warnings };
   } finally {
     deps.busy.delete(name);
   }
@@ -166,7 +170,7 @@ async function describeWait({ cluster, namespace, name }: Followed, stage: Stage
     return `Velero in ${cluster.name} has not started restore ${name} yet: it runs one restore at a time; check that the Velero server is running`;
   const moves =
     stage.kind === 'running' && stage.part === 'volumes'
-      ? await describeMoves({ kind: 'Restore', namespace, name }, cluster, signal)
+      ? await describeTransfers({ kind: 'Restore', namespace, name }, cluster, signal)
       : undefined;
   const progress = [describeStage(stage), ...(moves === undefined ? [] : [moves])].join('; ');
   return `Velero in ${cluster.name} is restoring: ${progress} (restore ${name})`;
@@ -182,7 +186,7 @@ function restoreRequest(
   return {
     apiVersion: API_VERSION,
     kind: 'Restore',
-    metadata: { name, namespace, labels: marks(scenario, 'Wave') },
+    metadata: { name, namespace, labels: ownerLabels(scenario, 'Wave') },
     spec: {
       backupName: name,
       includeClusterResources: true,

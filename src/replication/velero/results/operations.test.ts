@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { claimOperations } from './operations.ts';
+import { pvcOperations } from './operations.ts';
 
 const operation = (Resource: string, Name: string, status: object) => ({
   spec: { resourceIdentifier: { Group: '', Resource, Namespace: 'shop', Name } },
@@ -14,7 +14,7 @@ test("reports the result and error of each PVC's data transfer", () => {
     operation('volumesnapshots', 'other', { phase: 'Failed' }),
   ];
 
-  expect(claimOperations(file)).toEqual([
+  expect(pvcOperations(file)).toEqual([
     { claim: 'PersistentVolumeClaim/shop/good', isCompleted: true, error: undefined },
     { claim: 'PersistentVolumeClaim/shop/bad', isCompleted: false, error: 'the bucket is full' },
     { claim: 'PersistentVolumeClaim/shop/slow', isCompleted: false, error: undefined },
@@ -22,5 +22,5 @@ test("reports the result and error of each PVC's data transfer", () => {
 });
 
 test.each([undefined, null, {}, [null, 'x', {}]])('a malformed file yields no operations: %o', (file) => {
-  expect(claimOperations(file)).toEqual([]);
+  expect(pvcOperations(file)).toEqual([]);
 });

@@ -5,7 +5,7 @@
 import { textAt } from '../../../api/fields.ts';
 import { refKey } from '../../../api/object.ts';
 
-export interface ClaimOperation {
+export interface PvcOperation {
   /** refKey. */
   readonly claim: string;
   /** Also false for an operation whose result is unknown. */
@@ -15,7 +15,7 @@ export interface ClaimOperation {
 }
 
 /** @param file the parsed file, or undefined if it is missing */
-export function claimOperations(file: unknown): readonly ClaimOperation[] {
+export function pvcOperations(file: unknown): readonly PvcOperation[] {
   const operations: readonly unknown[] = Array.isArray(file) ? file : [];
   return operations.flatMap((operation) => {
     const identifier = (field: string) => textAt(operation, 'spec', 'resourceIdentifier', field);

@@ -1,5 +1,5 @@
 import { expect, test } from 'vitest';
-import { harmless } from './redact.ts';
+import { redact } from './redact.ts';
 
 test.each([
   ['an object as Go prints it', 'patch failed: map[data:map[password:hunter2]]', 'patch failed: …'],
@@ -8,7 +8,7 @@ test.each([
   ['encoded data', `Invalid value: ${'aHVudGVy/Mg1'.repeat(5)}==: odd`, 'Invalid value: …: odd'],
   ['a key', `with ${'0123456789abcdef'.repeat(4)}`, 'with …'],
 ])('removes possible secrets: %s', (_, text, shown) => {
-  expect(harmless(text, 100)).toBe(shown);
+  expect(redact(text, 100)).toBe(shown);
 });
 
 test.each([
@@ -16,9 +16,9 @@ test.each([
   'error restoring customresourcedefinitions.apiextensions.k8s.io/widgets.shop.example.com: is forbidden',
   'backup dr-shop-20260102030405-0123456789abcdef and claim 1b9d6bcd-bbfd-4b2d-9b5d-ab8dfbbd4bed',
 ])('keeps names and sentences: %s', (text) => {
-  expect(harmless(text, 200)).toBe(text);
+  expect(redact(text, 200)).toBe(text);
 });
 
 test('truncates long text', () => {
-  expect(harmless('too long', 4)).toBe('too…');
+  expect(redact('too long', 4)).toBe('too…');
 });

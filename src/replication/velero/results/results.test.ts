@@ -1,6 +1,6 @@
 import { gzipSync } from 'node:zlib';
 import { describe, expect, test } from 'vitest';
-import { about, readRestored, readResults, unpackJson } from './results.ts';
+import { messagesAbout, readRestored, readResults, unpackJson } from './results.ts';
 
 describe('results of a backup', () => {
   const results = {
@@ -54,9 +54,9 @@ describe('results of a backup', () => {
     const { errors } = readResults(results);
     const claim = { resource: 'persistentvolumeclaims', namespace: 'shop', name: 'data-db-0' };
 
-    expect(about(errors, claim)).toEqual(['Error backing up item: no snapshot class: for driver x']);
-    expect(about(errors, { ...claim, namespace: 'other' })).toEqual([]);
-    expect(about(errors, { ...claim, resource: 'secrets' })).toEqual([]);
+    expect(messagesAbout(errors, claim)).toEqual(['Error backing up item: no snapshot class: for driver x']);
+    expect(messagesAbout(errors, { ...claim, namespace: 'other' })).toEqual([]);
+    expect(messagesAbout(errors, { ...claim, resource: 'secrets' })).toEqual([]);
   });
 });
 

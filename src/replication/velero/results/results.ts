@@ -5,10 +5,10 @@
 import { gunzipSync } from 'node:zlib';
 import { arrayAt, at, type Fields, fieldsAt, isFields } from '../../../api/fields.ts';
 import { groupOf, type ObjectRef, refKey } from '../../../api/object.ts';
-import { harmless } from './redact.ts';
+import { redact } from './redact.ts';
 
 /** One error or warning. */
-export interface Complaint {
+export interface ResultMessage {
   /** The plural name with its group, such as `deployments.apps`; undefined if the message names no kind. */
   readonly resource: string | undefined;
   readonly namespace: string | undefined;
@@ -17,8 +17,8 @@ export interface Complaint {
 }
 
 export interface Results {
-  readonly errors: readonly Complaint[];
-  readonly warnings: readonly Complaint[];
+  readonly errors: readonly ResultMessage[];
+  readonly warnings: readonly ResultMessage[];
 }
 
 /** Parses a gzipped JSON file. Returns undefined if it is invalid. */
@@ -36,7 +36,7 @@ export function readResults(results: unknown): Results {
   return { errors: parseMessages(at(results, 'errors')), warnings: parseMessages(at(results, 'warnings')) };
 }
 
-function parseMessages(part: unknown): readonly Complaint[] {
+function parseMessages(part: unknown): readonly ResultMessage[] {
   const byNamespace: Fields = fieldsAt(part, 'namespaces') ?? {};
   return [
     ...texts(part, 'velero').map((text) => parseMessage(text, undefined)),
@@ -61,7 +61,7 @@ const RESOURCE_ID =
 const ACTION_ITEM =
   /\(groupResource=(?<resource>[^\s,]+), namespace=(?<namespace>[^\s,]*), name=(?<name>[^\s)]+)\)/;
 
-function parseMessage(text: string, namespace: string | undefined): Complaint {
+function parseMessage(text: string, namespace: string | undefined): ResultMessage {
   const line = LOG_LINE.exec(text)?.groups;
   if (line !== undefined && (line['message'] ?? line['error']) !== undefined) {
     const item = ACTION_ITEM.exec(line['error'] ?? '')?.groups;
@@ -78,12 +78,12 @@ function parseMessage(text: string, namespace: string | undefined): Complaint {
     resource: id?.['resource'],
     namespace: namespace ?? (id?.['second'] === undefined ? undefined : id['first']),
     name: id?.['second'] ?? id?.['first'],
-    text: harmless(text, MAX_MESSAGE_LENGTH),
+    text: redact(text, MAX_MESSAGE_LENGTH),
   };
 }
 
 function sentence(message: string | undefined, error: string | undefined): string {
-  return harmless(
+  return redact(
     [message, error].filter((part) => part !== undefined && part !== '').join(': '),
     MAX_MESSAGE_LENGTH,
   );
@@ -122,8 +122,8 @@ const isAction = (text: string | undefined): text is RestoredAs =>
  * Returns Velero's messages about one object.
  * @param resource plural name with group
  */
-export function about(
-  all: readonly Complaint[],
+export function messagesAbout(
+  all: readonly ResultMessage[],
   { resource, namespace, name }: { resource: string; namespace: string | undefined; name: string },
 ): readonly string[] {
   return all

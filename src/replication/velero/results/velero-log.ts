@@ -6,7 +6,7 @@ import { StringDecoder } from 'node:string_decoder';
 import { createGunzip } from 'node:zlib';
 import { parseJson, textAt } from '../../../api/fields.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
-import { harmless } from './redact.ts';
+import { redact } from './redact.ts';
 
 /** How many of the last distinct errors are reported. */
 const MAX_ERRORS = 3;
@@ -26,7 +26,7 @@ export async function withLog(
   store: Store,
   signal: AbortSignal,
 ): Promise<string> {
-  const logErrors = await toldByLog(reason, key, store, signal);
+  const logErrors = await describeLogErrors(reason, key, store, signal);
   return logErrors === undefined ? reason : `${reason}; ${logErrors}`;
 }
 
@@ -35,7 +35,7 @@ export async function withLog(
  * @param reported text that is already reported; errors that it contains are omitted
  * @returns undefined if the log is missing or has no further errors
  */
-export async function toldByLog(
+export async function describeLogErrors(
   reported: string,
   key: string,
   store: Store,
@@ -98,7 +98,7 @@ function errorIn(line: string): string | undefined {
   const parts = [fields('msg'), fields('error') ?? fields('error.message')].filter(
     (part) => part !== undefined && part !== '',
   );
-  return parts.length === 0 ? undefined : harmless(parts.join(': '), MAX_ERROR_LENGTH);
+  return parts.length === 0 ? undefined : redact(parts.join(': '), MAX_ERROR_LENGTH);
 }
 
 type FieldsOf = (name: string) => string | undefined;

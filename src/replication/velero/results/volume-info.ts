@@ -1,9 +1,9 @@
 /** Determines from `<backup>-volumeinfo.json.gz` how a backup stores the data of each PVC. Pure. */
 import { at, numberAt, textAt } from '../../../api/fields.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import type { ClaimOperation } from './operations.ts';
+import type { PvcOperation } from './operations.ts';
 
-export interface PointClaim {
+export interface PointPvc {
   /** refKey. */
   readonly key: string;
   /** Whether its volume is a raw device. */
@@ -15,11 +15,7 @@ export interface PointClaim {
  * @param info the parsed file, or undefined if it is missing
  * @param wanted whether the scenario replicates volume data
  */
-export function volumesOf(
-  pvcs: readonly PointClaim[],
-  info: unknown,
-  wanted: boolean,
-): readonly PointVolume[] {
+export function volumesOf(pvcs: readonly PointPvc[], info: unknown, wanted: boolean): readonly PointVolume[] {
   const entries: readonly unknown[] = Array.isArray(info) ? info : [];
   return pvcs.map(({ key: claim, isBlock }) => {
     const entry = entries.find(
@@ -93,7 +89,7 @@ function movedBy(entry: unknown): string {
 export function failedVolumes(
   pvcs: readonly string[],
   info: unknown,
-  operations: readonly ClaimOperation[],
+  operations: readonly PvcOperation[],
 ): readonly string[] {
   const entries: readonly unknown[] = Array.isArray(info) ? info : [];
   return entries.flatMap((entry) => {

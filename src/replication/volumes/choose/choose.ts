@@ -5,19 +5,24 @@ import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts
 import { type Choice, chooseStrategy, chosenMethod, snapshotFor } from '../../../domain/volumes/strategy.ts';
 import type { Regions } from '../../engine.ts';
 import type { Assignment, Copies } from '../methods/method.ts';
-import type { Wanted } from '../snapshot/snapshots.ts';
-import type { Pair, Trials } from '../snapshot/trials.ts';
-import type { Surveyed, VolumeFacts } from './facts.ts';
+import type { DriverKnowledge, RegionPair } from '../snapshot/driver-knowledge.ts';
+import type { SnapshotRequest } from '../snapshot/snapshots.ts';
+import type { SurveyedPvc, VolumeFacts } from './facts.ts';
 
 /** Keyed by the PVC's refKey. */
-export type Choices = ReadonlyMap<string, { readonly surveyed: Surveyed; readonly choice: Choice }>;
+export type Choices = ReadonlyMap<string, { readonly surveyed: SurveyedPvc; readonly choice: Choice }>;
 
-export const pairOf = (spec: DRScenarioSpec, { source }: Regions): Pair => ({
+export const regionPairOf = (spec: DRScenarioSpec, { source }: Regions): RegionPair => ({
   source: source.name,
   recovery: spec.recovery.region,
 });
 
-export function chooseAll(facts: VolumeFacts, spec: DRScenarioSpec, pair: Pair, trials: Trials): Choices {
+export function chooseAll(
+  facts: VolumeFacts,
+  spec: DRScenarioSpec,
+  pair: RegionPair,
+  trials: DriverKnowledge,
+): Choices {
   const abilities = facts.abilities((driver) => trials.of(pair, driver));
   return new Map(
     facts.claims.map((surveyed) => {
@@ -29,17 +34,17 @@ export function chooseAll(facts: VolumeFacts, spec: DRScenarioSpec, pair: Pair, 
 }
 
 /** Returns a message for each request that cannot be met. */
-export const impossibilities = (choices: Choices): readonly string[] =>
+export const unmetRequests = (choices: Choices): readonly string[] =>
   [...choices.values()].flatMap(({ choice }) => (choice.kind === 'impossible' ? [choice.message] : []));
 
 /** Returns the refKeys of the PVCs that have a volume, whether or not it is copied. */
-export const withVolume = (choices: Choices): ReadonlySet<string> =>
+export const pvcsWithVolume = (choices: Choices): ReadonlySet<string> =>
   new Set(
     [...choices].flatMap(([key, { surveyed }]) => (surveyed.facts.volume.kind === 'none' ? [] : [key])),
   );
 
 /** Returns the PVCs that need a snapshot. */
-export function wantedOf(choices: Choices): readonly Wanted[] {
+export function snapshotRequestsOf(choices: Choices): readonly SnapshotRequest[] {
   return [...choices.values()].flatMap(({ surveyed: { claim }, choice }) => {
     const snapshot = snapshotFor(choice);
     return snapshot === undefined ? [] : [{ claim, ...snapshot }];

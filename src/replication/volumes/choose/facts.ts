@@ -6,27 +6,27 @@ import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
-import { areQuiesced, usersOf } from '../../../domain/volumes/claim-users.ts';
 import { methodNameOf } from '../../../domain/volumes/methods.ts';
-import { isShared } from '../../../domain/volumes/shared.ts';
+import { areQuiesced, podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
+import { isShared } from '../../../domain/volumes/shared-storage.ts';
 import { storageOf } from '../../../domain/volumes/storage.ts';
 import type {
-  Abilities,
-  ClaimFacts,
-  ClaimVolume,
   DriverFacts,
-  HandlesRead,
+  PvcFacts,
+  PvcVolume,
+  ReplicationCapabilities,
+  SnapshotReadability,
 } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
-import { isSurrounded } from '../../hooks/around-capture.ts';
+import { hasCaptureHooks } from '../../hooks/around-capture.ts';
 import {
   getOne,
   hasVolume,
   listOf,
-  type Maker,
   POD,
+  type PointOwner,
   SNAPSHOT,
   SNAPSHOT_API,
   SNAPSHOT_CLASS,
@@ -37,16 +37,16 @@ import {
 import type { Mover } from '../mover/access.ts';
 import { recordedRepository } from '../mover/marks.ts';
 import { volSyncProblem } from '../volsync/kinds.ts';
-import { mayCreate, TRIAL_NAME } from './may-create.ts';
-import { moverObstacle, moverProblem } from './mover-facts.ts';
-import { claimInRecovery, lookAcross, recoveryClass } from './recovery-storage.ts';
+import { moverBlockerFor, moverProblem } from './mover-facts.ts';
+import { DRY_RUN_NAME, mayCreate } from './permission-check.ts';
+import { pvcInRecovery, readRecoveryStorage, recoveryClass } from './recovery-storage.ts';
 import { snapshotClassFor } from './snapshot-class.ts';
 import { sourceVolumeOf } from './source-volume.ts';
 
 const CONCURRENCY = 8;
 
 /** One PVC in the source region, with what was found out about it. */
-export interface Surveyed {
+export interface SurveyedPvc {
   readonly claim: KubeObject;
   /** Undefined while the PVC has no volume. */
   readonly source: SourceVolume | undefined;
@@ -56,15 +56,15 @@ export interface Surveyed {
   readonly users: readonly KubeObject[];
   /** Hooks prepare all of those Pods for the copy. */
   readonly isQuiesced: boolean;
-  readonly facts: ClaimFacts;
+  readonly facts: PvcFacts;
 }
 
 export interface VolumeFacts {
-  readonly claims: readonly Surveyed[];
+  readonly claims: readonly SurveyedPvc[];
   /** The recovery region; undefined if it is unreachable, in which case nothing is known about it. */
   readonly recovery: Cluster | undefined;
   /** @param handles returns whether the recovery region can read a driver's snapshots */
-  abilities(handles: (driver: string) => HandlesRead): Abilities;
+  abilities(handles: (driver: string) => SnapshotReadability): ReplicationCapabilities;
 }
 
 export interface FactsRequest {
@@ -76,7 +76,7 @@ export interface FactsRequest {
   readonly copiedBefore: ReadonlySet<string>;
   /** The volumes of the scenario's newest recovery point, in either direction. */
   readonly previous?: readonly PointVolume[] | undefined;
-  readonly maker: Pick<Maker, 'owner'>;
+  readonly maker: Pick<PointOwner, 'owner'>;
   readonly mover?: Mover | undefined;
 }
 
@@ -87,7 +87,7 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   const [volumes, snapshotClasses, { recovery, there: recoveryStorage }, problem] = await Promise.all([
     inParallel(claims, CONCURRENCY, (claim) => boundVolumeOf(claim, source, signal)),
     listOf(source, SNAPSHOT_CLASS, {}, signal),
-    lookAcross(regions.recovery, signal),
+    readRecoveryStorage(regions.recovery, signal),
     snapshotProblem(claims, source, signal),
   ]);
   const [first] = claims;
@@ -96,26 +96,26 @@ export async function volumeFacts(request: FactsRequest, signal: AbortSignal): P
   const moverUnavailable = first && (await moverProblem(request.mover, spec, { source, recovery }, signal));
   const { hooks, transforms } = spec.replication;
   const pods = await podsByNamespace(
-    moverUnavailable === undefined || isSurrounded(hooks) ? claims : [],
+    moverUnavailable === undefined || hasCaptureHooks(hooks) ? claims : [],
     source,
     signal,
   );
   const methods = new Map(previous.map((volume) => [volume.claim, methodNameOf(volume)]));
-  const surveyed = claims.map((claim, index): Surveyed => {
+  const surveyed = claims.map((claim, index): SurveyedPvc => {
     const { volume = { kind: 'none' as const }, object } = volumes[index] ?? {};
     const sourceVolume = object && sourceVolumeOf(object);
-    const users = usersOf(claim.metadata.name, pods.get(claim.metadata.namespace) ?? []);
-    const transformed = claimInRecovery(claim, transforms);
+    const users = podsUsingPvc(claim.metadata.name, pods.get(claim.metadata.namespace) ?? []);
+    const transformed = pvcInRecovery(claim, transforms);
     const targetClass = recoveryClass(transformed, recoveryStorage);
     const wasFilledByMover = recordedRepository(request.maker, object) !== undefined;
-    const facts: ClaimFacts = {
+    const facts: PvcFacts = {
       claim: objectKey(claim),
       volume,
       shared: isShared(sourceVolume, spec.replication.volumes) ? sourceVolume : undefined,
       recoveryClass: targetClass,
       wasCopied: copiedBefore.has(objectKey(claim)),
       previous: methods.get(objectKey(claim)) ?? (wasFilledByMover ? ('Mover' as const) : undefined),
-      moverObstacle: moverObstacle(transformed, targetClass?.driver, spec.recovery.region),
+      moverBlocker: moverBlockerFor(transformed, targetClass?.driver, spec.recovery.region),
       isHeldExclusively:
         users.length > 0 && arrayAt(claim, 'spec', 'accessModes').includes('ReadWriteOncePod'),
     };
@@ -163,7 +163,7 @@ async function podsByNamespace(
 }
 
 interface BoundVolume {
-  readonly volume: ClaimVolume;
+  readonly volume: PvcVolume;
   readonly object?: KubeObject;
 }
 
@@ -174,7 +174,7 @@ async function boundVolumeOf(claim: KubeObject, source: Cluster, signal: AbortSi
   if (volume === undefined)
     return { volume: { kind: 'other', what: `the deleted PersistentVolume ${name}` } };
   const driver = textAt(volume, 'spec', 'csi', 'driver');
-  const [kind] = storageOf(fieldsAt(volume, 'spec'))?.places ?? [];
+  const [kind] = storageOf(fieldsAt(volume, 'spec'))?.providers ?? [];
   const what = kind === undefined ? 'of an unknown type' : `a ${kind} volume`;
   return {
     volume: driver === undefined ? { kind: 'other', what } : { kind: 'csi', driver },
@@ -195,7 +195,7 @@ async function snapshotProblem(
   const probe = {
     apiVersion: SNAPSHOT_API,
     kind: SNAPSHOT.kind,
-    metadata: { namespace, name: TRIAL_NAME },
+    metadata: { namespace, name: DRY_RUN_NAME },
     spec: { source: { persistentVolumeClaimName: name } },
   };
   if (await mayCreate(probe, source, signal)) return undefined;

@@ -1,12 +1,14 @@
 import { expect, test } from 'vitest';
 import { anObject } from '../../../../test/support/objects.ts';
-import { moverObstacle } from './mover-facts.ts';
+import { moverBlockerFor } from './mover-facts.ts';
 
 const claimWith = (spec: object) =>
   anObject('PersistentVolumeClaim', 'shop/db', { spec: { storageClassName: 'fast', ...spec } });
 
 test('the mover refuses block volumes, and classes that provision nothing', () => {
-  expect(moverObstacle(claimWith({}), 'csi.example.com', 'eu-north')).toBeUndefined();
-  expect(moverObstacle(claimWith({ volumeMode: 'Block' }), 'csi.example.com', 'eu-north')).toContain('Block');
-  expect(moverObstacle(claimWith({}), 'kubernetes.io/no-provisioner', 'eu-north')).toContain('eu-north');
+  expect(moverBlockerFor(claimWith({}), 'csi.example.com', 'eu-north')).toBeUndefined();
+  expect(moverBlockerFor(claimWith({ volumeMode: 'Block' }), 'csi.example.com', 'eu-north')).toContain(
+    'Block',
+  );
+  expect(moverBlockerFor(claimWith({}), 'kubernetes.io/no-provisioner', 'eu-north')).toContain('eu-north');
 });

@@ -4,7 +4,7 @@ import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { notEnabledIn } from '../../../domain/mover/settings.ts';
-import { NO_PROVISIONER } from '../../../domain/volumes/placement.ts';
+import { NO_PROVISIONER } from '../../../domain/volumes/volume-binding.ts';
 import type { Regions } from '../../engine.ts';
 import { modeOf } from '../kinds.ts';
 import { type Mover, moverAccess, settingsIn } from '../mover/access.ts';
@@ -28,7 +28,7 @@ export async function moverProblem(
  * @param pvc the PVC after the transforms for the recovery region
  * @param provisioner the provisioner of its StorageClass there, if known
  */
-export function moverObstacle(
+export function moverBlockerFor(
   pvc: KubeObject,
   provisioner: string | undefined,
   recovery: string,

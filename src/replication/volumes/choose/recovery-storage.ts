@@ -3,8 +3,8 @@ import { textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
-import { standardClass } from '../../../domain/volumes/sample-place.ts';
-import type { ClaimFacts } from '../../../domain/volumes/strategy.ts';
+import { defaultStorageClass } from '../../../domain/volumes/provisioning-target.ts';
+import type { PvcFacts } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { compiledTransforms, transformForRecovery } from '../../points/transformed-point.ts';
 import { CSI_DRIVER, listOf, SNAPSHOT, SNAPSHOT_CLASS, STORAGE_CLASS, typeOf } from '../kinds.ts';
@@ -27,7 +27,7 @@ const UNKNOWN_STORAGE: RecoveryStorage = {
 };
 
 /** Returns no facts for an unreachable or unknown region. @throws KubeError if the region rejects a read */
-export async function lookAcross(recovery: Cluster | undefined, signal: AbortSignal) {
+export async function readRecoveryStorage(recovery: Cluster | undefined, signal: AbortSignal) {
   const unknown = { recovery: undefined, there: UNKNOWN_STORAGE };
   if (recovery === undefined) return unknown;
   const read = async () => ({ recovery, there: await recoveryFacts(recovery, signal) });
@@ -43,7 +43,7 @@ async function recoveryFacts(recovery: Cluster, signal: AbortSignal): Promise<Re
   const snapshotClasses = await listOf(recovery, SNAPSHOT_CLASS, {}, signal);
   const provisioners = classes.map((each) => [each, textAt(each, 'provisioner') ?? ''] as const);
   const byName = provisioners.map(([{ metadata }, driver]) => [metadata.name, driver] as const);
-  const defaultClass = standardClass(classes);
+  const defaultClass = defaultStorageClass(classes);
   return {
     drivers: new Set([
       ...drivers.map(({ metadata }) => metadata.name),
@@ -70,7 +70,7 @@ async function isServedNow(cluster: Cluster, signal: AbortSignal): Promise<boole
 }
 
 /** The PVC after the scenario's transforms. */
-export function claimInRecovery(pvc: KubeObject, transforms: readonly TransformSpec[]): KubeObject {
+export function pvcInRecovery(pvc: KubeObject, transforms: readonly TransformSpec[]): KubeObject {
   const outcome = transformForRecovery([pvc], compiledTransforms(transforms)).outcomes.get(objectKey(pvc));
   return outcome?.kind === 'transformed' ? outcome.object : pvc;
 }
@@ -80,7 +80,7 @@ export function claimInRecovery(pvc: KubeObject, transforms: readonly TransformS
  * be restored with the recovery point.
  * @param pvc the PVC after the scenario's transforms
  */
-export function recoveryClass(pvc: KubeObject, { classes }: RecoveryStorage): ClaimFacts['recoveryClass'] {
+export function recoveryClass(pvc: KubeObject, { classes }: RecoveryStorage): PvcFacts['recoveryClass'] {
   const name = storageClassOf(pvc)?.name ?? '';
   const driver = classes.get(name);
   return driver === undefined ? undefined : { name: name === '' ? '(default)' : name, driver };

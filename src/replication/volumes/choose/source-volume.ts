@@ -6,7 +6,7 @@ import { fieldsAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { PointVolume, SourceVolume } from '../../../domain/protection/point.ts';
-import { isShared, sharedReason } from '../../../domain/volumes/shared.ts';
+import { isShared, sharedReason } from '../../../domain/volumes/shared-storage.ts';
 import { omit } from '../../objects/editing.ts';
 
 const PROVISIONED_BY = 'pv.kubernetes.io/provisioned-by';

@@ -8,10 +8,10 @@ import { at } from '../../../api/fields.ts';
 import { minutes } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { GROUP, type KindName, marksOf } from '../kinds.ts';
-import { createTrials } from '../snapshot/trials.ts';
+import { GROUP, type KindName, ownerMetadataFor } from '../kinds.ts';
+import { createDriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import { REPLICATION_SOURCE } from '../volsync/kinds.ts';
-import { removeSnapshots, removeSnapshotsOfNone } from './clean.ts';
+import { removeOrphanedSnapshots, removeSnapshots } from './clean.ts';
 import { lateContents } from './late-contents.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
@@ -19,7 +19,7 @@ const GROUPS = 'groupsnapshot.storage.k8s.io';
 const VOLSYNC = 'volsync.backube';
 const signal = new AbortController().signal;
 const maker = { owner: { namespace: 'dr', name: 'shop', uid: 'u1' }, store: 'a store' };
-const marks = marksOf(maker, 'point', 'p1');
+const marks = ownerMetadataFor(maker, 'point', 'p1');
 
 /** A content as the controller creates it: with the policy of its class, and without our labels. */
 const single = (uid: string) =>
@@ -98,7 +98,7 @@ test('keeps the snapshots of listed recovery points while the store is not mount
   const of = (point: string, kind: string) =>
     anObject(kind, kind === 'VolumeSnapshot' ? `shop/data-${point}` : `content-${point}`, {
       apiVersion: `${SNAPSHOTS}/v1`,
-      metadata: { uid: point, ...marksOf(storeOwner, 'point', point) },
+      metadata: { uid: point, ...ownerMetadataFor(storeOwner, 'point', point) },
     });
   for (const point of ['listed', 'of-a-killed-capture'])
     region.put(of(point, 'VolumeSnapshot'), of(point, 'VolumeSnapshotContent'));
@@ -109,10 +109,10 @@ test('keeps the snapshots of listed recovery points while the store is not mount
     busy: none,
     removed: none,
     log: silent,
-    trials: createTrials(clock),
+    trials: createDriverKnowledge(clock),
   };
   const sweep = (listed: readonly string[]) =>
-    removeSnapshotsOfNone({ ...deps, listed: new Set(listed) }, region.cluster, signal);
+    removeOrphanedSnapshots({ ...deps, listed: new Set(listed) }, region.cluster, signal);
   const left = () => [...region.objects.values()].map(({ metadata }) => metadata.name);
 
   expect(await sweep(['listed'])).toBeUndefined();
@@ -144,28 +144,32 @@ test('a kind that may not be deleted does not block other kinds, and is reported
     [GROUPS]: ['VolumeGroupSnapshot', 'VolumeGroupSnapshotContent'],
     [VOLSYNC]: ['ReplicationSource', 'ReplicationDestination'],
   });
-  const metadata = { ...marksOf(storeOwner, 'point', 'p1') };
+  const metadata = { ...ownerMetadataFor(storeOwner, 'point', 'p1') };
   region.put(
     anObject('VolumeGroupSnapshot', 'shop/p1-csi', { apiVersion: `${GROUPS}/v1`, metadata }),
     anObject('VolumeSnapshot', 'shop/data-p1', { metadata }),
     anObject('ReplicationSource', 'shop/data', {
       apiVersion: `${VOLSYNC}/v1alpha1`,
-      metadata: { ...marksOf(storeOwner, 'volsync', 'p1') },
+      metadata: { ...ownerMetadataFor(storeOwner, 'volsync', 'p1') },
     }),
     anObject('ReplicationDestination', 'shop/data', {
       apiVersion: `${VOLSYNC}/v1alpha1`,
-      metadata: { ...marksOf(storeOwner, 'volsync', 'p1') },
+      metadata: { ...ownerMetadataFor(storeOwner, 'volsync', 'p1') },
     }),
     anObject('VolumeSnapshotContent', 'check-p1', {
       apiVersion: `${SNAPSHOTS}/v1`,
-      metadata: { ...marksOf(storeOwner, 'check', 'p1') },
+      metadata: { ...ownerMetadataFor(storeOwner, 'check', 'p1') },
     }),
   );
   const none = new Set<string>();
   const deps = { maker: storeOwner, store, busy: none, listed: none, removed: none, log: silent };
   const cluster = forbidding(region.cluster, GROUP, REPLICATION_SOURCE);
 
-  const left = await removeSnapshotsOfNone({ ...deps, trials: createTrials(clock) }, cluster, signal);
+  const left = await removeOrphanedSnapshots(
+    { ...deps, trials: createDriverKnowledge(clock) },
+    cluster,
+    signal,
+  );
 
   expect(left).toBe(
     'VolumeGroupSnapshot p1-csi may not be deleted; ReplicationSource data may not be deleted',

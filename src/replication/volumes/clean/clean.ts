@@ -10,21 +10,21 @@ import type { Log } from '../../../kube/log.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { type Store, StoreError } from '../../../store/store.ts';
 import { MANIFESTS, nameOfKey, nameStem } from '../../points/layout.ts';
-import { isOfFormer, listOf, type Maker, pointOf, selectorOf } from '../kinds.ts';
+import { isFromDeletedScenario, listOf, type PointOwner, pointOf, selectorOf } from '../kinds.ts';
 import { METHODS } from '../methods/methods.ts';
-import type { Trials } from '../snapshot/trials.ts';
-import { removeChecks } from './checks.ts';
+import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
 import type { LateContents } from './late-contents.ts';
 import {
   contentNameOf,
-  type Family,
   GROUPED,
   removeContent,
   removeLateContents,
   removeObjects,
   SINGLE,
+  type SnapshotFamily,
 } from './remove-snapshots.ts';
 import { describeFailed, tryEach } from './try-each.ts';
+import { removeVerificationLeftovers } from './verification-leftovers.ts';
 
 const CONCURRENCY = 16;
 
@@ -42,7 +42,7 @@ export interface Removed {
  * snapshots does not block the deletion of single ones.
  */
 export async function removeSnapshots(
-  maker: Maker,
+  maker: PointOwner,
   isNeeded: IsNeeded,
   source: Cluster,
   late: LateContents,
@@ -60,8 +60,8 @@ export async function removeSnapshots(
 }
 
 async function removeFamily(
-  family: Family,
-  maker: Maker,
+  family: SnapshotFamily,
+  maker: PointOwner,
   isNeeded: IsNeeded,
   source: Cluster,
   late: LateContents,
@@ -82,7 +82,7 @@ async function removeFamily(
 }
 
 export interface SweepDeps {
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   readonly store: Store;
   /** Names of the recovery points that this process is capturing. */
   readonly busy: ReadonlySet<string>;
@@ -91,7 +91,7 @@ export interface SweepDeps {
   /** Names of the recovery points that this process has deleted. */
   readonly removed: ReadonlySet<string>;
   readonly log: Log;
-  readonly trials: Pick<Trials, 'lateContents'>;
+  readonly trials: Pick<DriverKnowledge, 'lateContents'>;
 }
 
 /** Names of the recovery points that are published, listed or being captured. @throws StoreError */
@@ -111,7 +111,7 @@ export async function pointsInUse(
  * point, because they may be the only remaining copy if the store was lost too.
  * @returns why some snapshots may remain
  */
-export async function removeSnapshotsOfNone(
+export async function removeOrphanedSnapshots(
   { maker, store, busy, listed, removed: deletedPoints, log, trials }: SweepDeps,
   region: Cluster,
   signal: AbortSignal,
@@ -120,7 +120,7 @@ export async function removeSnapshotsOfNone(
     const inUse = await pointsInUse({ maker, store, busy, listed }, signal);
     const isInUse = (point: string): boolean => inUse.has(point) || busy.has(point);
     const isNeeded: IsNeeded = (point, object) =>
-      isInUse(point) || (isOfFormer(object, maker) && !deletedPoints.has(point));
+      isInUse(point) || (isFromDeletedScenario(object, maker) && !deletedPoints.has(point));
     const removed = await removeSnapshots(maker, isNeeded, region, trials.lateContents, signal);
     const { points } = removed;
     if (points.length > 0)
@@ -129,7 +129,7 @@ export async function removeSnapshotsOfNone(
     const context = { maker, isNeeded, isBusy: (point: string) => busy.has(point) };
     for (const method of Object.values(METHODS))
       failed.push(...((await method.clean?.(context, region, signal)) ?? []));
-    failed.push(...(await removeChecks(maker, isInUse, region, signal)));
+    failed.push(...(await removeVerificationLeftovers(maker, isInUse, region, signal)));
     if (failed.length === 0) return undefined;
     signal.throwIfAborted();
     return describeFailed(failed);

@@ -14,7 +14,7 @@ import type { LateContents } from './late-contents.ts';
 const CONCURRENCY = 16;
 
 /** A snapshot kind, its content kind, and the fields by which they refer to each other. */
-export interface Family {
+export interface SnapshotFamily {
   readonly snapshot: KindName;
   readonly content: KindName;
   readonly boundTo: string;
@@ -24,14 +24,14 @@ export interface Family {
   readonly prefix: string;
 }
 
-export const SINGLE: Family = {
+export const SINGLE: SnapshotFamily = {
   snapshot: SNAPSHOT,
   content: CONTENT,
   boundTo: 'boundVolumeSnapshotContentName',
   ref: 'volumeSnapshotRef',
   prefix: 'snapcontent-',
 };
-export const GROUPED: Family = {
+export const GROUPED: SnapshotFamily = {
   snapshot: GROUP,
   content: GROUP_CONTENT,
   boundTo: 'boundVolumeGroupSnapshotContentName',
@@ -41,7 +41,7 @@ export const GROUPED: Family = {
 
 async function hasSnapshot(
   content: KubeObject,
-  { snapshot, ref }: Family,
+  { snapshot, ref }: SnapshotFamily,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<boolean> {
@@ -52,7 +52,7 @@ async function hasSnapshot(
 }
 
 /** Deletes VolumeSnapshots with their data. For a group member, deletes the whole group. @throws KubeError */
-export async function removeTheseSnapshots(
+export async function removeVolumeSnapshots(
   snapshots: readonly KubeObject[],
   source: Cluster,
   late: LateContents,
@@ -87,7 +87,7 @@ export async function removeGroups(
 /** @throws KubeError */
 export async function removeObjects(
   snapshots: readonly KubeObject[],
-  family: Family,
+  family: SnapshotFamily,
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
@@ -115,7 +115,7 @@ export async function removeObjects(
  */
 export async function removeContent(
   content: KubeObject,
-  family: Family,
+  family: SnapshotFamily,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
@@ -129,7 +129,7 @@ export async function removeContent(
 
 /** Deletes the late contents that have appeared by now. @throws KubeError */
 export async function removeLateContents(
-  family: Family,
+  family: SnapshotFamily,
   source: Cluster,
   late: LateContents,
   signal: AbortSignal,
@@ -143,7 +143,7 @@ export async function removeLateContents(
   });
 }
 
-export function contentNameOf(snapshot: KubeObject, { boundTo, prefix }: Family): string {
+export function contentNameOf(snapshot: KubeObject, { boundTo, prefix }: SnapshotFamily): string {
   return textAt(snapshot, 'status', boundTo) ?? `${prefix}${snapshot.metadata.uid ?? ''}`;
 }
 
@@ -153,7 +153,7 @@ export function contentNameOf(snapshot: KubeObject, { boundTo, prefix }: Family)
  */
 async function setPolicyDelete(
   source: Cluster,
-  { content }: Family,
+  { content }: SnapshotFamily,
   name: string,
   signal: AbortSignal,
 ): Promise<boolean> {

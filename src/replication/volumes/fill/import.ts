@@ -10,19 +10,27 @@ import type { Clock, Millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { anyClassOf } from '../choose/driver-class.ts';
-import { CONTENT, listOf, type Marks, SNAPSHOT, SNAPSHOT_API, SNAPSHOT_CLASS, typeOf } from '../kinds.ts';
-import { follow } from '../snapshot/follow.ts';
-import { createContent } from './occupied.ts';
+import {
+  CONTENT,
+  listOf,
+  type OwnerMetadata,
+  SNAPSHOT,
+  SNAPSHOT_API,
+  SNAPSHOT_CLASS,
+  typeOf,
+} from '../kinds.ts';
+import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
+import { createContent } from './name-conflict.ts';
 
 const CONCURRENCY = 32;
 
-export interface Import {
+export interface SnapshotImport {
   readonly snapshot: NonNullable<PointVolume['snapshot']>;
   /** Name of the VolumeSnapshotContent. */
   readonly content: string;
   /** The VolumeSnapshot that the content refers to. It need not exist. */
   readonly ref: { readonly namespace: string; readonly name: string };
-  readonly marks: Marks;
+  readonly marks: OwnerMetadata;
   /** The recovery region's VolumeSnapshotClass. Some drivers read their credentials from it. */
   readonly snapshotClass: string | undefined;
   /** The group that the snapshot belongs to, if any. */
@@ -47,7 +55,7 @@ export function groupOf(
   return { handle, members: members.flatMap((volume) => volume.snapshot?.handle ?? []) };
 }
 
-export function contentOf({ snapshot, content, ref, marks, snapshotClass }: Import): KubeObject {
+export function contentOf({ snapshot, content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
   return {
     apiVersion: SNAPSHOT_API,
     kind: CONTENT.kind,
@@ -64,7 +72,7 @@ export function contentOf({ snapshot, content, ref, marks, snapshotClass }: Impo
   };
 }
 
-export function snapshotOf({ content, ref, marks, snapshotClass }: Import): KubeObject {
+export function snapshotOf({ content, ref, marks, snapshotClass }: SnapshotImport): KubeObject {
   return {
     apiVersion: SNAPSHOT_API,
     kind: SNAPSHOT.kind,
@@ -77,7 +85,7 @@ export function snapshotOf({ content, ref, marks, snapshotClass }: Import): Kube
 }
 
 /** Returns, by driver, the recovery region's VolumeSnapshotClass for importing snapshots. @throws KubeError */
-export async function classesIn(
+export async function snapshotClassesByDriver(
   recovery: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
@@ -103,8 +111,8 @@ export interface ReadOptions {
  * @returns by content name, why a snapshot is unreadable: the driver's error, a timeout, or a name conflict
  * @throws KubeError
  */
-export async function unreadable(
-  imports: readonly Import[],
+export async function findUnreadableSnapshots(
+  imports: readonly SnapshotImport[],
   recovery: Cluster,
   { labelSelector, timeout, clock }: ReadOptions,
   signal: AbortSignal,
@@ -124,7 +132,7 @@ export async function unreadable(
       const contents = await listOf(recovery, CONTENT, { labelSelector }, readSignal);
       return new Map(contents.map((object) => [object.metadata.name, object] as const));
     };
-    const result = await follow({ read, keys, milestone: 'ready', since, timeout, clock }, signal);
+    const result = await waitForSnapshots({ read, keys, milestone: 'ready', since, timeout, clock }, signal);
     return new Map([...problems, ...result.problems]);
   } finally {
     if (!signal.aborted) await removeContents([...ours], recovery, signal);

@@ -7,21 +7,21 @@ import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Instant, Millis } from '../../../domain/time.ts';
-import type { Evidence } from '../../../domain/volumes/evidence.ts';
+import type { PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Choice } from '../../../domain/volumes/strategy.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { Log } from '../../../kube/log.ts';
 import type { OpenPoint, Regions } from '../../engine.ts';
-import type { Surveyed } from '../choose/facts.ts';
-import type { ClaimData } from '../fill/claim-data.ts';
-import type { Occupied } from '../fill/occupied.ts';
-import type { Maker } from '../kinds.ts';
+import type { SurveyedPvc } from '../choose/facts.ts';
+import type { NameConflict } from '../fill/name-conflict.ts';
+import type { PvcDataSources } from '../fill/pvc-data-sources.ts';
+import type { PointOwner } from '../kinds.ts';
 import type { Mover } from '../mover/access.ts';
-import type { Taken } from '../snapshot/snapshots.ts';
-import type { Trials } from '../snapshot/trials.ts';
-import type { Samples } from '../verify/samples.ts';
-import type { ProofTarget } from '../verify/shared-lists.ts';
+import type { DriverKnowledge } from '../snapshot/driver-knowledge.ts';
+import type { TakenSnapshot } from '../snapshot/snapshots.ts';
+import type { SampleSchedule } from '../verify/sample-schedule.ts';
+import type { VerificationTarget } from '../verify/shared-lists.ts';
 
 /** All methods throw KubeError and StoreError. */
 export interface ReplicationMethod {
@@ -45,21 +45,21 @@ export interface ReplicationMethod {
     existing: KubeObject | undefined,
     context: ProvideContext,
     signal: AbortSignal,
-  ): Promise<PlacedClaim>;
+  ): Promise<PreparedPvc>;
   /** Whether the restored PVC has the data of this recovery point. Being bound is not enough. */
   prove(
     volume: PointVolume,
     manifest: PointManifest,
-    target: ProofTarget,
+    target: VerificationTarget,
     signal: AbortSignal,
-  ): Promise<Evidence>;
+  ): Promise<PvcDataState>;
   /** Removes what deleted recovery points and killed captures left in a region. @returns what failed */
   clean?(context: CleanContext, region: Cluster, signal: AbortSignal): Promise<readonly KubeError[]>;
 }
 
 /** A PVC with the method that was chosen for it. */
 export interface Assignment {
-  readonly surveyed: Surveyed;
+  readonly surveyed: SurveyedPvc;
   readonly choice: Exclude<Choice, { kind: 'impossible' }>;
 }
 
@@ -68,10 +68,10 @@ export interface CopyContext {
   readonly point: string;
   readonly spec: DRScenarioSpec;
   readonly regions: Regions;
-  readonly maker: Maker;
-  readonly patience: Millis;
+  readonly maker: PointOwner;
+  readonly timeout: Millis;
   readonly clock: Clock;
-  readonly trials: Trials;
+  readonly trials: DriverKnowledge;
   /** The volumes of the scenario's newest recovery point, in either direction. */
   readonly previous?: readonly PointVolume[] | undefined;
   readonly mover?: Mover | undefined;
@@ -93,9 +93,9 @@ export interface PreparedCopy {
 
 /** The CSI snapshots that a capture took in the source. They are taken together for all methods. */
 export interface Snapshots {
-  readonly taken: ReadonlyMap<string, Taken>;
+  readonly taken: ReadonlyMap<string, TakenSnapshot>;
   /** Whether it is in a group with a snapshot that is itself the copy, and so must stay. */
-  isInKeptGroup(snapshot: Taken): boolean;
+  isInKeptGroup(snapshot: TakenSnapshot): boolean;
 }
 
 export interface StartedCopy {
@@ -119,8 +119,8 @@ export interface VerifyContext {
   /** Undefined while it is known to be unreachable. */
   readonly recovery: Cluster | undefined;
   readonly clock: Clock;
-  readonly maker: Maker;
-  readonly samples: Samples;
+  readonly maker: PointOwner;
+  readonly samples: SampleSchedule;
   readonly log: Log;
   readonly mover?: Mover | undefined;
   /** The PVC as the source has it now. */
@@ -148,7 +148,7 @@ export interface MaintainContext {
   /** Opens that point, transformed for the region. */
   readonly open: (signal: AbortSignal) => Promise<OpenPoint>;
   readonly spec: DRScenarioSpec;
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   readonly region: Cluster;
   readonly mover: Mover | undefined;
   /** Whether data that is not pre-filled is to be restored as a check. */
@@ -169,11 +169,11 @@ export interface Maintained {
   readonly warnings: readonly string[];
 }
 
-export interface ProvideContext extends ProofTarget {
+export interface ProvideContext extends VerificationTarget {
   readonly point: OpenPoint;
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   /** Imports the snapshots of the recovery point. */
-  readonly data: ClaimData;
+  readonly data: PvcDataSources;
   readonly mover?: Mover | undefined;
   /** The current spec. Default: the spec at the time of the capture. */
   readonly request?: VolumesSpec | undefined;
@@ -181,11 +181,11 @@ export interface ProvideContext extends ProofTarget {
 
 /** Why a PVC cannot be created yet. */
 export type NotProvided =
-  | Occupied
+  | NameConflict
   | { readonly kind: 'waiting'; readonly message: string; readonly isProgressing?: boolean }
   | { readonly kind: 'failed'; readonly message: string };
 
-export interface PlacedClaim {
+export interface PreparedPvc {
   readonly object: KubeObject;
   /** For the report. */
   readonly note?: string;
@@ -194,7 +194,7 @@ export interface PlacedClaim {
 }
 
 export interface CleanContext {
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   /** Whether an object that was created for a recovery point must stay. */
   readonly isNeeded: (point: string, object: KubeObject) => boolean;
   /** Whether that recovery point is being captured right now. */

@@ -5,15 +5,15 @@ import { snapshotKey } from '../../../domain/mover/repository.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import { omit } from '../../objects/editing.ts';
 import { tryEach } from '../clean/try-each.ts';
-import { CLAIM, getOne, pointOf, selectorOf } from '../kinds.ts';
+import { getOne, PVC, pointOf, selectorOf } from '../kinds.ts';
 import { moverAccess, NEEDS_BUCKET, settingsIn } from '../mover/access.ts';
 import { prepareCopies } from '../mover/copy.ts';
 import { handOverStep, proveHandOver } from '../mover/hand-over.ts';
 import { prefill } from '../mover/prefill.ts';
 import { pruneRepositories } from '../mover/prune.ts';
 import { removeMoverObjects } from '../mover/remove.ts';
-import { asBound, boundTo } from '../place/own-volume.ts';
-import { confirmation, type NotProvided, type PlacedClaim, type ReplicationMethod } from './method.ts';
+import { asBound, boundTo } from '../place/pre-bind.ts';
+import { confirmation, type NotProvided, type PreparedPvc, type ReplicationMethod } from './method.ts';
 
 const CONCURRENCY = 16;
 
@@ -64,7 +64,7 @@ export const moverMethod: ReplicationMethod = {
 
   prove: async ({ claim: key, restic }, _manifest, { target }, signal) => {
     const { namespace = '', name = '' } = parseRefKey(key) ?? {};
-    const claim = await getOne(target, CLAIM, { namespace, name }, signal);
+    const claim = await getOne(target, PVC, { namespace, name }, signal);
     return claim === undefined || restic === undefined
       ? { kind: 'pending', message: 'the PVC does not exist' }
       : proveHandOver(claim, restic, target, signal);
@@ -83,4 +83,4 @@ export const moverMethod: ReplicationMethod = {
   },
 };
 
-const notYet = (object: KubeObject, why: NotProvided): PlacedClaim => ({ object, provide: async () => why });
+const notYet = (object: KubeObject, why: NotProvided): PreparedPvc => ({ object, provide: async () => why });

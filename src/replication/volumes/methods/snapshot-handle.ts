@@ -1,12 +1,12 @@
 /** SnapshotHandle: the CSI snapshot is the copy, and the recovery region provisions a volume from its handle. */
 import { objectKey } from '../../../api/object.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
-import { pairOf } from '../choose/choose.ts';
-import { givenAnotherVolume } from '../place/own-volume.ts';
-import { placeClaim } from '../place/place-claim.ts';
+import { regionPairOf } from '../choose/choose.ts';
+import { blockedByExistingVolume } from '../place/pre-bind.ts';
+import { predictVolumeBinding } from '../place/predict-binding.ts';
 import { snapshotVolume } from '../snapshot/snapshots.ts';
-import { confirmSnapshots } from '../verify/confirm-snapshots.ts';
-import { proveSnapshot } from '../verify/prove-snapshot.ts';
+import { verifySnapshotRestore } from '../verify/snapshot-restore.ts';
+import { verifySnapshots } from '../verify/verify-snapshots.ts';
 import { finishingWith, type ReplicationMethod } from './method.ts';
 
 export const snapshotHandleMethod: ReplicationMethod = {
@@ -19,19 +19,19 @@ export const snapshotHandleMethod: ReplicationMethod = {
             const snapshot = taken.get(key);
             if (snapshot === undefined || choice.kind !== 'snapshot')
               return [key, 'no snapshot was taken of it'];
-            const isSampled = trials.of(pairOf(spec, regions), choice.driver).kind === 'yes';
+            const isSampled = trials.of(regionPairOf(spec, regions), choice.driver).kind === 'yes';
             const volume = snapshotVolume(claim, choice, isSampled, snapshot);
             return [key, isQuiesced ? { ...volume, consistency: 'Application' } : volume];
           }),
         ),
     ),
-  verify: confirmSnapshots,
+  verify: verifySnapshots,
   provide: async (volume, claim, existing, { data, lists, target, request }, signal) => {
     const object = data.filled(volume.claim, claim);
     if (existing !== undefined) return { object };
-    const { placement } = await placeClaim({ claim, volume, request }, lists, signal);
-    if (placement.kind === 'given-another') return givenAnotherVolume(object, placement.volume, target);
+    const { placement } = await predictVolumeBinding({ claim, volume, request }, lists, signal);
+    if (placement.kind === 'given-another') return blockedByExistingVolume(object, placement.volume, target);
     return { object, provide: (providing) => data.provide(volume.claim, providing) };
   },
-  prove: proveSnapshot,
+  prove: verifySnapshotRestore,
 };

@@ -1,7 +1,7 @@
 /** VeleroDataMover: the data moves as part of a Velero Backup and Restore, which the velero engine runs. */
 import { objectKey, parseRefKey } from '../../../api/object.ts';
-import { classifyMoved } from '../../../domain/volumes/moved.ts';
-import { CLAIM, getOne } from '../kinds.ts';
+import { classifyDataMoverPvc } from '../../../domain/volumes/velero-data-mover.ts';
+import { getOne, PVC } from '../kinds.ts';
 import { confirmation, finishingWith, type ReplicationMethod } from './method.ts';
 
 export const veleroDataMoverMethod: ReplicationMethod = {
@@ -17,6 +17,6 @@ export const veleroDataMoverMethod: ReplicationMethod = {
   provide: async (_volume, claim) => ({ object: claim }),
   prove: async (volume, manifest, { target }, signal) => {
     const { namespace = '', name = '' } = parseRefKey(volume.claim) ?? {};
-    return classifyMoved(await getOne(target, CLAIM, { namespace, name }, signal), manifest.name);
+    return classifyDataMoverPvc(await getOne(target, PVC, { namespace, name }, signal), manifest.name);
   },
 };

@@ -4,17 +4,17 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { tryEach } from '../clean/try-each.ts';
 import { type KindName, listOf, pointOf, removeOne, selectorOf } from '../kinds.ts';
+import type { PvcToSync } from '../volsync/destination.ts';
 import { REPLICATION_DESTINATION, REPLICATION_SOURCE } from '../volsync/kinds.ts';
-import type { ToSync } from '../volsync/listen.ts';
-import { readySyncs } from '../volsync/volsync.ts';
+import { prepareSyncs } from '../volsync/volsync.ts';
 import type { Assignment, CleanContext, Copies, ReplicationMethod } from './method.ts';
 import { snapshotHandleMethod } from './snapshot-handle.ts';
 
 export const volSyncMethod: ReplicationMethod = {
   ...snapshotHandleMethod,
-  prepare: async (claims, { point, spec, regions, maker, clock, patience: timeout }, signal) => {
+  prepare: async (claims, { point, spec, regions, maker, clock, timeout }, signal) => {
     const request = { point, spec, regions, maker, clock, timeout, claims: claims.map(toSyncTarget) };
-    const ready = await readySyncs(request, signal);
+    const ready = await prepareSyncs(request, signal);
     const unreachable = `${spec.recovery.region} cannot be reached, so VolSync cannot copy the PVC there`;
     return {
       problems:
@@ -40,7 +40,7 @@ export const volSyncMethod: ReplicationMethod = {
     ),
 };
 
-function toSyncTarget({ surveyed: { claim, facts }, choice }: Assignment): ToSync {
+function toSyncTarget({ surveyed: { claim, facts }, choice }: Assignment): PvcToSync {
   const { volume, recoveryClass } = facts;
   const source = volume.kind === 'csi' ? volume.driver : undefined;
   return { claim, reason: choice.reason, drivers: { source, recovery: recoveryClass?.driver } };

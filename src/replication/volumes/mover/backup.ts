@@ -7,7 +7,7 @@ import { isTiedToNodes, nodeConstraints, tolerationsFor } from '../../../domain/
 import type { BackupOperation, MoverResult } from '../../../domain/mover/task.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { elapsed, fromRfc3339, type Instant, minutes, toRfc3339 } from '../../../domain/time.ts';
-import { usersOf } from '../../../domain/volumes/claim-users.ts';
+import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { listOf, NODE, POD } from '../kinds.ts';
 import type { CopyContext } from '../methods/method.ts';
@@ -69,7 +69,7 @@ export function backUp(
 async function run(
   request: BackupRequest,
   access: MoverAccess,
-  { maker, point, patience, regions }: CopyContext,
+  { maker, point, timeout, regions }: CopyContext,
   signal: AbortSignal,
 ): Promise<MoverResult | string> {
   const { mover, region } = access;
@@ -93,7 +93,7 @@ async function run(
   const pod = { name, marks, volume: { claim: name, readOnly: true }, ...placement };
   const transfer = { claim: objectKey(claim), operation: 'Backup', region: region.name } as const;
   const watching = { reporting: { scenario: maker.owner, transfer }, guard };
-  return runPod(access, { pod, repository, operation, patience, bytesPerSecond }, watching, signal);
+  return runPod(access, { pod, repository, operation, timeout, bytesPerSecond }, watching, signal);
 }
 
 function parentOf({ parent }: BackupRequest, now: Instant): BackupOperation['parent'] {
@@ -114,7 +114,7 @@ async function placementOf(
   if (clone !== undefined) return { scheduling: nodeConstraints(spec) };
   const { namespace = '', name } = claim.metadata;
   const usersNow = async (guardSignal: AbortSignal) =>
-    usersOf(name, await listOf(region, POD, { namespace }, guardSignal));
+    podsUsingPvc(name, await listOf(region, POD, { namespace }, guardSignal));
   if (user === undefined) {
     const nodes = isTiedToNodes(volume) ? await listOf(region, NODE, {}, signal) : [];
     return {

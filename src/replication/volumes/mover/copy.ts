@@ -12,7 +12,7 @@ import {
 } from '../../../domain/time.ts';
 import { snapshotFor } from '../../../domain/volumes/strategy.ts';
 import { parseBandwidth } from '../../../store/rate-limit.ts';
-import { removeTheseSnapshots } from '../clean/remove-snapshots.ts';
+import { removeVolumeSnapshots } from '../clean/remove-snapshots.ts';
 import { getOne, SNAPSHOT } from '../kinds.ts';
 import {
   type Assignment,
@@ -23,7 +23,7 @@ import {
   problemsIn,
   type Snapshots,
 } from '../methods/method.ts';
-import type { Taken } from '../snapshot/snapshots.ts';
+import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 import { moverAccess } from './access.ts';
 import { backUp, type EarlierCopy } from './backup.ts';
 import { repositoryFor } from './marks.ts';
@@ -143,7 +143,7 @@ function earlierCopy(
 function describe(
   { surveyed, choice }: Assignment,
   restic: ResticCopy,
-  taken: Taken | undefined,
+  taken: TakenSnapshot | undefined,
   pass: Pass,
 ): PointVolume {
   const consistency = (): Consistency => {
@@ -179,5 +179,5 @@ async function removeEarlierSnapshots(
   );
   const snapshots = found.filter((snapshot) => snapshot !== undefined);
   if (snapshots.length > 0)
-    await removeTheseSnapshots(snapshots, regions.source, trials.lateContents, signal);
+    await removeVolumeSnapshots(snapshots, regions.source, trials.lateContents, signal);
 }

@@ -5,8 +5,8 @@ import { describeProgress } from '../../../domain/mover/progress.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { failure, type MoverResult } from '../../../domain/mover/task.ts';
 import { elapsed, fromRfc3339, type Millis, minutes } from '../../../domain/time.ts';
-import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
-import { CLAIM, getOne, POD, patchOne, removeOne, SECRET } from '../kinds.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { getOne, POD, PVC, patchOne, removeOne, SECRET } from '../kinds.ts';
 import { REPORT_EVERY, type Reporting, reportProgress, whyNotStarted } from './pods.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
 import {
@@ -99,7 +99,7 @@ async function followPod(
   }
   if (age < REPORT_EVERY) return { kind: 'waiting', message: 'starting a mover Pod' };
   const why = await whyNotStarted(pod, region, signal);
-  if (age < snapshotPatience(staging.volumes))
+  if (age < snapshotTimeoutOf(staging.volumes))
     return { kind: 'waiting', message: `starting a mover Pod: ${why}` };
   return recordResult(failure('NotStarted', why), pod, staged, staging, signal);
 }
@@ -131,7 +131,7 @@ async function recordResult(
   // Nothing was written, so the next attempt must refuse those files too.
   if (result.kind === 'Failed' && result.reason === 'VolumeNotEmpty')
     await patchOne(region, staged, { metadata: { annotations: { [FILLING_ANNOTATION]: null } } }, signal);
-  const seed = await getOne(region, CLAIM, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
+  const seed = await getOne(region, PVC, { namespace: MOVER_NAMESPACE, name: seedName(staged) }, signal);
   if (seed !== undefined)
     await removeMoverObjects(
       region,

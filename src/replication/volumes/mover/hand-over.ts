@@ -11,10 +11,10 @@ import { PURPOSE_LABEL, SCENARIO_LABEL } from '../../../api/ownership.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
 import { toRfc3339 } from '../../../domain/time.ts';
-import { DATA_ANNOTATION, type Evidence } from '../../../domain/volumes/evidence.ts';
+import { DATA_ANNOTATION, type PvcDataState } from '../../../domain/volumes/pvc-data-state.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { KubeError } from '../../../kube/errors.ts';
-import { CLAIM, getOne, listOf, patchOne, removeOne, VOLUME } from '../kinds.ts';
+import { getOne, listOf, PVC, patchOne, removeOne, VOLUME } from '../kinds.ts';
 import { fillStep, withStagingLock } from './fill.ts';
 import { MOVER_LABEL, REPOSITORY_ANNOTATION } from './marks.ts';
 import { removeMoverObjects, volumeOfClaim } from './remove.ts';
@@ -106,7 +106,7 @@ async function stagedClaimOf(
   signal: AbortSignal,
 ): Promise<KubeObject | undefined> {
   const key = { namespace: MOVER_NAMESPACE, name: claimRef(volume, 'name') ?? '' };
-  return claimRef(volume, 'namespace') === MOVER_NAMESPACE ? getOne(region, CLAIM, key, signal) : undefined;
+  return claimRef(volume, 'namespace') === MOVER_NAMESPACE ? getOne(region, PVC, key, signal) : undefined;
 }
 
 /** The repository stays recorded, so that copies in the other direction use it too. */
@@ -151,7 +151,7 @@ export async function proveHandOver(
   { snapshot }: ResticCopy,
   region: Cluster,
   signal: AbortSignal,
-): Promise<Evidence> {
+): Promise<PvcDataState> {
   const note = `restic/${snapshot}`;
   const phase = textAt(claim, 'status', 'phase');
   if (phase === 'Lost') return { kind: 'refuted', message: 'its volume is lost' };

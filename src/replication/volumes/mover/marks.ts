@@ -2,7 +2,7 @@
 import type { KubeObject } from '../../../api/object.ts';
 import { distinctName } from '../../../api/ownership.ts';
 import { repositoryOf, repositoryPrefix } from '../../../domain/mover/repository.ts';
-import { type Maker, type Marks, marksOf, type Purpose, selectorOf } from '../kinds.ts';
+import { type OwnerMetadata, ownerMetadataFor, type PointOwner, type Purpose, selectorOf } from '../kinds.ts';
 import type { Mover } from './access.ts';
 
 /** Identifies the repository of a mover object. The process lab runs Pods that have it. */
@@ -13,7 +13,7 @@ export const REPOSITORY_ANNOTATION = 'antipode.dev/repository';
 const NAME_LIMIT = 56;
 
 /** Readable, and unique for a repository in a store. */
-export const moverId = ({ store }: Pick<Maker, 'store'>, repository: string): string =>
+export const moverId = ({ store }: Pick<PointOwner, 'store'>, repository: string): string =>
   distinctName(
     repository.slice(repository.indexOf('/') + 1).replaceAll('.', '-'),
     [store, repository],
@@ -24,22 +24,27 @@ export const moverId = ({ store }: Pick<Maker, 'store'>, repository: string): st
 export const uniqueName = ({ random }: Mover, id: string): string =>
   `${id}-${Math.floor(random() * 36 ** 6).toString(36)}`;
 
-export function moverMarks(maker: Maker, purpose: Purpose, point: string, repository: string): Marks {
-  const { labels, annotations } = marksOf(maker, purpose, point);
+export function moverMarks(
+  maker: PointOwner,
+  purpose: Purpose,
+  point: string,
+  repository: string,
+): OwnerMetadata {
+  const { labels, annotations } = ownerMetadataFor(maker, purpose, point);
   return { labels: { ...labels, [MOVER_LABEL]: moverId(maker, repository) }, annotations };
 }
 
-export const moverSelector = (maker: Maker, purpose: Purpose, repository: string): string =>
+export const moverSelector = (maker: PointOwner, purpose: Purpose, repository: string): string =>
   `${selectorOf(maker, purpose)},${MOVER_LABEL}=${moverId(maker, repository)}`;
 
 /** The annotation is on the PersistentVolume because tenants can edit a PVC. */
 export function recordedRepository(
-  { owner }: Pick<Maker, 'owner'>,
+  { owner }: Pick<PointOwner, 'owner'>,
   volume: KubeObject | undefined,
 ): string | undefined {
   const recorded = volume?.metadata.annotations?.[REPOSITORY_ANNOTATION];
   return recorded?.startsWith(repositoryPrefix(owner)) === true ? recorded : undefined;
 }
 
-export const repositoryFor = (maker: Maker, claim: KubeObject, volume: KubeObject | undefined): string =>
+export const repositoryFor = (maker: PointOwner, claim: KubeObject, volume: KubeObject | undefined): string =>
   recordedRepository(maker, volume) ?? repositoryOf(maker.owner, claim.metadata);

@@ -2,7 +2,6 @@
 import { parseJson, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { Transfer } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { parseQuantity } from '../../../domain/feasibility/capacity-quantity.ts';
 import { moverPod, type PodRequest, podState, taskSecretOf } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import {
@@ -12,13 +11,14 @@ import {
   moverProgress,
   TASK_FILE,
 } from '../../../domain/mover/task.ts';
+import { parseQuantity } from '../../../domain/quantity.ts';
 import { between, type Clock, formatDuration, type Millis, millis, seconds } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { createUnlessThere } from '../../../kube/create-unless-there.ts';
+import { createIfAbsent } from '../../../kube/create-if-absent.ts';
 import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
 import { KubeError } from '../../../kube/errors.ts';
 import type { ScenarioName } from '../../scenario.ts';
-import { CLAIM, EVENT, getOne, listOf, POD, STORAGE_CLASS } from '../kinds.ts';
+import { EVENT, getOne, listOf, POD, PVC, STORAGE_CLASS } from '../kinds.ts';
 import type { TransferId } from '../transfers.ts';
 import type { Mover, MoverAccess } from './access.ts';
 import { uniqueName } from './marks.ts';
@@ -28,7 +28,7 @@ export interface MoverJob {
   readonly repository: string;
   readonly operation: MoverTask['operation'];
   /** For the start of the Pod, and for a copy that makes no progress. */
-  readonly patience: Millis;
+  readonly timeout: Millis;
   readonly bytesPerSecond: number | undefined;
 }
 
@@ -44,7 +44,7 @@ const BIND_POLLS = 30;
  * minute or more. So a PVC that binds without a Pod gets a moment to do so.
  */
 async function letBind({ mover, region }: MoverAccess, name: string, signal: AbortSignal): Promise<void> {
-  const read = () => getOne(region, CLAIM, { namespace: MOVER_NAMESPACE, name }, signal);
+  const read = () => getOne(region, PVC, { namespace: MOVER_NAMESPACE, name }, signal);
   let claim = await read();
   const className = textAt(claim, 'spec', 'storageClassName') ?? '';
   const storageClass =
@@ -66,7 +66,7 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     version: 1,
     connection: access.connection(job.repository),
     operation: job.operation,
-    stallMillis: job.patience,
+    stallMillis: job.timeout,
     bytesPerSecond: job.bytesPerSecond,
     memoryBytes: parseQuantity(access.settings.memory),
   };
@@ -79,7 +79,7 @@ export async function startPod(access: MoverAccess, job: MoverJob, signal: Abort
     immutable: true,
     stringData: { [TASK_FILE]: JSON.stringify(task) },
   };
-  await createUnlessThere(secret, access.region, signal);
+  await createIfAbsent(secret, access.region, signal);
   return pod;
 }
 
@@ -166,10 +166,10 @@ export async function runPod(
       if (pod === undefined || pod.metadata.deletionTimestamp !== undefined)
         return failure('Interrupted', 'the Pod was deleted');
       const state = podState(pod);
-      if (state.kind === 'starting' && age > job.patience)
+      if (state.kind === 'starting' && age > job.timeout)
         return failure(
           'NotStarted',
-          `after ${formatDuration(job.patience)}: ${await whyNotStarted(pod, region, signal)}`,
+          `after ${formatDuration(job.timeout)}: ${await whyNotStarted(pod, region, signal)}`,
         );
       if (state.kind !== 'ended' && between(checkedAt, clock.tick()) < REPORT_EVERY) continue;
       checkedAt = clock.tick();

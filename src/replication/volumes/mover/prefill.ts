@@ -11,7 +11,7 @@ import {
   minutes,
   parseDuration,
 } from '../../../domain/time.ts';
-import { CLAIM, listOf, pointOf, selectorOf } from '../kinds.ts';
+import { listOf, PVC, pointOf, selectorOf } from '../kinds.ts';
 import { type MaintainContext, orRefusal, type RestoreResults } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { type FillState, fillStep, withStagingLock } from './fill.ts';
@@ -124,6 +124,6 @@ async function removeUnwanted(
   const labelSelector = selectorOf(maker, 'staging');
   const isUnwanted = (object: KubeObject): boolean =>
     pointOf(object, maker) !== undefined && !ids.has(object.metadata.labels?.[MOVER_LABEL] ?? '');
-  const claims = await listOf(region, CLAIM, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  const claims = await listOf(region, PVC, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
   if (claims.some(isUnwanted)) await removeMoverObjects(region, labelSelector, signal, isUnwanted);
 }

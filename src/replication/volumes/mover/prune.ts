@@ -1,7 +1,7 @@
 /** Removes the data of deleted recovery points from a scenario's repositories, with Pods in the recovery region. */
 import { explainFailure } from '../../../domain/mover/pod.ts';
 import { REPOSITORY_MARKERS, repositoryPrefix } from '../../../domain/mover/repository.ts';
-import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import { type MaintainContext, orRefusal } from '../methods/method.ts';
 import type { MoverAccess } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
@@ -51,7 +51,7 @@ async function pruneOne(
     },
     repository,
     operation: { kind: 'Prune', keep, owner: maker.owner.uid, endedHosts } as const,
-    patience: snapshotPatience(spec.replication.volumes),
+    timeout: snapshotTimeoutOf(spec.replication.volumes),
     bytesPerSecond: bandwidthShare(access),
   };
   const selector = moverSelector(maker, 'prune', repository);

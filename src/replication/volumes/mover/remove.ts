@@ -7,12 +7,12 @@ import type { Cluster } from '../../../kube/cluster.ts';
 import { withinDeadline } from '../../../kube/deadline.ts';
 import { describeError } from '../../../kube/log.ts';
 import {
-  CLAIM,
   CONTENT,
   GROUP_CONTENT,
   getOne,
   listOf,
   POD,
+  PVC,
   patchOne,
   removeOne,
   SNAPSHOT,
@@ -60,14 +60,14 @@ export async function removeMoverObjects(
   const inside = { namespace: MOVER_NAMESPACE, labelSelector };
   const found = await Promise.all([
     listOf(region, POD, inside, signal),
-    listOf(region, CLAIM, inside, signal),
+    listOf(region, PVC, inside, signal),
     listOf(region, VOLUME, { labelSelector: `${labelSelector},${ALIAS_LABEL}=true` }, signal),
     listOf(region, SNAPSHOT, inside, signal),
     listOf(region, CONTENT, { labelSelector }, signal),
     listOf(region, GROUP_CONTENT, { labelSelector }, signal),
   ]);
   for (const object of found.flat().filter(isMeant))
-    await (object.kind === CLAIM.kind
+    await (object.kind === PVC.kind
       ? removeClaim(object, region, signal)
       : removeOne(region, object, signal));
 }

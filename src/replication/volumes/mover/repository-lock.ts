@@ -3,7 +3,7 @@ import { distinctName } from '../../../api/ownership.ts';
 import { podState } from '../../../domain/mover/pod.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { listOf, type Maker, POD } from '../kinds.ts';
+import { listOf, POD, type PointOwner } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverSelector } from './marks.ts';
 
@@ -16,12 +16,12 @@ export const exclusively = <T>(
   mover.slots.run({ key: `repository ${mover.store.location} ${repository}`, limit: 1 }, signal, work);
 
 /** The host name of this scenario's prune Pods in a region, by which their locks are recognised. */
-export const pruneHost = ({ owner }: Maker, { name }: Cluster): string =>
+export const pruneHost = ({ owner }: PointOwner, { name }: Cluster): string =>
   distinctName('prune', [owner.objective ?? '', owner.namespace, owner.name, name], 63);
 
 /** The prune hosts of those regions that have no prune Pod for the repository any more. @throws KubeError */
 export async function endedPruneHosts(
-  maker: Maker,
+  maker: PointOwner,
   repository: string,
   regions: readonly Cluster[],
   signal: AbortSignal,

@@ -8,11 +8,11 @@ import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import { type Clock, millis } from '../../../domain/time.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { omit } from '../../objects/editing.ts';
-import { fill } from '../fill/claim-data.ts';
-import type { Occupied } from '../fill/occupied.ts';
-import { provideImport } from '../fill/provide-import.ts';
-import { getOne, type Marks, VOLUME } from '../kinds.ts';
-import type { Taken } from '../snapshot/snapshots.ts';
+import { createImport } from '../fill/create-import.ts';
+import type { NameConflict } from '../fill/name-conflict.ts';
+import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
+import { getOne, type OwnerMetadata, VOLUME } from '../kinds.ts';
+import type { TakenSnapshot } from '../snapshot/snapshots.ts';
 
 /** On a second PersistentVolume for existing storage. The chart lets the operator delete only these. */
 export const ALIAS_LABEL = 'antipode.dev/alias';
@@ -21,7 +21,7 @@ export interface Workspace {
   readonly region: Cluster;
   /** Of all objects that are created. */
   readonly name: string;
-  readonly marks: Marks;
+  readonly marks: OwnerMetadata;
 }
 
 /** A PVC in the mover's namespace. */
@@ -79,9 +79,9 @@ export interface CloneSource {
   readonly claim: KubeObject;
   readonly driver: string;
   readonly snapshotClass: string;
-  readonly taken: Taken;
+  readonly taken: TakenSnapshot;
   /** All snapshots of the capture, to find the members of its group. */
-  readonly all: readonly Taken[];
+  readonly all: readonly TakenSnapshot[];
 }
 
 /** @returns what has one of the names already. @throws KubeError */
@@ -89,20 +89,20 @@ export async function createClone(
   { claim, driver, snapshotClass, taken, all }: CloneSource,
   workspace: Workspace,
   signal: AbortSignal,
-): Promise<Occupied | undefined> {
+): Promise<NameConflict | undefined> {
   const { region, name, marks } = workspace;
   const { handle, restoreSize, groupHandle } = taken;
   const snapshot = { driver, handle, name, restoreSize };
   const members = all.filter((other) => other.groupHandle === groupHandle).map((other) => other.handle);
   const group = groupHandle === undefined ? undefined : { handle: groupHandle, members };
   const ref = { namespace: MOVER_NAMESPACE, name };
-  const occupied = await provideImport(
+  const occupied = await createImport(
     { snapshot, content: name, ref, marks, snapshotClass, group },
     region,
     signal,
   );
   if (occupied !== undefined) return occupied;
   const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector']);
-  await region.create(fill(moverClaim(workspace, spec), name, { snapshot }), signal);
+  await region.create(withSnapshotSource(moverClaim(workspace, spec), name, { snapshot }), signal);
   return undefined;
 }

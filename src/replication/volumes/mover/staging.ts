@@ -8,18 +8,18 @@
 import { arrayAt, fieldsAt, textAt } from '../../../api/fields.ts';
 import { type KubeObject, objectKey } from '../../../api/object.ts';
 import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
-import { takesPods } from '../../../domain/feasibility/capacity-nodes.ts';
-import { parseQuantity } from '../../../domain/feasibility/capacity-quantity.ts';
+import { isSchedulableNode } from '../../../domain/feasibility/capacity-nodes.ts';
 import { storageClassOf } from '../../../domain/graph/storage-class.ts';
 import { isMisplaced, isTiedToNodes } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
 import type { ResticCopy } from '../../../domain/protection/point.ts';
-import { placementOf } from '../../../domain/volumes/placement.ts';
-import { classFor } from '../../../domain/volumes/sample-place.ts';
+import { parseQuantity } from '../../../domain/quantity.ts';
+import { storageClassFor } from '../../../domain/volumes/provisioning-target.ts';
+import { decideVolumeBinding } from '../../../domain/volumes/volume-binding.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import type { OpenPoint } from '../../engine.ts';
 import { omit } from '../../objects/editing.ts';
-import { CLAIM, listOf, type Maker, NODE, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import { listOf, NODE, type PointOwner, PVC, STORAGE_CLASS, VOLUME } from '../kinds.ts';
 import type { Mover } from './access.ts';
 import { moverId, moverMarks, moverSelector, uniqueName } from './marks.ts';
 import { isProvisionedFor } from './remove.ts';
@@ -31,7 +31,7 @@ export const FILLING_ANNOTATION = 'antipode.dev/filling';
 
 export interface Staging {
   readonly mover: Mover;
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   readonly region: Cluster;
   /** As it is to be in the region. */
   readonly point: OpenPoint;
@@ -57,7 +57,7 @@ export async function stagedClaims(
   labelSelector: string,
   signal: AbortSignal,
 ): Promise<readonly KubeObject[]> {
-  const claims = await listOf(region, CLAIM, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
+  const claims = await listOf(region, PVC, { namespace: MOVER_NAMESPACE, labelSelector }, signal);
   // The alias of a seed has the same labels, and no class.
   return claims.filter(
     (claim) => claim.metadata.deletionTimestamp === undefined && storageClassOf(claim)?.name !== '',
@@ -71,7 +71,7 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
     listOf(region, STORAGE_CLASS, {}, signal),
     listOf(region, VOLUME, {}, signal),
   ]);
-  const found = classFor(claim, classes, region.name);
+  const found = storageClassFor(claim, classes, region.name);
   if (found.kind === 'missing') return found.message;
   const workspace = {
     name: uniqueName(mover, moverId(maker, restic.repository)),
@@ -79,8 +79,8 @@ export async function createStagedClaim(staging: Staging, signal: AbortSignal): 
   };
   const spec = omit(fieldsAt(claim, 'spec') ?? {}, ['volumeName', 'selector', 'dataSource', 'dataSourceRef']);
   const staged = moverClaim(workspace, { ...spec, storageClassName: found.object.metadata.name });
-  const facts = { had: undefined, isCopied: true, isShared: false, isGivenUp: false };
-  const placement = placementOf({ ...facts, claim: staged, classes, volumes });
+  const facts = { sourceVolume: undefined, isCopied: true, isShared: false, isExcluded: false };
+  const placement = decideVolumeBinding({ ...facts, claim: staged, classes, volumes });
   if (placement.kind === 'given-another')
     return `${region.name} would bind it to the unused PersistentVolume ${placement.volume} and overwrite that. Reserve ${placement.volume} with spec.claimRef, or delete it`;
   return region.create(staged, signal);
@@ -109,7 +109,7 @@ export async function whyUnsuitable(
   if (!isTiedToNodes(volume)) return undefined;
   // In the background, a node that is down for a moment is no reason to download everything again.
   const nodes = (await listOf(region, NODE, {}, signal)).filter(
-    (node) => operation === 'Prefill' || takesPods(node),
+    (node) => operation === 'Prefill' || isSchedulableNode(node),
   );
   return isMisplaced(volume, workloadIn(point, claim), nodes)
     ? `no node for the workload of ${objectKey(claim)} reaches its volume`

@@ -3,8 +3,8 @@ import { type Fields, textAt } from '../../../api/fields.ts';
 import { type KubeObject, refKey } from '../../../api/object.ts';
 import { firstPodScheduling, nodeConstraints } from '../../../domain/mover/scheduling.ts';
 import { MOVER_NAMESPACE } from '../../../domain/mover/settings.ts';
-import { usersOf } from '../../../domain/volumes/claim-users.ts';
-import { snapshotPatience } from '../../../domain/volumes/snapshot-patience.ts';
+import { podsUsingPvc } from '../../../domain/volumes/pvc-users.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
 import {
   getOne,
   hasVolume,
@@ -87,7 +87,7 @@ async function launch(
       mustBeEmpty: isFirstAttempt || !hasVolume(staged),
       hasSeed: old !== undefined,
     } as const,
-    patience: snapshotPatience(staging.volumes),
+    timeout: snapshotTimeoutOf(staging.volumes),
     bytesPerSecond: staging.operation === 'Prefill' ? bandwidthShare(access) : undefined,
   };
   await startPod(access, job, signal);
@@ -111,7 +111,9 @@ async function oldVolume({ region, claim }: Staging, signal: AbortSignal): Promi
       (b.metadata.creationTimestamp ?? '').localeCompare(a.metadata.creationTimestamp ?? ''),
     );
   if (newest === undefined) return undefined;
-  return usersOf(name, await listOf(region, POD, { namespace }, signal)).length === 0 ? newest : undefined;
+  return podsUsingPvc(name, await listOf(region, POD, { namespace }, signal)).length === 0
+    ? newest
+    : undefined;
 }
 
 const isRetained = (volume: KubeObject): boolean =>

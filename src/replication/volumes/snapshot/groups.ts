@@ -4,56 +4,56 @@
  */
 import { textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
-import { bounded } from '../../../api/ownership.ts';
-import { groupLabels, type Labels } from '../../../domain/volumes/group.ts';
+import { boundedName } from '../../../api/ownership.ts';
+import { groupLabels, type Labels } from '../../../domain/volumes/snapshot-group.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
 import type { Regions } from '../../engine.ts';
 import { classesOf } from '../choose/driver-class.ts';
 import {
   apiVersionFor,
-  CLAIM,
   GROUP,
   GROUP_CLASS,
   GROUP_CONTENT,
   getOne,
   listOf,
-  type Maker,
-  marksOf,
+  ownerMetadataFor,
+  type PointOwner,
+  PVC,
   SNAPSHOT,
   selectorOf,
   typeOf,
 } from '../kinds.ts';
-import { isRefusal, keyOfClaim, type Wanted } from './snapshots.ts';
+import { isRefusal, pvcKey, type SnapshotRequest } from './snapshots.ts';
 
 const CONCURRENCY = 8;
 const NAME_LIMIT = 63;
 
-export interface AskedGroup {
+export interface RequestedGroup {
   readonly namespace: string;
   /** Name of the VolumeGroupSnapshot. */
   readonly name: string;
-  readonly members: readonly Wanted[];
+  readonly members: readonly SnapshotRequest[];
 }
 
 /**
  * Creates a VolumeGroupSnapshot for each possible group. The caller snapshots the remaining PVCs individually.
  * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
-export async function askForGroups(
-  wanted: readonly Wanted[],
+export async function requestGroupSnapshots(
+  wanted: readonly SnapshotRequest[],
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   { source, recovery }: Regions,
   signal: AbortSignal,
-): Promise<readonly AskedGroup[]> {
+): Promise<readonly RequestedGroup[]> {
   // A group member can be restored only in a cluster that serves the group snapshot API.
   const isUnsupportedInRecovery =
     recovery !== undefined && (await typeOf(recovery, GROUP_CONTENT, signal)) === undefined;
   if (isUnsupportedInRecovery) return [];
   const classes = await listOf(source, GROUP_CLASS, {}, signal);
   if (classes.length === 0) return [];
-  const candidates = new Map<string, Wanted[]>();
+  const candidates = new Map<string, SnapshotRequest[]>();
   for (const item of wanted) {
     const key = JSON.stringify([item.claim.metadata.namespace, item.driver]);
     candidates.set(key, [...(candidates.get(key) ?? []), item]);
@@ -66,16 +66,16 @@ export async function askForGroups(
 
 interface GroupContext {
   readonly point: string;
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   readonly source: Cluster;
 }
 
 async function requestGroup(
-  members: readonly Wanted[],
+  members: readonly SnapshotRequest[],
   classes: readonly KubeObject[],
   { point, maker, source }: GroupContext,
   signal: AbortSignal,
-): Promise<AskedGroup | undefined> {
+): Promise<RequestedGroup | undefined> {
   const [first] = members;
   const groupClass = first && classesOf(first.driver, classes).standard;
   const namespace = first?.claim.metadata.namespace;
@@ -85,11 +85,11 @@ async function requestGroup(
   const apiVersion = await apiVersionFor(source, GROUP, signal);
   if (labels === undefined || apiVersion === undefined) return undefined;
   if (await isAnyStuck(groupClass, namespace, { maker, source }, signal)) return undefined;
-  const name = bounded(`${point}-${first.driver}`, NAME_LIMIT);
+  const name = boundedName(`${point}-${first.driver}`, NAME_LIMIT);
   const object = {
     apiVersion,
     kind: GROUP.kind,
-    metadata: { namespace, name, ...marksOf(maker, 'point', point) },
+    metadata: { namespace, name, ...ownerMetadataFor(maker, 'point', point) },
     spec: { volumeGroupSnapshotClassName: groupClass, source: { selector: { matchLabels: labels } } },
   };
   try {
@@ -123,19 +123,19 @@ async function isAnyStuck(
 }
 
 async function labelsOf(
-  members: readonly Wanted[],
+  members: readonly SnapshotRequest[],
   namespace: string,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<Labels | undefined> {
-  const keys = new Set(members.map(({ claim }) => keyOfClaim(claim)));
-  const all = await listOf(source, CLAIM, { namespace }, signal);
+  const keys = new Set(members.map(({ claim }) => pvcKey(claim)));
+  const all = await listOf(source, PVC, { namespace }, signal);
   // Use the current PVCs, because their labels may have changed since they were selected.
-  const current = all.filter((claim) => keys.has(keyOfClaim(claim)));
+  const current = all.filter((claim) => keys.has(pvcKey(claim)));
   if (current.length !== members.length) return undefined;
   return groupLabels(
     current,
-    all.filter((claim) => !keys.has(keyOfClaim(claim))),
+    all.filter((claim) => !keys.has(pvcKey(claim))),
   );
 }
 
@@ -143,8 +143,8 @@ async function labelsOf(
  * Returns the members' VolumeSnapshots by PVC. Until they exist, any error of the group is reported for each member.
  * @throws KubeError
  */
-export async function lookAtGroups(
-  groups: readonly AskedGroup[],
+export async function readGroupSnapshots(
+  groups: readonly RequestedGroup[],
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
@@ -153,7 +153,7 @@ export async function lookAtGroups(
 }
 
 async function readGroup(
-  { namespace, name, members }: AskedGroup,
+  { namespace, name, members }: RequestedGroup,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
@@ -164,7 +164,7 @@ async function readGroup(
       const snapshot = ours.find(
         (object) => textAt(object, 'spec', 'source', 'persistentVolumeClaimName') === claim.metadata.name,
       );
-      return snapshot === undefined ? [] : [[keyOfClaim(claim), snapshot] as const];
+      return snapshot === undefined ? [] : [[pvcKey(claim), snapshot] as const];
     }),
   );
 }
@@ -181,25 +181,25 @@ export async function membersOf(
 
 function withError(
   group: KubeObject | undefined,
-  members: readonly Wanted[],
+  members: readonly SnapshotRequest[],
 ): ReadonlyMap<string, KubeObject> {
   const message = textAt(group, 'status', 'error', 'message');
   if (group === undefined || message === undefined) return new Map();
   const failed = { ...group, status: { error: { message } } };
-  return new Map(members.map(({ claim }) => [keyOfClaim(claim), failed] as const));
+  return new Map(members.map(({ claim }) => [pvcKey(claim), failed] as const));
 }
 
 /** Labels the VolumeGroupSnapshotContents as ours and sets their policy to Retain. @throws KubeError */
 export async function protectGroups(
-  groups: readonly AskedGroup[],
+  groups: readonly RequestedGroup[],
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const type = await typeOf(source, GROUP_CONTENT, signal);
   if (type === undefined) return;
-  const patch = { metadata: marksOf(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
+  const patch = { metadata: ownerMetadataFor(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
   await inParallel(groups, CONCURRENCY, async ({ namespace, name }) => {
     const group = await getOne(source, GROUP, { namespace, name }, signal);
     const content = textAt(group, 'status', 'boundVolumeGroupSnapshotContentName');

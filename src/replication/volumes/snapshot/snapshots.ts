@@ -15,9 +15,9 @@ import {
   CONTENT,
   getOne,
   listOf,
-  type Maker,
-  marksOf,
   modeOf,
+  ownerMetadataFor,
+  type PointOwner,
   SNAPSHOT,
   SNAPSHOT_API,
   selectorOf,
@@ -29,14 +29,14 @@ import {
 const CONCURRENCY = 32;
 
 /** A PVC that needs a snapshot. */
-export interface Wanted {
+export interface SnapshotRequest {
   readonly claim: KubeObject;
   readonly snapshotClass: string;
   readonly driver: string;
 }
 
 /** A snapshot in the storage, and its objects in the source region. */
-export interface Taken {
+export interface TakenSnapshot {
   /** refKey of the PVC. */
   readonly claim: string;
   readonly namespace: string;
@@ -53,16 +53,16 @@ export interface Taken {
   readonly groupHandle?: string;
 }
 
-export const keyOfClaim = (claim: KubeObject): string => objectKey(claim);
+export const pvcKey = (claim: KubeObject): string => objectKey(claim);
 
 /**
  * @returns by PVC, why its snapshot request was rejected
  * @throws KubeError if the source is unreachable; code `AlreadyExists` if another capture uses this recovery point name
  */
-export async function askForSnapshots(
-  wanted: readonly Wanted[],
+export async function requestSnapshots(
+  wanted: readonly SnapshotRequest[],
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, string>> {
@@ -71,7 +71,11 @@ export async function askForSnapshots(
     const object = {
       apiVersion: SNAPSHOT_API,
       kind: SNAPSHOT.kind,
-      metadata: { namespace, name: snapshotName(point, claim.metadata), ...marksOf(maker, 'point', point) },
+      metadata: {
+        namespace,
+        name: snapshotName(point, claim.metadata),
+        ...ownerMetadataFor(maker, 'point', point),
+      },
       spec: { volumeSnapshotClassName: snapshotClass, source: { persistentVolumeClaimName: name } },
     };
     try {
@@ -79,7 +83,7 @@ export async function askForSnapshots(
       return undefined;
     } catch (error) {
       if (!isRefusal(error) || signal.aborted) throw error;
-      return [keyOfClaim(claim), error.message] as const;
+      return [pvcKey(claim), error.message] as const;
     }
   });
   return new Map(refusals.filter((refusal) => refusal !== undefined));
@@ -90,10 +94,10 @@ export const isRefusal = (error: unknown): error is KubeError =>
   error instanceof KubeError && error.retry !== 'backoff' && error.code !== 'AlreadyExists';
 
 /** Returns the current state of the requested snapshots, by PVC. @throws KubeError */
-export async function lookAtSnapshots(
-  wanted: readonly Wanted[],
+export async function readSnapshots(
+  wanted: readonly SnapshotRequest[],
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   source: Cluster,
   signal: AbortSignal,
 ): Promise<ReadonlyMap<string, KubeObject>> {
@@ -108,7 +112,7 @@ export async function lookAtSnapshots(
     wanted.flatMap(({ claim }) => {
       const name = snapshotName(point, claim.metadata);
       const found = byName.get(keyText({ ...claim.metadata, name }));
-      return found === undefined ? [] : [[keyOfClaim(claim), found] as const];
+      return found === undefined ? [] : [[pvcKey(claim), found] as const];
     }),
   );
 }
@@ -118,11 +122,11 @@ export async function lookAtSnapshots(
  * second; the content has the exact time.
  * @throws KubeError
  */
-export async function detailsOf(
+export async function readSnapshotDetails(
   snapshots: ReadonlyMap<string, KubeObject>,
   source: Cluster,
   signal: AbortSignal,
-): Promise<ReadonlyMap<string, Taken>> {
+): Promise<ReadonlyMap<string, TakenSnapshot>> {
   const found = await inParallel([...snapshots], CONCURRENCY, async ([claim, snapshot]) => {
     const name = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
     const content = name === undefined ? undefined : await getOne(source, CONTENT, { name }, signal);
@@ -137,7 +141,7 @@ export const handleOf = (content: KubeObject): string | undefined =>
   textAt(content, 'status', 'snapshotHandle') ?? textAt(content, 'spec', 'source', 'snapshotHandle');
 
 /** @returns undefined if the content has no handle or creation time yet */
-export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject): Taken | undefined {
+export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject): TakenSnapshot | undefined {
   const handle = handleOf(content);
   const nanos = numberAt(content, 'status', 'creationTime');
   if (handle === undefined || nanos === undefined) return undefined;
@@ -163,16 +167,16 @@ export function takenOf(claim: string, snapshot: KubeObject, content: KubeObject
  * @param cluster where the snapshots are
  * @throws KubeError
  */
-export async function protect(
-  taken: readonly Taken[],
+export async function retainContents(
+  taken: readonly TakenSnapshot[],
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   cluster: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const type = await typeOf(cluster, CONTENT, signal);
   if (type === undefined) return;
-  const patch = { metadata: marksOf(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
+  const patch = { metadata: ownerMetadataFor(maker, 'point', point), spec: { deletionPolicy: 'Retain' } };
   await inParallel(taken, CONCURRENCY, ({ content }) =>
     cluster.mergePatch(type, { name: content }, patch, signal),
   );
@@ -190,7 +194,7 @@ export function snapshotVolume(
     location,
   }: { readonly driver: string; readonly reason: string; readonly location?: string },
   isSampled: boolean,
-  taken: Taken,
+  taken: TakenSnapshot,
 ): PointVolume {
   const { namespace, name, handle, cutAt, restoreSize, group, groupHandle } = taken;
   return {

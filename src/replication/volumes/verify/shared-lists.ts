@@ -18,7 +18,7 @@ export interface SharedLists {
   list(kind: KindName, options: Options, signal: AbortSignal): Promise<ReadonlyMap<string, KubeObject>>;
 }
 
-export interface ProofTarget {
+export interface VerificationTarget {
   readonly target: Cluster;
   /** Cached lists of the target cluster. */
   readonly lists: SharedLists;

@@ -9,9 +9,9 @@ import type { PointVolume } from '../../../domain/protection/point.ts';
 import type { Clock, Millis } from '../../../domain/time.ts';
 import { KEEP_IMAGE_LABEL } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { CONTENT, getOne, type Maker, marksOf, modeOf, SNAPSHOT, typeOf } from '../kinds.ts';
-import { follow } from '../snapshot/follow.ts';
-import { protect, takenOf } from '../snapshot/snapshots.ts';
+import { CONTENT, getOne, modeOf, ownerMetadataFor, type PointOwner, SNAPSHOT, typeOf } from '../kinds.ts';
+import { retainContents, takenOf } from '../snapshot/snapshots.ts';
+import { waitForSnapshots } from '../snapshot/wait-for-snapshots.ts';
 
 export interface Image {
   readonly namespace: string;
@@ -21,7 +21,7 @@ export interface Image {
 
 export interface ImageRequest {
   readonly point: string;
-  readonly maker: Maker;
+  readonly maker: PointOwner;
   readonly clock: Pick<Clock, 'tick' | 'sleep'>;
   readonly timeout: Millis;
 }
@@ -30,13 +30,13 @@ export interface ImageRequest {
 export async function keepImage(
   { namespace, name }: Image,
   point: string,
-  maker: Maker,
+  maker: PointOwner,
   recovery: Cluster,
   signal: AbortSignal,
 ): Promise<void> {
   const type = await typeOf(recovery, SNAPSHOT, signal);
   if (type === undefined) return;
-  const { labels, annotations } = marksOf(maker, 'point', point);
+  const { labels, annotations } = ownerMetadataFor(maker, 'point', point);
   const metadata = {
     labels: { ...labels, [KEEP_IMAGE_LABEL]: 'true' },
     annotations,
@@ -64,7 +64,7 @@ export async function imageVolume(
     return new Map(object === undefined ? [] : [[key, object] as const]);
   };
   const wait = { read, keys: [key], milestone: 'ready', since: clock.tick(), timeout, clock } as const;
-  const { reached, problems } = await follow(wait, signal);
+  const { reached, problems } = await waitForSnapshots(wait, signal);
   const [problem, snapshot] = [problems.get(key), reached.get(key)];
   if (snapshot === undefined) return `the VolSync image is unusable: ${problem ?? 'it no longer exists'}`;
   const bound = textAt(snapshot, 'status', 'boundVolumeSnapshotContentName');
@@ -72,7 +72,7 @@ export async function imageVolume(
   const taken = content && takenOf(key, snapshot, content);
   const driver = textAt(content, 'spec', 'driver');
   if (taken === undefined || driver === undefined) return 'the VolSync image has no snapshot handle';
-  await protect([taken], point, maker, recovery, signal);
+  await retainContents([taken], point, maker, recovery, signal);
   const { handle, restoreSize } = taken;
   const image = `${namespace}/${name}`;
   return {

@@ -1,9 +1,9 @@
 /** The VolSync kinds, the names of our VolSync objects, and a check that both regions allow us to use them. */
 import type { KubeObject } from '../../../api/object.ts';
-import { bounded } from '../../../api/ownership.ts';
+import { boundedName } from '../../../api/ownership.ts';
 import { VOLSYNC_API } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
-import { mayCreate, TRIAL_NAME } from '../choose/may-create.ts';
+import { DRY_RUN_NAME, mayCreate } from '../choose/permission-check.ts';
 import { typeOf } from '../kinds.ts';
 
 export const REPLICATION_SOURCE = { group: 'volsync.backube', kind: 'ReplicationSource' } as const;
@@ -17,9 +17,9 @@ export interface Key {
 }
 
 /** Returns the key of a PVC's ReplicationSource. Its ReplicationDestination has the same name. */
-export const originKey = ({ metadata: { namespace = '', name } }: KubeObject): Key => ({
+export const replicationSourceKey = ({ metadata: { namespace = '', name } }: KubeObject): Key => ({
   namespace,
-  name: bounded(`antipode-${name}`, NAME_LIMIT),
+  name: boundedName(`antipode-${name}`, NAME_LIMIT),
 });
 
 /**
@@ -44,7 +44,7 @@ export async function volSyncProblem(
   if (missing.length > 0) return `VolSync is not installed in ${namesOf(missing)}`;
   const allowed = await Promise.all(
     ends.map(({ cluster, kind }) => {
-      const metadata = { namespace, name: TRIAL_NAME };
+      const metadata = { namespace, name: DRY_RUN_NAME };
       return mayCreate({ apiVersion: VOLSYNC_API, kind: kind.kind, metadata, spec: {} }, cluster, signal);
     }),
   );

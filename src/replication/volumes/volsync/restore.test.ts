@@ -5,8 +5,8 @@ import { anObject } from '../../../../test/support/objects.ts';
 import { at, textAt } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
-import { claimData } from '../fill/claim-data.ts';
-import { proveClaims } from '../verify/prove.ts';
+import { pvcDataSources } from '../fill/pvc-data-sources.ts';
+import { verifyRestoredPvcs } from '../verify/restored-pvcs.ts';
 import { sharedLists } from '../verify/shared-lists.ts';
 
 const SNAPSHOTS = 'snapshot.storage.k8s.io';
@@ -50,7 +50,7 @@ const target = (...objects: readonly KubeObject[]) => {
 
 test("restores a VolSync image by its handle, at its full size, in the PVC's current namespace", async () => {
   const recovery = target();
-  const data = claimData(manifestOf(copied), maker, recovery.cluster);
+  const data = pvcDataSources(manifestOf(copied), maker, recovery.cluster);
 
   await data.provide(CLAIM, signal);
 
@@ -74,7 +74,7 @@ test('a PVC restored directly from an image with the same name fails verificatio
   const { cluster } = target(bound, image);
 
   const proofTarget = { target: cluster, lists: sharedLists(cluster, manualClock()) };
-  const evidence = await proveClaims(manifestOf(copied), [CLAIM], proofTarget, signal);
+  const evidence = await verifyRestoredPvcs(manifestOf(copied), [CLAIM], proofTarget, signal);
 
   expect(evidence.get(CLAIM)).toMatchObject({ kind: 'refuted' });
 });

@@ -17,7 +17,7 @@ import { at } from '../../../api/fields.ts';
 import type { KubeObject } from '../../../api/object.ts';
 import { removeSnapshots } from '../clean/clean.ts';
 import { lateContents } from '../clean/late-contents.ts';
-import { marksOf } from '../kinds.ts';
+import { ownerMetadataFor } from '../kinds.ts';
 
 const signal = new AbortController().signal;
 const late = lateContents(manualClock());
@@ -26,7 +26,7 @@ const RUNNING = { lastSyncStartTime: '2026-11-23T12:00:00Z', lastManualSync: 'p0
 const end = (kind: string, trigger: string, status: object, of = maker): KubeObject =>
   anObject(kind, 'shop/antipode-db', {
     apiVersion: `${VOLSYNC}/v1alpha1`,
-    metadata: { uid: `${kind}-of-${trigger}`, ...marksOf(of, 'volsync', trigger) },
+    metadata: { uid: `${kind}-of-${trigger}`, ...ownerMetadataFor(of, 'volsync', trigger) },
     spec: { trigger: { manual: trigger } },
     status,
   });
@@ -55,10 +55,10 @@ test('the image survives the deletion of its namespace, and is deleted with its 
   await syncs?.finish(signal);
 
   expect(world.recovery.objects.get(IMAGE_CONTENT)).toMatchObject({
-    metadata: marksOf(maker, 'point', 'p1'),
+    metadata: ownerMetadataFor(maker, 'point', 'p1'),
     spec: { deletionPolicy: 'Retain' },
   });
-  world.recovery.take(`VolumeSnapshot.${SNAPSHOTS}/shop/image`);
+  world.recovery.remove(`VolumeSnapshot.${SNAPSHOTS}/shop/image`);
   await removeSnapshots(maker, () => true, world.recovery.cluster, late, signal);
   expect(world.recovery.objects.has(IMAGE_CONTENT)).toBe(true);
   await removeSnapshots(maker, () => false, world.recovery.cluster, late, signal);
@@ -137,7 +137,7 @@ test('a failed sync does not fail the next one, once its snapshot is deleted', a
     'an unfinished earlier VolSync sync is being deleted, but VolumeSnapshot.snapshot.storage.k8s.io/shop/volsync-antipode-db-src still exists',
   );
   expect(world.source.objects.get(ORIGIN)).toBeUndefined();
-  world.source.take(`VolumeSnapshot.${SNAPSHOTS}/shop/volsync-antipode-db-src`);
+  world.source.remove(`VolumeSnapshot.${SNAPSHOTS}/shop/volsync-antipode-db-src`);
   const syncs = await sync(world, 'p3');
   complete(world);
 
@@ -169,7 +169,7 @@ test('both movers run as the user whose files they copy, even while the applicat
   expect(users()).toEqual([{ runAsUser: 999 }, { runAsUser: 999 }]);
 
   complete(world);
-  world.source.take('Pod/shop/db-0');
+  world.source.remove('Pod/shop/db-0');
   await sync(world, 'p2');
 
   expect(users()).toEqual([{ runAsUser: 999 }, { runAsUser: 999 }]);

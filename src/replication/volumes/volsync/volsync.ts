@@ -6,16 +6,23 @@ import { type KubeObject, objectKey } from '../../../api/object.ts';
 import { FIELD_MANAGER } from '../../../api/ownership.ts';
 import type { PointVolume } from '../../../domain/protection/point.ts';
 import { type Instant, toRfc3339 } from '../../../domain/time.ts';
-import { originOf } from '../../../domain/volumes/volsync.ts';
+import { buildReplicationSource } from '../../../domain/volumes/volsync.ts';
 import type { Cluster } from '../../../kube/cluster.ts';
 import { inParallel } from '../../../kube/parallel.ts';
-import { getOne, marksOf, SECRET } from '../kinds.ts';
+import { getOne, ownerMetadataFor, SECRET } from '../kinds.ts';
 import { orRefusal } from '../methods/method.ts';
-import { cutsOf, waitForSourceSnapshots } from './cut.ts';
+import {
+  APPLY,
+  type Listening,
+  type PvcToSync,
+  prepareDestination,
+  type SyncRequest,
+  snapshotClassIn,
+} from './destination.ts';
 import { imageVolume, keepImage } from './image.ts';
-import { type Key, originKey } from './kinds.ts';
-import { APPLY, type Listening, listen, type SyncRequest, snapshotClassIn, type ToSync } from './listen.ts';
-import { type SyncEnds, untilSynced } from './synced.ts';
+import { type Key, replicationSourceKey } from './kinds.ts';
+import { sourceSnapshotsOf, waitForSourceSnapshots } from './source-snapshots.ts';
+import { type SyncEnds, waitForSync } from './wait-for-sync.ts';
 
 const CONCURRENCY = 8;
 
@@ -36,15 +43,18 @@ export interface Syncs {
 }
 
 /** Sets up a destination for each PVC; undefined without PVCs or a reachable recovery region. @throws KubeError */
-export async function readySyncs(request: SyncRequest, signal: AbortSignal): Promise<ReadySyncs | undefined> {
+export async function prepareSyncs(
+  request: SyncRequest,
+  signal: AbortSignal,
+): Promise<ReadySyncs | undefined> {
   const { claims, regions, clock } = request;
   const { recovery } = regions;
   if (claims.length === 0 || recovery === undefined) return undefined;
   const since = clock.tick();
   const ready = await inParallel(claims, CONCURRENCY, async (item) => ({
     ...item,
-    listening: await listen(item, recovery, request, since, signal),
-    earlierSnapshots: await cutsOf(originKey(item.claim), regions.source, signal),
+    listening: await prepareDestination(item, recovery, request, since, signal),
+    earlierSnapshots: await sourceSnapshotsOf(replicationSourceKey(item.claim), regions.source, signal),
   }));
   return {
     problems: new Map(
@@ -56,7 +66,7 @@ export async function readySyncs(request: SyncRequest, signal: AbortSignal): Pro
   };
 }
 
-interface Ready extends ToSync {
+interface Ready extends PvcToSync {
   readonly listening: Listening | string;
   readonly earlierSnapshots: readonly KubeObject[];
 }
@@ -81,7 +91,7 @@ async function startSyncs(
     finish: async (finishSignal) => {
       const finish = async ({ claim, reason, begun }: (typeof started)[number]) => {
         if (typeof begun === 'string') return begun;
-        const image = await untilSynced(begun, recovery, request, since, finishSignal);
+        const image = await waitForSync(begun, recovery, request, since, finishSignal);
         if (image.kind === 'failed') return image.message;
         const { maker } = request;
         const kept = { namespace: begun.destinationKey.namespace, name: image.name };
@@ -124,8 +134,8 @@ async function start(
 ): Promise<SyncEnds | string> {
   if (typeof listening === 'string') return listening;
   const { destinationKey, connection, user } = listening;
-  const sourceKey = originKey(claim);
-  const metadata = marksOf(maker, 'volsync', point);
+  const sourceKey = replicationSourceKey(claim);
+  const metadata = ownerMetadataFor(maker, 'volsync', point);
   const keySecret = sourceKey.name;
   return orRefusal(async () => {
     const snapshotClass =
@@ -133,7 +143,11 @@ async function start(
       (await snapshotClassIn(regions.source, drivers.source, spec, signal));
     const options = { user, snapshotClass };
     const input = { claim: claim.metadata.name, trigger: point, metadata, connection, keySecret, options };
-    const applied = await regions.source.apply(originOf({ ...sourceKey, ...input }), APPLY, signal);
+    const applied = await regions.source.apply(
+      buildReplicationSource({ ...sourceKey, ...input }),
+      APPLY,
+      signal,
+    );
     const key = { namespace: destinationKey.namespace, name: connection.keySecret };
     await copyTlsKey(key, applied, recovery, regions.source, signal);
     return { sourceKey, destinationKey };

@@ -40,7 +40,7 @@ export const policy = (where: string, podSelector: object) =>
   anObject('NetworkPolicy', where, { spec: { podSelector } });
 
 /** A Service `shop/db` with this spec. */
-export const outside = (fields: object) => anObject('Service', 'shop/db', { spec: fields });
+export const dbService = (fields: object) => anObject('Service', 'shop/db', { spec: fields });
 
 /** A custom resource whose kind the cluster serves. */
 export const promotion = (parts: Record<string, unknown> = {}) =>

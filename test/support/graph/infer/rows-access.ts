@@ -10,7 +10,7 @@ const accountToken = (account: string) =>
     metadata: { annotations: { 'kubernetes.io/service-account.name': account } },
   });
 
-export const inAccess: readonly Row[] = [
+export const rbacRows: readonly Row[] = [
   {
     rule: 'aggregated-role',
     from: anObject('ClusterRole', 'monitoring', {

@@ -25,7 +25,7 @@ const elastic = (spec: object) =>
     spec: { nodeSets: [{ name: 'all', podTemplate: { spec } }] },
   });
 
-export const inCustomResources: readonly Row[] = [
+export const customResourceRows: readonly Row[] = [
   {
     rule: 'volume-secret',
     from: elastic(volume({ secret: { secretName: 'keys' } })),

@@ -16,7 +16,7 @@ export const crd = anObject('CustomResourceDefinition', 'promotions.shop.example
   },
 });
 
-export const inExtensions: readonly Row[] = [
+export const extensionRows: readonly Row[] = [
   ...['ValidatingWebhookConfiguration', 'MutatingWebhookConfiguration'].flatMap((kind) =>
     [
       ['Service/shop/guard', undefined] as const,

@@ -1,26 +1,26 @@
 /** Test cases for references in Services, Ingresses and IngressClasses. */
 import { anObject, aWorkload } from '../../objects.ts';
-import { outside, type Row } from './row.ts';
+import { dbService, type Row } from './row.ts';
 
 const ingress = (spec: object) => anObject('Ingress', 'shop/front', { spec });
 
-export const inNetwork: readonly Row[] = [
+export const networkRows: readonly Row[] = [
   {
     rule: 'external-name',
-    from: outside({ type: 'ExternalName', externalName: 'db.shop-data.svc.cluster.local' }),
+    from: dbService({ type: 'ExternalName', externalName: 'db.shop-data.svc.cluster.local' }),
     to: 'Service/shop-data/db',
     field: 'spec.externalName',
   },
   {
     rule: 'service-endpoints',
-    from: outside({}),
+    from: dbService({}),
     to: 'Endpoints/shop/db',
     field: 'metadata.name',
     optional: true,
   },
   {
     rule: 'service-endpoints',
-    from: outside({}),
+    from: dbService({}),
     otherObjects: [
       anObject('EndpointSlice', 'shop/db-1', {
         metadata: { labels: { 'kubernetes.io/service-name': 'db' } },

@@ -2,7 +2,7 @@
 import { anObject, aWorkload } from '../../objects.ts';
 import { CONTAINER, container, type Row, VOLUME, volume, web } from './row.ts';
 
-export const inPods: readonly Row[] = [
+export const podRows: readonly Row[] = [
   {
     rule: 'env-config-map',
     from: web(

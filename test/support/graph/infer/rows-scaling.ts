@@ -2,7 +2,7 @@
 import { anObject, aWorkload } from '../../objects.ts';
 import { type Row, web } from './row.ts';
 
-export const inScaling: readonly Row[] = [
+export const scalingRows: readonly Row[] = [
   {
     rule: 'scale-target',
     from: anObject('HorizontalPodAutoscaler', 'shop/web', {

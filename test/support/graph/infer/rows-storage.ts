@@ -2,7 +2,7 @@
 import { anObject, aWorkload } from '../../objects.ts';
 import { type Row, VOLUME, volume, web } from './row.ts';
 
-export const inStorage: readonly Row[] = [
+export const storageRows: readonly Row[] = [
   {
     rule: 'claim-attributes-class',
     from: anObject('PersistentVolumeClaim', 'shop/data', { spec: { volumeAttributesClassName: 'gold' } }),

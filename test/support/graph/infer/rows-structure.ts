@@ -4,7 +4,7 @@ import { promotion, type Row, web } from './row.ts';
 
 const campaign = anObject('Campaign', 'summer', { apiVersion: 'shop.example/v1' });
 
-export const inStructure: readonly Row[] = [
+export const structureRows: readonly Row[] = [
   {
     rule: 'namespace',
     from: anObject('ConfigMap', 'shop/cfg'),

@@ -1,0 +1,49 @@
+/** The CLI's dependencies on its environment: terminal, files, clock and clusters. */
+import type { ReadPage } from '../console/pages.ts';
+import { coloured, plain, type Style } from '../domain/graph/render/style.ts';
+import type { Clock } from '../domain/time.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import type { Connection } from '../kube/kubeconfig.ts';
+import type { Transport } from '../kube/transport.ts';
+
+/** Additional dependencies of the web console. */
+export interface ConsoleEnvironment {
+  readonly openTransport: (connection: Connection) => Transport;
+  readonly readPage: ReadPage;
+  /** Must be cryptographically secure. */
+  readonly randomBytes: (size: number) => Buffer;
+  /** Ignores failures. */
+  readonly openBrowser: (url: string) => void;
+}
+
+export interface CliContext {
+  /** The name that the program was called by: `antipode` or `kubectl dr`. */
+  readonly name: string;
+  readonly stdout: (text: string) => void;
+  readonly stderr: (text: string) => void;
+  /** Stdout is a terminal. */
+  readonly isTerminal: boolean;
+  /** The terminal's current height. Undefined if stdout is not a terminal. */
+  readonly rows: () => number | undefined;
+  /** Prompts for a line. Undefined if stdin is not a terminal. */
+  readonly ask: ((question: string) => Promise<string>) | undefined;
+  readonly environment: Readonly<Record<string, string | undefined>>;
+  /**
+   * The text of a file, or of stdin for `-`; undefined when there is no such file. `most`: bytes that it may have.
+   * @throws FileTooLargeError
+   */
+  readonly read: (path: string, most?: number) => Promise<string | undefined>;
+  /** Creates a file that only the user can read, and flushes it. It never overwrites. @returns why that failed */
+  readonly createPrivateFile: (path: string, text: string) => Promise<string | undefined>;
+  readonly connect: (connection: Connection, name: string) => Cluster;
+  /** For the web console. */
+  readonly console: ConsoleEnvironment;
+  readonly clock: Clock;
+  /** Aborted when the user interrupts. */
+  readonly signal: AbortSignal;
+}
+
+/** Colours on a terminal only, and not where NO_COLOR (https://no-color.org) is set to anything. */
+export function styleOf({ isTerminal, environment }: CliContext): Style {
+  return isTerminal && (environment['NO_COLOR'] ?? '') === '' ? coloured : plain;
+}

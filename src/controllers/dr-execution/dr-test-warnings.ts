@@ -1,0 +1,32 @@
+/** Builds the report warnings of a DR test: what was not tested and, on failure, what changed since the last pass. */
+
+import type { StepStatus } from '../../api/v1alpha1/dr-execution.ts';
+import { changesSince } from '../../domain/dr-test/changes.ts';
+import { notTestedWarnings } from '../../domain/dr-test/findings.ts';
+import { outcomeOf } from '../../domain/execution/reducer.ts';
+import { isDrTestPoint } from '../../replication/points/dr-test-point.ts';
+import { StoreError } from '../../store/store.ts';
+import type { Cache, ExecutionDeps } from './deps.ts';
+import type { ActWorld } from './gather.ts';
+import { engineFor } from './open-point.ts';
+
+export async function drTestWarnings(
+  world: ActWorld,
+  steps: readonly StepStatus[],
+  { point }: Cache,
+  deps: ExecutionDeps,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (point === undefined || !isDrTestPoint(point)) return [];
+  const findings = notTestedWarnings(point.omitted);
+  const { lastProven } = world.plan.drill ?? {};
+  if (lastProven === undefined || outcomeOf(steps).kind !== 'failed') return findings;
+  try {
+    const lastTested = await engineFor(world, deps).manifest(lastProven, signal);
+    const changes = lastTested && changesSince(lastTested, point.captured);
+    return changes === undefined ? findings : [changes, ...findings];
+  } catch (error) {
+    if (!(error instanceof StoreError) || signal.aborted) throw error;
+    return findings;
+  }
+}

@@ -1,0 +1,174 @@
+/** Captures a recovery point with one spec, verifies it against the source and prunes. capture.ts chooses the spec. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { describeCycle, describeUnknownEdge } from '../../../domain/graph/explain.ts';
+import { InvalidRulesError } from '../../../domain/graph/user-rules/compiled.ts';
+import type { MassDeletion } from '../../../domain/protection/mass-deletion.ts';
+import { pointData } from '../../../domain/protection/point-data.ts';
+import { pointStoreUpdater } from '../../../domain/protection/point-store.ts';
+import type { Instant } from '../../../domain/time.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { CaptureResult, PublishedPoint, VerifyResult } from '../../../replication/engine.ts';
+import { StoreError } from '../../../store/store.ts';
+import type { CaptureDeps } from '../deps.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import { storedAfterPrune } from '../points/prune.ts';
+import type { PointInStore, StoreContents } from '../points/store-contents.ts';
+import { holdOnMassDeletion } from './detect-mass-deletion.ts';
+
+export interface CaptureFailure {
+  readonly kind: 'failed';
+  readonly reason: DRScenarioReason;
+  readonly message: string;
+  readonly stored?: StoreContents;
+  /** The selected namespaces, if the source has none of them. */
+  readonly missing?: readonly string[];
+  /** The dependency edge that refers to an unknown object. */
+  readonly unknown?: DRScenarioSpec['dependencies']['edges'][number];
+}
+
+export type CaptureAttempt =
+  | CaptureFailure
+  | {
+      readonly kind: 'unchanged';
+      readonly point: PublishedPoint;
+      readonly asOf: Instant;
+      readonly stored: StoreContents;
+    }
+  | {
+      readonly kind: 'succeeded';
+      readonly point: PublishedPoint;
+      readonly verifiedAt: Instant;
+      readonly restored: readonly string[];
+      /** Checks that verification could not perform. */
+      readonly warnings: readonly string[];
+      readonly stored: StoreContents;
+      readonly vanished: MassDeletion | undefined;
+    };
+
+const failure = (reason: DRScenarioReason, message: string): CaptureFailure => ({
+  kind: 'failed',
+  reason,
+  message,
+});
+
+export const captureWithSpec = (
+  inputs: ScenarioInputs,
+  spec: DRScenarioSpec,
+  deps: CaptureDeps,
+  signal: AbortSignal,
+): Promise<CaptureAttempt> =>
+  captureAndVerify(inputs, spec, deps, signal).catch((error: unknown) => toCaptureFailure(error, spec));
+
+async function captureAndVerify(
+  inputs: ScenarioInputs,
+  spec: DRScenarioSpec,
+  deps: CaptureDeps,
+  signal: AbortSignal,
+): Promise<CaptureAttempt> {
+  const access = deps.clusters.region(spec.source.region);
+  if (access.kind === 'unavailable') return failure('SourceUnavailable', access.message);
+  const recovery = deps.clusters.region(spec.recovery.region);
+  const regions = {
+    source: access.cluster,
+    recovery: recovery.kind === 'available' ? recovery.cluster : undefined,
+    isSourceHealthy: inputs.regions.get(spec.source.region)?.verdict === 'Healthy',
+  };
+  const scenario = identityOf(inputs);
+  const engine = deps.engine(spec);
+  const result = await engine.capture(scenario, spec, regions, signal);
+  const pruneInput = { world: inputs, scenario, spec, engine, objective: deps.objective };
+  const prune = (verifiedPoint?: PublishedPoint, vanished?: MassDeletion) =>
+    storedAfterPrune({ ...pruneInput, vanished }, verifiedPoint && summaryOf(verifiedPoint), signal);
+  if (result.kind === 'unchanged' && isNewestVerified(inputs, spec, result.point))
+    return { ...result, stored: await prune(result.point) };
+  if (result.kind !== 'captured' && result.kind !== 'unchanged') return refusedCapture(result);
+  const { point } = result;
+  const verification = await verifyPoint(point, spec, () => engine.verify(point, spec, regions, signal));
+  // Prune after a failed verification too, or unverified points and their snapshots would accumulate.
+  if (verification.kind === 'failed') return { ...verification, stored: await prune() };
+  const { at: verifiedAt, warnings, restored } = verification;
+  const comparison = { world: inputs, spec, engine, outlines: deps.outlines, now: verifiedAt };
+  const vanished = await holdOnMassDeletion(point.manifest, comparison, signal);
+  const stored = await prune(point, vanished);
+  return { kind: 'succeeded', point, verifiedAt, restored, warnings, stored, vanished };
+}
+
+async function verifyPoint(
+  { manifest }: PublishedPoint,
+  spec: DRScenarioSpec,
+  verify: () => Promise<VerifyResult>,
+) {
+  try {
+    const verified = await verify();
+    if (verified.kind === 'verified') return verified;
+    const differences = verified.differences.slice(0, 5).join('; ');
+    return failure(
+      'VerificationFailed',
+      `recovery point ${manifest.name} failed verification and will not be used: ${differences}`,
+    );
+  } catch (error) {
+    return toCaptureFailure(error, spec);
+  }
+}
+
+const summaryOf = ({ manifest, digest }: PublishedPoint): PointInStore => ({
+  name: manifest.name,
+  ...(manifest.sequence === undefined ? {} : { sequence: manifest.sequence }),
+  capturedAt: manifest.capturedAt,
+  objects: manifest.objects.length,
+  bytes: manifest.archive.bytes,
+  digest,
+  sourceRegion: manifest.sourceRegion,
+  ...pointData(manifest),
+});
+
+/** Whether the status lists this point as the newest verified one. If not, it must be verified again. */
+function isNewestVerified(
+  { parsed }: ScenarioInputs,
+  spec: DRScenarioSpec,
+  { manifest, digest }: PublishedPoint,
+): boolean {
+  const { recoveryPoint } = parsed.status;
+  if (recoveryPoint?.name !== manifest.name || recoveryPoint.digest !== digest) return false;
+  // A copy in a newly configured store has not been read back yet.
+  return pointStoreUpdater(parsed.status.acceptedSpec, spec)(recoveryPoint).store === undefined;
+}
+
+export function refusedCapture(
+  result: Exclude<CaptureResult, { kind: 'captured' | 'unchanged' }>,
+): CaptureFailure {
+  if (result.kind === 'incomplete') return failure('CaptureFailed', result.messages.slice(0, 5).join('; '));
+  if (result.kind === 'nothing-selected') {
+    const { missingNamespaces: missing } = result;
+    const message =
+      missing.length === 0
+        ? 'no object matches spec.resources'
+        : `the source has no namespace ${missing.join(', ')}. Correct spec.resources.namespaces or, if the namespace was deleted by mistake, restore it with a DRExecution of kind Restore`;
+    return { ...failure('NothingSelected', message), missing };
+  }
+  const { problem } = result;
+  switch (problem.kind) {
+    case 'cycle':
+      return failure('DependencyCycle', describeCycle(problem));
+    case 'refused-rules':
+      return failure('InvalidRule', problem.messages.slice(0, 10).join('; '));
+    case 'unknown-edge':
+      return { ...failure('UnknownDependency', describeUnknownEdge(problem)), unknown: problem.edge };
+  }
+}
+
+/** Converts an expected error into a failure. Rethrows any other error, which the worker loop retries. */
+export function toCaptureFailure(error: unknown, { source, recovery }: DRScenarioSpec): CaptureFailure {
+  if (error instanceof StoreError) return failure('CaptureFailed', error.message);
+  if (error instanceof InvalidRulesError) return failure('InvalidRule', error.message);
+  if (error instanceof KubeError) {
+    const isUnavailable =
+      error.code === 'Unreachable' || error.code === 'UntrustedCertificate' || error.code === 'Unauthorized';
+    if (isUnavailable && error.cluster === source.region) return failure('SourceUnavailable', error.message);
+    if (isUnavailable && error.cluster === recovery.region)
+      return failure('RecoveryUnavailable', error.message);
+    return failure('CaptureFailed', error.message);
+  }
+  throw error;
+}

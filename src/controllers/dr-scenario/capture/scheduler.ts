@@ -1,0 +1,144 @@
+/**
+ * Schedules the captures of all scenarios in the background, so that a long capture never delays a failover. The
+ * scenario whose recovery point expires first is captured first. A reconcile requests a capture here and later collects
+ * its outcome.
+ *
+ *     request ──► waiting ──(a slot in its region)──► running ──► outcome ──(published)──► idle
+ *                    └──────────── cancel ───────────────┘
+ */
+import {
+  type CaptureRequest,
+  chooseCaptures,
+  type Length,
+} from '../../../domain/protection/earliest-deadline.ts';
+import { between, type Clock, type Instant, type Tick } from '../../../domain/time.ts';
+import { linkAbort } from '../../../kube/deadline.ts';
+import { done, type Key, keyText, type Reconcile } from '../../../kube/reconciler.ts';
+import type { JobQueues } from '../../background-jobs.ts';
+import type { CaptureSubject } from './capture.ts';
+import type { CaptureEnd } from './run-capture.ts';
+
+/** Concurrent captures that query one source region. A small API server can serve this many beside its own load. */
+const MAX_CAPTURES_PER_REGION = 4;
+
+/** The latest capture request of a scenario. */
+export interface DesiredCapture extends CaptureSubject {
+  /** When the recovery point must be verified. */
+  readonly deadline: Tick;
+  /** The expected duration. */
+  readonly length: Length;
+}
+
+export type CaptureState =
+  | { readonly kind: 'idle' }
+  /** `ahead` counts the captures of the same source region that are queued before this one. */
+  | { readonly kind: 'waiting'; readonly ahead: number }
+  | { readonly kind: 'running'; readonly since: Instant };
+
+export interface Captures {
+  /** Requests a capture, or updates a waiting request. Ignored while a capture is running. */
+  request(key: Key, desired: DesiredCapture): void;
+  /** Withdraws the request and aborts a running capture. Executions take precedence over captures. */
+  cancel(key: Key): void;
+  state(key: Key): CaptureState;
+  /** The outcome of the last capture, until it is acknowledged. */
+  outcome(key: Key): CaptureEnd | undefined;
+  /**
+   * Call once the outcome is in the status, because a point that is never published is lost. An outcome that arrived
+   * while the status was being written is kept for the next reconcile.
+   */
+  acknowledge(key: Key, published: CaptureEnd): void;
+  /** Called by the workers of the `captures` queue. */
+  readonly reconcile: Reconcile;
+}
+
+/** `callers` receives a scenario when its capture starts and when it ends. */
+export interface CapturesDeps extends JobQueues {
+  /** Rejects only when it is aborted. */
+  readonly run: (desired: DesiredCapture, signal: AbortSignal) => Promise<CaptureEnd>;
+  readonly clock: Pick<Clock, 'now' | 'tick'>;
+}
+
+interface Slot {
+  desired: DesiredCapture;
+  running: { readonly stop: AbortController; readonly since: Instant; readonly startedAt: Tick } | undefined;
+}
+
+export function createCaptures(deps: CapturesDeps): Captures {
+  const slots = new Map<string, Slot>();
+  const outcomes = new Map<string, CaptureEnd>();
+  const schedule = () => {
+    const all = [...slots].map(([key, { desired, running }]) => ({ key, desired, running }));
+    const waiting = all.filter(({ running }) => running === undefined).map(requestOf);
+    const now = deps.clock.tick();
+    const active = all.flatMap(({ desired, running }) =>
+      running === undefined
+        ? []
+        : { region: regionOf(desired), length: desired.length, lasted: between(running.startedAt, now) },
+    );
+    return chooseCaptures(waiting, active, MAX_CAPTURES_PER_REGION);
+  };
+  const requeueWaiting = (region: string): void => {
+    for (const [key, { desired, running }] of slots)
+      if (running === undefined && regionOf(desired) === region) deps.queue.add(key);
+  };
+  return {
+    request(key, desired) {
+      const name = keyText(key);
+      const slot = slots.get(name);
+      if (slot === undefined) slots.set(name, { desired, running: undefined });
+      else if (slot.running === undefined) slot.desired = desired;
+      deps.queue.add(name);
+    },
+    cancel(key) {
+      const name = keyText(key);
+      const slot = slots.get(name);
+      outcomes.delete(name);
+      if (slot?.running === undefined) slots.delete(name);
+      else slot.running.stop.abort(new Error('the capture was withdrawn'));
+    },
+    state(key) {
+      const slot = slots.get(keyText(key));
+      if (slot === undefined) return { kind: 'idle' };
+      if (slot.running !== undefined) return { kind: 'running', since: slot.running.since };
+      return { kind: 'waiting', ahead: schedule().ahead.get(keyText(key)) ?? 0 };
+    },
+    outcome: (key) => outcomes.get(keyText(key)),
+    acknowledge(key, published) {
+      if (outcomes.get(keyText(key)) === published) outcomes.delete(keyText(key));
+    },
+    async reconcile(key, signal) {
+      const name = keyText(key);
+      const slot = slots.get(name);
+      if (slot === undefined || slot.running !== undefined || !schedule().start.includes(name)) return done;
+      const stop = new AbortController();
+      const unfollow = linkAbort(signal, stop);
+      slot.running = { stop, since: deps.clock.now(), startedAt: deps.clock.tick() };
+      deps.callers.add(name);
+      try {
+        outcomes.set(name, await deps.run(slot.desired, stop.signal));
+      } catch (error) {
+        // A cancelled capture has no outcome.
+        if (!stop.signal.aborted || signal.aborted) throw error;
+      } finally {
+        unfollow();
+        slots.delete(name);
+        deps.callers.add(name);
+        requeueWaiting(regionOf(slot.desired));
+      }
+      return done;
+    },
+  };
+}
+
+const regionOf = ({ spec }: DesiredCapture): string => spec.source.region;
+
+function requestOf({
+  key,
+  desired,
+}: {
+  readonly key: string;
+  readonly desired: DesiredCapture;
+}): CaptureRequest {
+  return { key, region: regionOf(desired), deadline: desired.deadline, length: desired.length };
+}

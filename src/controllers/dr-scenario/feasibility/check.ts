@@ -1,0 +1,235 @@
+/**
+ * Checks with a server-side dry run whether the recovery cluster would accept the newest recovery point. Each pass
+ * takes a few seconds. The check repeats when the captured content or the spec changes, and every ten minutes. If it
+ * cannot run, the result is unknown. job.ts schedules the passes, and view.ts turns the results into status.
+ */
+import type { RecoveryDryRun } from '../../../domain/feasibility/feasibility.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { withUnits } from '../../../domain/feasibility/feasibility-units.ts';
+import type { RegionNames } from '../../../domain/feasibility/missing-dependencies/hosts.ts';
+import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import type { PointManifest } from '../../../domain/protection/point.ts';
+import { between, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { describeError, type Log } from '../../../kube/log.ts';
+import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
+import { type TransformedPoint, withoutFailures } from '../../../replication/points/transformed-point.ts';
+import { wantedPoint } from '../../../replication/points/wanted-point.ts';
+import { readWithDeadline } from '../../background-read.ts';
+import { unmetDependencies } from '../../unmet-dependencies.ts';
+import type { ReplicationDeps } from '../deps.ts';
+import { explainFailure } from '../explain-failure.ts';
+import { checkRecoveryCapacity } from './recovery-capacity.ts';
+import { type FeasibilityRequest, fingerprintOf } from './request.ts';
+
+/** The in-memory state of the check. After a restart the whole check runs again. */
+export interface FeasibilityCache {
+  /** The newest point that the result applies to. */
+  readonly point: string;
+  readonly generation: number;
+  /** Identifies the point's content. Most points differ from the previous one only in their timestamp. */
+  readonly fingerprint: string | undefined;
+  /** Undefined when the point could not be read. */
+  readonly graph: Pick<PointManifest, 'units' | 'edges'> | undefined;
+  /** Dependencies that the application would be missing after a recovery. */
+  readonly lacks: readonly MissingDependency[];
+  /** The last complete result. `checkedAt` is undefined until the current check has finished. */
+  readonly answer: RecoveryDryRun;
+  readonly checkedAt: Tick | undefined;
+  readonly inProgress: { readonly opened: TransformedPoint; readonly rehearsal: DryRunProgress } | undefined;
+}
+
+export interface FeasibilityCheckDeps extends Pick<ReplicationDeps, 'clusters' | 'engine' | 'clock'> {
+  readonly log: Log;
+}
+
+/** Classes, quotas, policies and nodes can change without notice. */
+const REFRESH_INTERVAL = minutes(10);
+/** Limits the rate of checks for content that changes constantly. */
+const MIN_INTERVAL = seconds(30);
+/** The delay after a failed check, even for a new point, so that an unreachable region is not queried constantly. */
+const RETRY_DELAY = seconds(30);
+/** How long one pass sends dry-run requests. */
+const DRY_RUN_BUDGET = seconds(2);
+/** How long one pass waits for the recovery cluster in total. */
+const PASS_DEADLINE = seconds(10);
+/** Limits the notes on differences from the source. The report of a recovery lists all of them. */
+const MAX_LISTED_NOTES = 8;
+
+/**
+ * Runs one pass if it is due, and otherwise returns `cache` itself. An error becomes a `not-rehearsed` result.
+ * @throws only when `signal` aborts
+ */
+export async function checkFeasibility(
+  request: FeasibilityRequest,
+  cache: FeasibilityCache | undefined,
+  deps: FeasibilityCheckDeps,
+  signal: AbortSignal,
+): Promise<FeasibilityCache | undefined> {
+  if (!isDue(cache, request, deps.clock.tick())) return cache;
+  const { namespace, name } = request.scenario;
+  const { region } = request.spec.recovery;
+  try {
+    const opened = await openPoint(request, cache, deps, signal);
+    return await withinDeadline(deps.clock, PASS_DEADLINE, signal, (limited) =>
+      runPass(request, cache, opened, deps, limited),
+    );
+  } catch (error) {
+    signal.throwIfAborted();
+    const isTimeout = error instanceof DeadlineExceededError;
+    const message = isTimeout ? `${region} did not respond in time` : explainFailure(error);
+    const fields = { scenario: `${namespace}/${name}`, cluster: region };
+    deps.log.warn({ ...fields, error: describeError(error) }, 'the feasibility check could not run');
+    return unknownResult(cache, request, message, deps);
+  }
+}
+
+function isDue(cache: FeasibilityCache | undefined, request: FeasibilityRequest, now: Tick): boolean {
+  const age = cache?.checkedAt === undefined ? undefined : between(cache.checkedAt, now);
+  if (cache === undefined || age === undefined) return true;
+  if (cache.answer.kind === 'not-rehearsed') return age >= RETRY_DELAY;
+  if (cache.generation !== request.generation) return true;
+  const isSame = cache.point === request.point || cache.fingerprint === request.fingerprint;
+  return age >= (isSame ? REFRESH_INTERVAL : MIN_INTERVAL);
+}
+
+/** A started check is finished even if a newer point exists, or a busy source would never get a result. */
+const checkInProgress = ({ generation }: FeasibilityRequest, cache: FeasibilityCache | undefined) =>
+  cache?.generation === generation ? cache.inProgress : undefined;
+
+/**
+ * Opens the point to check. This is outside the pass deadline, which is meant for the recovery cluster, because the
+ * store may be slow.
+ * @throws StoreError, ReadTimeoutError, PointDamagedError, InvalidTransformsError
+ */
+async function openPoint(
+  request: FeasibilityRequest,
+  cache: FeasibilityCache | undefined,
+  { engine, clock }: FeasibilityCheckDeps,
+  signal: AbortSignal,
+): Promise<TransformedPoint> {
+  const before = checkInProgress(request, cache);
+  if (before !== undefined) return before.opened;
+  const { spec, point } = request;
+  const open = (limited: AbortSignal) => engine(spec).open(point, limited);
+  const captured = await readWithDeadline(`recovery point ${point}`, open, clock, signal);
+  return wantedPoint(captured, spec.resources, spec.replication.transforms);
+}
+
+/** @throws KubeError */
+async function runPass(
+  request: FeasibilityRequest,
+  cache: FeasibilityCache | undefined,
+  opened: TransformedPoint,
+  deps: FeasibilityCheckDeps,
+  signal: AbortSignal,
+): Promise<FeasibilityCache> {
+  const { spec, generation, scenario } = request;
+  const { region } = spec.recovery;
+  const engine = deps.engine(spec);
+  const before = checkInProgress(request, cache);
+  const fingerprint = fingerprintOf(opened.captured);
+  if (cache !== undefined && isResultCurrent(cache, generation, fingerprint, deps.clock.tick()))
+    return { ...cache, point: request.point };
+  const { units, edges } = opened.manifest;
+  const target = connect(request, deps);
+  const current = {
+    generation,
+    point: opened.manifest.name,
+    fingerprint,
+    graph: { units, edges },
+    lacks: cache?.lacks ?? [],
+    answer: cache?.answer ?? {
+      kind: 'not-rehearsed' as const,
+      message: 'the dry run in the recovery cluster is in progress',
+    },
+    checkedAt: undefined,
+    inProgress: undefined,
+  };
+  const checkable = withoutFailures(opened);
+  const findMissing = (cluster?: Cluster) => unmetDependencies(checkable, placesOf(request), cluster, signal);
+  if (target.kind === 'unreachable')
+    return { ...current, lacks: await findMissing(), ...skippedResult(target.message, deps) };
+  const budget = { clock: deps.clock, time: DRY_RUN_BUDGET };
+  const rehearsal = await engine.dryRun(
+    checkable,
+    scenario,
+    target.cluster,
+    before?.rehearsal,
+    budget,
+    signal,
+  );
+  if (rehearsal.done < rehearsal.total) return { ...current, inProgress: { opened, rehearsal } };
+  const capacity = await checkRecoveryCapacity(checkable, rehearsal, target.cluster, signal);
+  const rehearsed = {
+    kind: 'rehearsed' as const,
+    accepted: rehearsal.accepted,
+    notRehearsed: [...rehearsal.unchecked].map(([why, objects]) => ({ why, objects })),
+    unchecked: [...capacity.unchecked, ...(rehearsal.notes ?? []).slice(0, MAX_LISTED_NOTES)],
+    findings: [
+      ...transformFindings(opened),
+      ...withUnits(rehearsal.findings, checkable, region),
+      ...capacity.findings,
+    ],
+  };
+  const lacks = await findMissing(target.cluster);
+  return { ...current, lacks, answer: rehearsed, checkedAt: deps.clock.tick() };
+}
+
+/** Findings for objects that were excluded from the dry run because a transform failed on them. */
+function transformFindings({ failures }: TransformedPoint): readonly Finding[] {
+  return [...failures].map(([object, message]) => ({
+    object,
+    reason: 'RecoveryRefuses',
+    message: `it would not be restored: ${message}`,
+    remedy: 'correct the transform in spec.replication.transforms; antipode plan shows what each one does',
+  }));
+}
+
+/** A point whose capture this process did not observe may still have the content that was already checked. */
+function isResultCurrent(
+  cache: FeasibilityCache,
+  generation: number,
+  fingerprint: string,
+  now: Tick,
+): boolean {
+  const { checkedAt, answer: last } = cache;
+  const isFresh = checkedAt !== undefined && between(checkedAt, now) < REFRESH_INTERVAL;
+  const isSame = cache.generation === generation && cache.fingerprint === fingerprint;
+  return isFresh && isSame && last.kind === 'rehearsed';
+}
+
+const placesOf = ({ spec, provider }: FeasibilityRequest): RegionNames => ({
+  source: spec.source.region,
+  recovery: spec.recovery.region,
+  provider,
+});
+
+type Connection =
+  | { readonly kind: 'reached'; readonly cluster: Cluster }
+  | { readonly kind: 'unreachable'; readonly message: string };
+
+function connect({ spec, outage }: FeasibilityRequest, { clusters }: FeasibilityCheckDeps): Connection {
+  if (outage !== undefined) return { kind: 'unreachable', message: outage };
+  const { region } = spec.recovery;
+  const access = clusters.region(region);
+  return access.kind === 'available'
+    ? { kind: 'reached', cluster: access.cluster }
+    : { kind: 'unreachable', message: `${region} cannot be reached: ${access.message}` };
+}
+
+function skippedResult(message: string, { clock }: FeasibilityCheckDeps) {
+  const notRehearsed: RecoveryDryRun = { kind: 'not-rehearsed', message };
+  return { answer: notRehearsed, checkedAt: clock.tick(), inProgress: undefined };
+}
+
+function unknownResult(
+  cache: FeasibilityCache | undefined,
+  { point, generation }: FeasibilityRequest,
+  message: string,
+  deps: FeasibilityCheckDeps,
+): FeasibilityCache {
+  const known = cache ?? { fingerprint: undefined, graph: undefined, lacks: [] };
+  return { ...known, point, generation, fingerprint: undefined, ...skippedResult(message, deps) };
+}

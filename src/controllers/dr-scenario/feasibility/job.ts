@@ -1,0 +1,30 @@
+/** The background job that checks feasibility, in passes of a few seconds per scenario. */
+import { millis } from '../../../domain/time.ts';
+import { after, done } from '../../../kube/reconciler.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import { checkFeasibility, type FeasibilityCache, type FeasibilityCheckDeps } from './check.ts';
+import type { FeasibilityRequest } from './request.ts';
+
+export type FeasibilityJob = BackgroundJobs<FeasibilityRequest, FeasibilityCache>;
+
+/** Lets other scenarios run between two passes over a large recovery point. */
+const PASS_INTERVAL = millis(100);
+
+export function createFeasibilityJob(deps: FeasibilityCheckDeps & JobQueues): FeasibilityJob {
+  return createBackgroundJobs({
+    queue: deps.queue,
+    callers: deps.callers,
+    work: (request, cache, signal) => checkFeasibility(request, cache, deps, signal),
+    next: (cache) => (cache?.inProgress === undefined ? done : after(PASS_INTERVAL)),
+    merged: withFingerprint,
+  });
+}
+
+/** Only the reconcile right after a capture has the fingerprint. Carry it over to later requests for that point. */
+function withFingerprint(
+  request: FeasibilityRequest,
+  before: FeasibilityRequest | undefined,
+): FeasibilityRequest {
+  const known = before?.point === request.point ? before.fingerprint : undefined;
+  return request.fingerprint === undefined ? { ...request, fingerprint: known } : request;
+}

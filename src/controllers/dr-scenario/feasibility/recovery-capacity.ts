@@ -1,0 +1,73 @@
+/**
+ * Checks what a dry run cannot: whether the recovery cluster's nodes and quotas have capacity for the recovered
+ * workloads. Resources that Antipode may not read are reported as unchecked, never assumed to be sufficient.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import { capacityFindings } from '../../../domain/feasibility/capacity.ts';
+import { demandsOf } from '../../../domain/feasibility/capacity-demand.ts';
+import { nodeCapacities } from '../../../domain/feasibility/capacity-nodes.ts';
+import { quotaFindings } from '../../../domain/feasibility/capacity-quota.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { DryRunProgress } from '../../../replication/apply-outcome.ts';
+import type { OpenPoint } from '../../../replication/engine.ts';
+
+export interface RecoveryCapacity {
+  readonly findings: readonly Finding[];
+  /** The checks that were skipped, with the reason. */
+  readonly unchecked: readonly string[];
+}
+
+/** @throws KubeError if the cluster cannot be queried */
+export async function checkRecoveryCapacity(
+  point: OpenPoint,
+  { added }: DryRunProgress,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<RecoveryCapacity> {
+  const objects = point.manifest.objects.flatMap(({ key }) => point.object(key) ?? []);
+  const demands = demandsOf(objects);
+  const [nodes, pods, quotas] = await Promise.all([
+    listIfAllowed('Node', demands.length > 0, cluster, signal),
+    listIfAllowed('Pod', demands.length > 0, cluster, signal),
+    listIfAllowed('ResourceQuota', added.length + demands.length > 0, cluster, signal),
+  ]);
+  const newKeys = new Set(added.map(({ key }) => key));
+  // Without the Pod list, count only new workloads: the Pods of existing ones may already be running.
+  const counted = pods.kind === 'read' ? demands : demands.filter(({ key }) => newKeys.has(key));
+  const canCheckNodes = nodes.kind === 'read' && pods.kind === 'read';
+  const created = added.flatMap(({ key, resource }) => {
+    const object = point.object(key);
+    return object === undefined ? [] : [{ object, resource }];
+  });
+  return {
+    findings: [
+      ...(canCheckNodes ? capacityFindings(demands, nodeCapacities(nodes.items, pods.items, demands)) : []),
+      ...(quotas.kind === 'read'
+        ? quotaFindings(quotas.items, created, counted, pods.kind === 'read' ? pods.items : [])
+        : []),
+    ],
+    unchecked: [nodes, pods, quotas].flatMap((result) => (result.kind === 'denied' ? [result.message] : [])),
+  };
+}
+
+type ListResult =
+  | { readonly kind: 'read'; readonly items: readonly KubeObject[] }
+  | { readonly kind: 'denied'; readonly message: string };
+
+async function listIfAllowed(
+  kind: 'Node' | 'Pod' | 'ResourceQuota',
+  isNeeded: boolean,
+  cluster: Cluster,
+  signal: AbortSignal,
+): Promise<ListResult> {
+  if (!isNeeded) return { kind: 'read', items: [] };
+  try {
+    const type = await cluster.typeFor({ apiVersion: 'v1', kind }, signal);
+    return { kind: 'read', items: type === undefined ? [] : (await cluster.list(type, {}, signal)).items };
+  } catch (error) {
+    if (!(error instanceof KubeError && error.code === 'Forbidden')) throw error;
+    return { kind: 'denied', message: error.message };
+  }
+}

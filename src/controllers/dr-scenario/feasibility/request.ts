@@ -1,0 +1,59 @@
+/** Builds the request for a feasibility check: can the newest point be recovered with the spec in effect? Pure. */
+import { createHash } from 'node:crypto';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { PointManifest } from '../../../domain/protection/point.ts';
+import { specToRead } from '../../../domain/protection/point-store.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import type { CaptureOutcome } from '../capture/outcome.ts';
+import type { Decision } from '../decide.ts';
+import { identityOf, newestPointOf, type ScenarioInputs } from '../inputs.ts';
+
+/** The recovery point and spec to check. Rebuilt on every reconcile of the scenario. */
+export interface FeasibilityRequest {
+  readonly scenario: ScenarioIdentity;
+  /** Refers to the store that holds the point. */
+  readonly spec: DRScenarioSpec;
+  readonly generation: number;
+  /** Name of the newest point. */
+  readonly point: string;
+  /** Identifies the point's content. Only set right after this process captured the point. */
+  readonly fingerprint: string | undefined;
+  /** The provider's name of the source region, when it is known. */
+  readonly provider: string | undefined;
+  /** Set if the recovery region is known to be down, in which case it is not queried. */
+  readonly outage: string | undefined;
+}
+
+/** @returns undefined if there is no recovery point yet, or a failover is imminent or running */
+export function feasibilityRequestOf(
+  inputs: ScenarioInputs,
+  { effectiveSpec, capture, acceptedGeneration }: Decision,
+  captured: CaptureOutcome | undefined,
+): FeasibilityRequest | undefined {
+  const manifest = captured?.kind === 'succeeded' ? captured.point.manifest : undefined;
+  const { status } = inputs.parsed;
+  const newest = newestPointOf(inputs);
+  const point = manifest?.name ?? newest?.name;
+  if (effectiveSpec === undefined || point === undefined || capture.kind === 'held') return undefined;
+  // The source may soon be marked Failed. Keep the recovery cluster idle for the failover.
+  if (inputs.regions.get(effectiveSpec.source.region)?.verdict === 'Unreachable') return undefined;
+  const { region } = effectiveSpec.recovery;
+  const recovery = inputs.regions.get(region);
+  const isDown = recovery?.verdict === 'Unreachable' || recovery?.verdict === 'Failed';
+  return {
+    scenario: identityOf(inputs),
+    spec:
+      manifest === undefined ? specToRead(newest ?? {}, status.acceptedSpec, effectiveSpec) : effectiveSpec,
+    generation: acceptedGeneration ?? 0,
+    point,
+    fingerprint: manifest === undefined ? undefined : fingerprintOf(manifest),
+    provider: inputs.regions.get(effectiveSpec.source.region)?.providerRegion,
+    outage: isDown ? `${region} is ${recovery.verdict}: ${recovery.message}` : undefined,
+  };
+}
+
+export function fingerprintOf({ objects, lacks = [] }: PointManifest): string {
+  const hash = createHash('sha256').update(JSON.stringify(lacks));
+  for (const { key, digest } of objects) hash.update(`${key} ${digest}\n`);
+  return hash.digest('hex');
+}

@@ -1,0 +1,62 @@
+import { expect, test } from 'vitest';
+import { engineOf, openPoint } from '../../../../test/support/dr-execution/world.ts';
+import { aScenarioInputs, shopSpec } from '../../../../test/support/dr-scenario/inputs.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
+import { silent } from '../../../../test/support/silent-log.ts';
+import { NO_PAST_CAPTURES } from '../../../domain/protection/past-captures.ts';
+import { type Millis, minutes, seconds } from '../../../domain/time.ts';
+import { decide } from '../decide.ts';
+import { checkFeasibility } from './check.ts';
+import { feasibilityRequestOf } from './request.ts';
+
+const never = new AbortController().signal;
+const recoveryPoint = {
+  name: 'p1',
+  capturedAt: '2026-03-01T11:59:50Z',
+  verifiedAt: '2026-03-01T11:59:52Z',
+  objects: 1,
+  bytes: 1,
+  digest: 'd',
+};
+
+/** Runs one check of a protected scenario with a slow store and a fast recovery cluster. */
+function reviewing(takes: Millis) {
+  const clock = manualClock();
+  const inputs = aScenarioInputs({ status: { recoveryPoint, acceptedSpec: shopSpec } });
+  const decision = decide(inputs, NO_PAST_CAPTURES, { tick: clock.tick(), instant: clock.now() });
+  const question = feasibilityRequestOf(inputs, decision, undefined);
+  if (question === undefined) throw new Error('nothing is asked');
+  const answer = { done: 0, total: 0, accepted: 0, notRehearsed: new Map(), findings: [], added: [] };
+  const engine = {
+    ...engineOf({}),
+    open: async (_name: string, signal: AbortSignal) => {
+      await clock.sleep(takes, signal);
+      return openPoint();
+    },
+    rehearse: async () => answer,
+  };
+  const cluster = partialCluster('eu-north', {
+    list: async () => ({ items: [], resourceVersion: '1' }),
+    typeFor: async () => undefined,
+  });
+  const clusters = { objective: cluster, region: () => ({ kind: 'available' as const, cluster }) };
+  const deps = { clock, engine: () => engine, clusters, log: silent };
+  return { clock, reviewed: checkFeasibility(question, undefined, deps, never) };
+}
+
+test('the time to read a point does not count towards the deadline for the recovery cluster', async () => {
+  const { clock, reviewed } = reviewing(minutes(4));
+  await clock.advance(minutes(5));
+  expect((await reviewed)?.answer.kind).toBe('rehearsed');
+});
+
+test('a read timeout is attributed to the store, not the recovery region', async () => {
+  const { clock, reviewed } = reviewing(minutes(100_000));
+  await clock.advance(minutes(30));
+  await clock.advance(seconds(1));
+  expect((await reviewed)?.answer).toEqual({
+    kind: 'not-rehearsed',
+    message: 'recovery point p1 was not read within 30m: check that its store is reachable and fast enough',
+  });
+});

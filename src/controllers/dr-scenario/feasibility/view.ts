@@ -1,0 +1,144 @@
+/** Combines the RTO forecast and the dry-run results into the `Feasible` condition and status fields. Pure. */
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { ConditionUpdate } from '../../../domain/conditions.ts';
+import { hostnamesOf } from '../../../domain/dns/desired.ts';
+import { measuredDurations } from '../../../domain/feasibility/durations.ts';
+import {
+  decideFeasibility,
+  type Feasibility,
+  type RecoveryDryRun,
+} from '../../../domain/feasibility/feasibility.ts';
+import { type Forecast, forecast } from '../../../domain/feasibility/forecast.ts';
+import type { MissingDependency } from '../../../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import { planFindings } from '../../../domain/feasibility/plan-findings.ts';
+import { snapshotFindings, storeFindings } from '../../../domain/feasibility/store-location.ts';
+import type { PastCaptures } from '../../../domain/protection/past-captures.ts';
+import { type Millis, millis, parseDuration } from '../../../domain/time.ts';
+import { snapshotLimit } from '../../../domain/volumes/snapshot-rate.ts';
+import type { Decision } from '../decide.ts';
+import { newestPointOf, type ScenarioInputs } from '../inputs.ts';
+import type { FeasibilityCache } from './check.ts';
+
+export interface FeasibilityView {
+  readonly verdict: Feasibility;
+  readonly forecast: Forecast | undefined;
+  readonly recovery: RecoveryDryRun;
+  readonly lacks: readonly MissingDependency[];
+}
+
+/** The schema's limit for findings and notes. */
+const MAX_LISTED_FINDINGS = 64;
+
+/**
+ * @returns undefined to keep the current status: no spec is in effect, an execution is using the recovery region, or
+ * this process has not run a check yet
+ */
+export function feasibilityView(
+  inputs: ScenarioInputs,
+  decision: Decision,
+  captures: PastCaptures['durations'],
+  cache: FeasibilityCache | undefined,
+): FeasibilityView | undefined {
+  const { effectiveSpec, activeRegion, running } = decision;
+  if (effectiveSpec === undefined || running !== undefined) return undefined;
+  if (cache === undefined && newestPointOf(inputs) !== undefined) return undefined;
+  const isFailedOver = activeRegion !== effectiveSpec.source.region;
+  const graph = cache?.graph;
+  const predicted = graph === undefined ? undefined : predict(inputs, effectiveSpec, graph);
+  const lacks = isFailedOver ? [] : (cache?.lacks ?? []);
+  const recovery = isFailedOver ? failedOverResult(activeRegion) : (cache?.answer ?? NO_POINT);
+  const { volumes } = inputs.parsed.status;
+  const providerRegion = inputs.regions.get(effectiveSpec.source.region)?.providerRegion;
+  const verdict = decideFeasibility({
+    rpo: parseDuration(effectiveSpec.objectives.rpo) ?? millis(0),
+    rto: parseDuration(effectiveSpec.objectives.rto) ?? millis(0),
+    captures: captures.length > 0 ? captures : lastCapture(inputs.parsed.status),
+    snapshotLimit: snapshotLimit(effectiveSpec.replication.volumes, volumes),
+    forecast: predicted,
+    recovery,
+    plan:
+      graph === undefined
+        ? []
+        : planFindings({ name: `recovery point ${cache?.point}`, ...graph }, hostnamesOf(effectiveSpec)),
+    store: [
+      ...storeFindings(effectiveSpec, providerRegion),
+      ...snapshotFindings(volumes ?? [], providerRegion),
+    ],
+    lacks,
+  });
+  return { verdict, forecast: predicted, recovery, lacks };
+}
+
+const NO_POINT: RecoveryDryRun = {
+  kind: 'not-rehearsed',
+  message: 'the dry run in the recovery cluster starts once there is a recovery point',
+};
+
+const failedOverResult = (region: string | undefined): RecoveryDryRun => ({
+  kind: 'not-rehearsed',
+  message: `the workload has failed over to ${region ?? 'an unknown region'}, so no dry run is performed`,
+});
+
+function predict(
+  { executions }: ScenarioInputs,
+  spec: DRScenarioSpec,
+  graph: NonNullable<FeasibilityCache['graph']>,
+): Forecast {
+  const journals = executions.map(({ status }) => status);
+  return forecast({
+    ...graph,
+    hostnames: hostnamesOf(spec),
+    durations: measuredDurations(journals, spec.recovery.region),
+  });
+}
+
+/** Falls back to the one duration that an earlier process wrote to the status. */
+function lastCapture({ replication }: DRScenarioStatus): readonly Millis[] {
+  const duration = replication?.lastCaptureMillis;
+  return duration === undefined ? [] : [millis(duration)];
+}
+
+export function feasibleCondition({ verdict }: FeasibilityView): ConditionUpdate {
+  const { status, reason, message } = verdict;
+  return { type: 'Feasible', status, reason, message };
+}
+
+/** The feasibility fields of the status. Findings are replaced; other unknown values keep their previous state. */
+export function feasibilityStatus(
+  before: DRScenarioStatus,
+  view: FeasibilityView | undefined,
+): Pick<DRScenarioStatus, 'feasibility' | 'rto'> {
+  if (view === undefined) return { feasibility: before.feasibility, rto: before.rto };
+  const { recovery, verdict, lacks } = view;
+  const notes =
+    lacks.length === 0 ? {} : { notes: lacks.slice(0, MAX_LISTED_FINDINGS).map((lack) => ({ ...lack })) };
+  const counts =
+    recovery.kind === 'rehearsed'
+      ? {
+          accepted: recovery.accepted,
+          notRehearsed: recovery.notRehearsed.reduce((sum, { objects }) => sum + objects, 0),
+        }
+      : {};
+  const findings = verdict.findings
+    .slice(0, MAX_LISTED_FINDINGS)
+    .map(({ object, reason, message, remedy }) => ({
+      object,
+      reason,
+      message,
+      remedy,
+    }));
+  return {
+    feasibility: { ...counts, findings, ...notes },
+    rto: { ...before.rto, ...predictions(view.forecast) },
+  };
+}
+
+function predictions(predicted: Forecast | undefined) {
+  return predicted === undefined
+    ? {}
+    : {
+        predictedP50Millis: Math.round(predicted.p50.total),
+        predictedP95Millis: Math.round(predicted.p95.total),
+        basis: predicted.basis,
+      };
+}

@@ -1,0 +1,90 @@
+/** The fence reconciler: the background job that schedules fence checks. One run is in reconcile-fences.ts. */
+import { isDeepStrictEqual } from 'node:util';
+import { between, type Millis, millis, minutes, seconds, type Tick } from '../../../domain/time.ts';
+import { createFencePermissionCheck } from '../../../fencing/rbac.ts';
+import { after, type Key, keyText } from '../../../kube/reconciler.ts';
+import { type BackgroundJobs, createBackgroundJobs, type JobQueues } from '../../background-jobs.ts';
+import type { ReachabilityPoller } from './reachability-poller.ts';
+import type { FencingDeps } from './read-fences.ts';
+import { reconcileFences } from './reconcile-fences.ts';
+import type { FencingRequest, FencingResult } from './request.ts';
+import { removeExpiredLeftovers } from './settle.ts';
+
+export interface FenceReconciler extends BackgroundJobs<FencingRequest, FencingResult> {
+  /** Whether the last run processed this exact request, with the kubeconfigs that are available now. */
+  hasChecked(request: FencingRequest): boolean;
+}
+
+interface FenceReconcilerDeps extends Omit<FencingDeps, 'rights'>, JobQueues {
+  readonly poller: Omit<ReachabilityPoller, 'reconcile'>;
+}
+
+interface LastRun {
+  readonly request: FencingRequest;
+  readonly access: string;
+  readonly at: Tick;
+  readonly sweptAt: Tick | undefined;
+}
+
+/** The interval while a region is being fenced or unfenced. */
+const TRANSITION_INTERVAL = seconds(1);
+/** The retry delay for the stages after fencing, which read the whole application. */
+const RETRY_DELAY = seconds(5);
+const IDLE_INTERVAL = seconds(20);
+const CLEANUP_INTERVAL = minutes(60);
+const TRANSITION_REASONS: readonly (string | undefined)[] = ['RegionClosing', 'GateClosed'];
+
+const unreachableRegion = (state: FencingResult | undefined): string | undefined =>
+  state?.condition?.reason === 'RegionSilent' ? state.placement?.left?.region : undefined;
+
+function intervalAfter(state: FencingResult | undefined): Millis {
+  if (!TRANSITION_REASONS.includes(state?.condition?.reason)) return IDLE_INTERVAL;
+  return state?.hasFailed === true && state.placement?.closedAt !== undefined
+    ? RETRY_DELAY
+    : TRANSITION_INTERVAL;
+}
+
+export function createFenceReconciler(jobDeps: FenceReconcilerDeps): FenceReconciler {
+  const { clock, clusters, poller } = jobDeps;
+  const deps = { ...jobDeps, rights: createFencePermissionCheck(clock) };
+  const lastRuns = new Map<string, LastRun>();
+  const accessOf = ({ regions }: FencingRequest) =>
+    regions.map(({ region }) => clusters.region(region).kind).join();
+  const hasChecked = (request: FencingRequest): boolean => {
+    const last = lastRuns.get(keyText(request.scenario));
+    return last?.access === accessOf(request) && isDeepStrictEqual(last.request, request);
+  };
+  const jobs = createBackgroundJobs<FencingRequest, FencingResult>({
+    queue: jobDeps.queue,
+    callers: jobDeps.callers,
+    work: async (request, before, signal) => {
+      const name = keyText(request.scenario);
+      const [last, at, access] = [lastRuns.get(name), clock.tick(), accessOf(request)];
+      const isRecent = last !== undefined && between(last.at, at) < intervalAfter(before);
+      const hasRecovered = unreachableRegion(before) !== undefined && !poller.isWaiting(name);
+      if (isRecent && !hasRecovered && hasChecked(request)) return before;
+      const state = await reconcileFences(request, before, deps, signal);
+      const isCleanupDue =
+        state.placement?.settled === true &&
+        (last?.sweptAt === undefined || between(last.sweptAt, at) > CLEANUP_INTERVAL);
+      if (isCleanupDue) await removeExpiredLeftovers(request, deps, signal);
+      signal.throwIfAborted();
+      lastRuns.set(name, { request, access, at, sweptAt: isCleanupDue ? at : last?.sweptAt });
+      poller.waitFor(name, unreachableRegion(state));
+      return isDeepStrictEqual(state, before) ? before : state;
+    },
+    next: (state) => after(millis(intervalAfter(state) / 2)),
+  });
+  const cancel = (key: Key): void => {
+    lastRuns.delete(keyText(key));
+    poller.waitFor(keyText(key), undefined);
+    jobs.cancel(key);
+  };
+  const start: FenceReconciler['start'] = (key, request) => {
+    // Discard the state of an earlier scenario with the same name.
+    const known = lastRuns.get(keyText(key))?.request.scenario.uid;
+    if (request !== undefined && known !== undefined && known !== request.scenario.uid) cancel(key);
+    return jobs.start(key, request);
+  };
+  return { ...jobs, start, cancel, hasChecked };
+}

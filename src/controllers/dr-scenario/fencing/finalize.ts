@@ -1,0 +1,65 @@
+/**
+ * Finalizes a deleted scenario that has fences. Waits for a running move and for the fence reconciler, then reports
+ * the regions that remain fenced.
+ */
+import { drScenarioKind } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { DRScenarioReason } from '../../../api/v1alpha1/reasons/dr-scenario.ts';
+import { findCondition } from '../../../domain/conditions.ts';
+import { type Clock, elapsed, fromRfc3339, minutes, seconds } from '../../../domain/time.ts';
+import { removalCommand } from '../../../fencing/policy.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { EventRecorder } from '../../../kube/events.ts';
+import type { Log } from '../../../kube/log.ts';
+import { after, done, type Next } from '../../../kube/reconciler.ts';
+import { setFinalizer } from '../../fencing-finalizer.ts';
+import { identityOf } from '../inputs.ts';
+import { isMoving } from './request.ts';
+import { type FencingView, isFencedIn } from './view.ts';
+
+interface DeletionDeps {
+  readonly objective: Cluster;
+  readonly events: EventRecorder;
+  readonly clock: Clock;
+  readonly log: Log;
+}
+
+/** How long to wait for the fence reconciler. A move has its own timeouts. */
+const FENCING_TIMEOUT = minutes(2);
+
+/** @param isChecked whether the fence reconciler has processed the current request. @throws KubeError */
+export async function finalizeScenario(
+  { world: inputs, conditions }: FencingView,
+  isChecked: boolean,
+  deps: DeletionDeps,
+  signal: AbortSignal,
+): Promise<Next> {
+  const {
+    object,
+    parsed: { status },
+  } = inputs;
+  const fence = findCondition(conditions, 'Fenced');
+  const isBusy = !isChecked || fence?.reason === 'RegionClosing' || fence?.reason === 'GateClosed';
+  const now = deps.clock.now();
+  const waited = elapsed(fromRfc3339(object.metadata.deletionTimestamp ?? '') ?? now, now);
+  if (isMoving(inputs) || (isBusy && waited < FENCING_TIMEOUT)) return after(seconds(1));
+  const scenario = identityOf(inputs);
+  const fencedRegions = (status.gates ?? [])
+    .map(({ region }) => region)
+    .filter((region) => isFencedIn(status, region));
+  const message = [
+    fencedRegions.length === 0
+      ? 'no region remains fenced'
+      : `regions that remain fenced: ${fencedRegions.join(', ')}`,
+    ...(fence?.status === 'False' ? [fence.message] : []),
+    `a new scenario with the same name takes over the fences. To remove a fence, run in its region: ${removalCommand(scenario)}`,
+  ].join('; ');
+  await setFinalizer(deps.objective, drScenarioKind, object, false, signal);
+  deps.events.record(
+    object,
+    fencedRegions.length === 0 ? 'Normal' : 'Warning',
+    'GatesLeft' satisfies DRScenarioReason,
+    message,
+  );
+  deps.log.warn({ scenario: `${scenario.namespace}/${scenario.name}` }, message);
+  return done;
+}

@@ -1,0 +1,71 @@
+/** Polls a lost region until it is reachable again, once for all the scenarios (maybe hundreds) that must fence it. */
+import { type Clock, millis, seconds } from '../../../domain/time.ts';
+import type { Clusters } from '../../../kube/cluster.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { after, done, type Reconcile } from '../../../kube/reconciler.ts';
+import type { WorkQueue } from '../../../kube/work-queue.ts';
+
+/** A recovered region can serve traffic for this long before it is noticed. */
+const POLL_INTERVAL = millis(500);
+const PROBE_TIMEOUT = seconds(2);
+
+export interface ReachabilityPollerDeps {
+  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clock: Clock;
+  /** The queue of `reconcile`. Its keys are region names. */
+  readonly queue: Pick<WorkQueue, 'addAfter'>;
+  /** Receives each scenario whose region is reachable again. */
+  readonly callers: Pick<WorkQueue, 'add'>;
+}
+
+/** Scenarios are identified by `namespace/name`. */
+export interface ReachabilityPoller {
+  /** @param region undefined stops waiting */
+  waitFor(scenario: string, region: string | undefined): void;
+  isWaiting(scenario: string): boolean;
+  readonly reconcile: Reconcile;
+}
+
+export function createReachabilityPoller(deps: ReachabilityPollerDeps): ReachabilityPoller {
+  const awaited = new Map<string, string>();
+  const waitingFor = (name: string) =>
+    [...awaited.keys()].filter((scenario) => awaited.get(scenario) === name);
+  return {
+    waitFor(scenario, region) {
+      awaited.delete(scenario);
+      if (region === undefined) return;
+      awaited.set(scenario, region);
+      deps.queue.addAfter(region, POLL_INTERVAL);
+    },
+    isWaiting: (scenario) => awaited.has(scenario),
+    async reconcile({ name }, signal) {
+      if (waitingFor(name).length === 0) return done;
+      if (await isUnreachable(name, deps, signal)) return after(POLL_INTERVAL);
+      for (const scenario of waitingFor(name)) {
+        awaited.delete(scenario);
+        deps.callers.add(scenario);
+      }
+      return done;
+    },
+  };
+}
+
+async function isUnreachable(
+  region: string,
+  { clusters, clock }: ReachabilityPollerDeps,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const access = clusters.region(region);
+  if (access.kind === 'unavailable') return true;
+  try {
+    await withinDeadline(clock, PROBE_TIMEOUT, signal, (bounded) =>
+      access.cluster.raw('/version', bounded, { attempts: 1 }),
+    );
+    return false;
+  } catch (error) {
+    if (error instanceof KubeError) return error.code === 'Unreachable';
+    if (error instanceof DeadlineExceededError) return true;
+    throw error;
+  }
+}

@@ -1,0 +1,94 @@
+/** Reads a scenario's fences, and determines the newest placement from its status, the fences and its annotation. */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { Placement, Side } from '../../../api/v1alpha1/placement.ts';
+import type { FenceObservation } from '../../../domain/fencing/decisions.ts';
+import { newestOf, requestedPlacement } from '../../../domain/fencing/placement.ts';
+import { type Clock, seconds } from '../../../domain/time.ts';
+import { type FenceTarget, readFence } from '../../../fencing/fence.ts';
+import type { FencePermissionCheck } from '../../../fencing/rbac.ts';
+import type { Cluster, Clusters } from '../../../kube/cluster.ts';
+import { DeadlineExceededError, withinDeadline } from '../../../kube/deadline.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { Engine } from '../../../replication/engine.ts';
+import type { Store } from '../../../store/store.ts';
+import type { FencingRegion, FencingRequest } from './request.ts';
+
+export interface FencingDeps {
+  readonly objective: Cluster;
+  readonly clusters: Pick<Clusters, 'region'>;
+  readonly engine: (spec: DRScenarioSpec) => Engine;
+  readonly store: (spec: DRScenarioSpec) => Store;
+  readonly rights: FencePermissionCheck;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly assertLeading: () => void;
+}
+
+export interface ObservedFence extends FenceObservation {
+  readonly place: FenceTarget;
+}
+
+/** An unresponsive region is abandoned after this time. It may have recovered by the next run. */
+const READ_TIMEOUT = seconds(5);
+
+/** @returns the fence state of each reachable region */
+export async function readFences(
+  request: FencingRequest,
+  deps: FencingDeps,
+  signal: AbortSignal,
+): Promise<ReadonlyMap<string, ObservedFence>> {
+  const shouldRead = ({ verdict }: FencingRegion) =>
+    request.placement !== undefined || (verdict !== 'Failed' && verdict !== 'Unreachable');
+  const readRegion = async ({
+    region,
+    forbidden,
+  }: FencingRegion): Promise<readonly (readonly [string, ObservedFence])[]> => {
+    const access = deps.clusters.region(region);
+    if (access.kind === 'unavailable') return [];
+    const place = { cluster: access.cluster, scenario: request.scenario, assertLeading: deps.assertLeading };
+    try {
+      return await withinDeadline(deps.clock, READ_TIMEOUT, signal, async (bounded) => {
+        const denied = forbidden ?? (await deps.rights(access.cluster, bounded));
+        const gate = await readFence(place, bounded).catch((error: unknown) => {
+          if (denied === undefined || !(error instanceof KubeError) || error.code !== 'Forbidden')
+            throw error;
+          return undefined;
+        });
+        return [[region, { place, gate, denied }]];
+      });
+    } catch (error) {
+      signal.throwIfAborted();
+      // The RegionHealth reports why the region is unreachable.
+      if (error instanceof KubeError || error instanceof DeadlineExceededError) return [];
+      throw error;
+    }
+  };
+  return new Map((await Promise.all(request.regions.filter(shouldRead).map(readRegion))).flat());
+}
+
+/** @param fromLastRun the placement that the last run found, which may not be in the status yet */
+export function newestPlacement(
+  request: FencingRequest,
+  fromLastRun: Placement | undefined,
+  observations: ReadonlyMap<string, FenceObservation>,
+): Placement | undefined {
+  // Write access to a fence in one region must not allow fencing namespaces outside the scenario.
+  const isOwn = (side: Side | undefined) =>
+    side === undefined ||
+    request.regions.some(
+      ({ region, namespaces }) =>
+        region === side.region && side.namespaces.every((namespace) => namespaces.includes(namespace)),
+    );
+  const gates = [...observations.values()]
+    .flatMap(({ gate }) => gate ?? [])
+    .filter(({ active, left }) => isOwn(active) && isOwn(left));
+  const ended = gates.filter(({ state }) => state !== 'Moving');
+  const known = newestOf([
+    fromLastRun,
+    request.placement,
+    ...ended.filter(({ settled }) => settled),
+    ...ended,
+  ]);
+  return requestedPlacement(request.requestedRegion, [known, request.targetPlacement, ...gates]) ?? known;
+}

@@ -1,0 +1,56 @@
+import { expect, test, vi } from 'vitest';
+import { scenarioSpec } from '../../../../test/support/dr-execution/world.ts';
+import { recordingLog } from '../../../../test/support/kube/recording-log.ts';
+import { manualClock } from '../../../../test/support/manual-clock.ts';
+import { partialCluster } from '../../../../test/support/region.ts';
+import { REGION_ANNOTATION } from '../../../dns/external-dns.ts';
+import type { FencingDeps } from './read-fences.ts';
+import { reconcileFences } from './reconcile-fences.ts';
+import type { FencingRequest } from './request.ts';
+
+const side = (region: string) => ({ region, namespaces: ['shop'] });
+const request: FencingRequest = {
+  scenario: { namespace: 'dr', name: 'shop', uid: 'uid-1' },
+  spec: scenarioSpec,
+  regions: [{ ...side('eu-west'), verdict: 'Failed', forbidden: undefined }],
+  placement: {
+    epoch: 3,
+    state: 'Whole',
+    execution: 'fire',
+    startedAt: '2026-01-01T00:00:00.000Z',
+    active: side('eu-north'),
+    left: side('eu-west'),
+  },
+  targetPlacement: undefined,
+  requestedRegion: undefined,
+};
+
+test('a region is not fenced if a DNS record was switched to it since the last reconcile', async () => {
+  const annotations = {
+    'external-dns.kubernetes.io/hostname': 'shop.example.com',
+    [REGION_ANNOTATION]: 'eu-west',
+  };
+  const items = [{ apiVersion: 'v1', kind: 'Service', metadata: { name: 'shop', annotations } }];
+  const deps: FencingDeps = {
+    objective: partialCluster('objective', { list: async () => ({ items, resourceVersion: '1' }) }),
+    clusters: {
+      region: (name) => ({
+        kind: 'available',
+        cluster: partialCluster(name, { get: async () => undefined }),
+      }),
+    },
+    rights: async () => undefined,
+    clock: manualClock(),
+    log: recordingLog(),
+    engine: vi.fn<() => never>(),
+    store: vi.fn<() => never>(),
+    assertLeading: vi.fn<() => never>(),
+  };
+
+  const { condition: fence } = await reconcileFences(request, undefined, deps, new AbortController().signal);
+
+  expect(fence).toEqual({
+    reason: 'PersonDecides',
+    message: expect.stringMatching(/eu-west is not fenced, because .*DNS/),
+  });
+});

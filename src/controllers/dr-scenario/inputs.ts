@@ -1,0 +1,46 @@
+/** The inputs of one scenario reconcile, read once at its start. */
+
+import type { KubeObject } from '../../api/object.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import type { PointStatus } from '../../api/v1alpha1/dr-scenario-points.ts';
+import type { Parsed } from '../../api/v1alpha1/parse.ts';
+import type { PublishedRecord } from '../../dns/external-dns.ts';
+import type { AccessPolicy } from '../../domain/access.ts';
+import type { RegionFacts } from '../../domain/execution/admit.ts';
+import { newestVerified } from '../../domain/protection/verified-points.ts';
+import type { ScenarioIdentity } from '../../replication/scenario.ts';
+import type { ExecutionView } from '../executions.ts';
+import type { KnownPoints } from '../recovery-point/known-points.ts';
+
+export interface RegionView extends RegionFacts {
+  readonly providerRegion: string;
+}
+
+export interface ScenarioInputs {
+  readonly kind: 'present';
+  readonly object: KubeObject;
+  readonly parsed: Parsed<DRScenarioSpec, DRScenarioStatus>;
+  readonly regions: ReadonlyMap<string, RegionView>;
+  readonly objectiveRegion: string | undefined;
+  readonly accessPolicy: AccessPolicy;
+  readonly points: KnownPoints;
+  /** The executions of this scenario. */
+  readonly executions: readonly ExecutionView[];
+  /** The scenario's published DNS records, by hostname. */
+  readonly names: ReadonlyMap<string, PublishedRecord>;
+}
+
+/** The newest verified point, whichever region has its volume data. */
+export const newestPointOf = ({ points, parsed }: ScenarioInputs): PointStatus | undefined =>
+  newestVerified(points.offered) ?? parsed.status.recoveryPoint;
+
+/** The inputs for checking a spec against the regions' access rules. */
+export const accessContextOf = ({ object, accessPolicy }: ScenarioInputs) => ({
+  namespace: object.metadata.namespace ?? '',
+  policy: accessPolicy,
+});
+
+export function identityOf(inputs: ScenarioInputs): ScenarioIdentity {
+  const { namespace, name, uid } = inputs.object.metadata;
+  return { namespace: namespace ?? '', name, uid: uid ?? '' };
+}

@@ -1,0 +1,71 @@
+/**
+ * Deletes the leftovers of removed recovery points from both regions. Runs in the background, so that an unreachable
+ * region does not delay the next capture. Anything that cannot be deleted now is found again by its labels.
+ */
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { between, type Clock, minutes, type Tick } from '../../../domain/time.ts';
+import type { Clusters } from '../../../kube/cluster.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { WorkQueue } from '../../../kube/work-queue.ts';
+import type { Engine } from '../../../replication/engine.ts';
+import type { ScenarioIdentity } from '../../../replication/scenario.ts';
+import { type BackgroundJobs, createBackgroundJobs } from '../../background-jobs.ts';
+
+export interface GarbageRequest {
+  readonly scenario: ScenarioIdentity;
+  readonly spec: DRScenarioSpec;
+  /** The name of the newest point. When it changes, older points may have been pruned. */
+  readonly point: string;
+  /** The names of all available and missing points. */
+  readonly listed: ReadonlySet<string>;
+}
+
+/** The last run that cleaned up both regions. */
+export interface LastCleanup {
+  readonly point: string;
+  readonly at: Tick;
+}
+
+export type GarbageCollection = BackgroundJobs<GarbageRequest, LastCleanup>;
+
+export interface GarbageDeps {
+  readonly queue: Pick<WorkQueue, 'add'>;
+  readonly engine: (spec: DRScenarioSpec) => Pick<Engine, 'collectGarbage'>;
+  readonly clusters: Pick<Clusters, 'region'>;
+  readonly clock: Pick<Clock, 'tick'>;
+  readonly log: Log;
+}
+
+/** Points also expire by age, without a new capture. */
+const CLEANUP_INTERVAL = minutes(10);
+
+export function createGarbageCollection(deps: GarbageDeps): GarbageCollection {
+  return createBackgroundJobs({
+    queue: deps.queue,
+    // The result does not appear in the status.
+    callers: { add: () => undefined },
+    work: (request, last, signal) => collectGarbage(request, last, deps, signal),
+  });
+}
+
+async function collectGarbage(
+  { scenario, spec, point, listed }: GarbageRequest,
+  last: LastCleanup | undefined,
+  deps: GarbageDeps,
+  signal: AbortSignal,
+): Promise<LastCleanup | undefined> {
+  const at = deps.clock.tick();
+  if (last?.point === point && between(last.at, at) < CLEANUP_INTERVAL) return last;
+  const engine = deps.engine(spec);
+  const collectInRegion = async (region: string): Promise<boolean> => {
+    const access = deps.clusters.region(region);
+    if (access.kind === 'unavailable') return false;
+    const problem = await engine.collectGarbage(scenario, access.cluster, listed, signal);
+    const fields = { scenario: `${scenario.namespace}/${scenario.name}`, cluster: region, problem };
+    if (problem !== undefined)
+      deps.log.warn(fields, 'cannot delete the leftovers of removed recovery points, will retry');
+    return problem === undefined;
+  };
+  const all = await Promise.all([spec.source.region, spec.recovery.region].map(collectInRegion));
+  return all.every(Boolean) ? { point, at } : last;
+}

@@ -1,0 +1,102 @@
+/** Updates a scenario's RecoveryPoint objects to match the status that is about to be published. */
+import type { DRScenarioSpec, DRScenarioStatus } from '../../../api/v1alpha1/dr-scenario.ts';
+import type { StoreSpec } from '../../../api/v1alpha1/dr-scenario-store.ts';
+import { recoveryPointKind } from '../../../api/v1alpha1/recovery-point.ts';
+import {
+  hasDeletionMarker,
+  withDeletionMarker,
+  withoutDeletionMarker,
+} from '../../../domain/protection/mass-deletion.ts';
+import { massDeletionMarker } from '../../../domain/stored-text.ts';
+import type { Instant } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import { publishPoints } from '../../recovery-point/publish-points.ts';
+import { resourceOf } from '../../resources.ts';
+import { identityOf, type ScenarioInputs } from '../inputs.ts';
+import type { JobResults } from '../status.ts';
+import { pointsAfter } from './points-after.ts';
+
+export interface SyncPointsDeps {
+  readonly objective: Cluster;
+  readonly storePlace: (spec: DRScenarioSpec) => StoreSpec;
+  /** `namespace/name` of the points that a user deleted and this process has removed. */
+  readonly removed: ReadonlySet<string>;
+  readonly log: Log;
+}
+
+/** @returns the status, updated with whether the mass deletion marker was written */
+export async function syncRecoveryPoints(
+  inputs: ScenarioInputs,
+  status: DRScenarioStatus,
+  outcome: JobResults,
+  deps: SyncPointsDeps,
+  now: Instant,
+  signal: AbortSignal,
+): Promise<DRScenarioStatus> {
+  const { acceptedSpec: effectiveSpec } = status;
+  if (effectiveSpec === undefined || inputs.points.objects === undefined) return status;
+  const scenario = identityOf(inputs);
+  const { offered, missing } = pointsAfter(
+    inputs.points,
+    outcome,
+    inputs.parsed.status.acceptedSpec,
+    effectiveSpec,
+    now,
+  );
+  const isNotRemoved = ({ name }: { readonly name: string }): boolean =>
+    !deps.removed.has(`${scenario.namespace}/${name}`);
+  const inStore = outcome.capture?.stored?.points ?? outcome.discovered?.points ?? [];
+  const stored = new Map(inStore.map((point) => [point.name, point]));
+  const store = deps.storePlace(effectiveSpec);
+  const wanted = {
+    scenario,
+    offered: offered.filter(isNotRemoved),
+    missing: missing.filter(isNotRemoved),
+    store,
+    stored,
+  };
+  await publishPoints(inputs.points, wanted, deps, signal);
+  return { ...status, vanished: await syncMassDeletionMarker(inputs, status.vanished, deps, signal) };
+}
+
+/** Writes the mass deletion marker to `spec.keep` of the last complete point, and clears it once that is resolved. */
+async function syncMassDeletionMarker(
+  { points, object, parsed }: ScenarioInputs,
+  vanished: DRScenarioStatus['vanished'],
+  { objective, log }: SyncPointsDeps,
+  signal: AbortSignal,
+): Promise<DRScenarioStatus['vanished']> {
+  const { namespace = '' } = object.metadata;
+  const setKeep = async (name: string, keep: string | null): Promise<boolean> => {
+    try {
+      await objective.mergePatch(
+        resourceOf(recoveryPointKind),
+        { namespace, name },
+        { spec: { keep } },
+        signal,
+      );
+      return true;
+    } catch (error) {
+      if (!(error instanceof KubeError) || signal.aborted) throw error;
+      log.warn({ point: `${namespace}/${name}`, error: error.message }, 'cannot write a RecoveryPoint');
+      return false;
+    }
+  };
+  const { vanished: before } = parsed.status;
+  const markedPoint = before?.point;
+  const isResolved = markedPoint !== undefined && markedPoint !== vanished?.point;
+  const keepOf = (name: string) => points.objects?.get(name)?.keep;
+  const previousMarker = massDeletionMarker(before);
+  if (isResolved && hasDeletionMarker(keepOf(markedPoint), previousMarker))
+    await setKeep(markedPoint, withoutDeletionMarker(keepOf(markedPoint), previousMarker) ?? null);
+  if (vanished?.point === undefined || vanished.isTold === true) return vanished;
+  return {
+    ...vanished,
+    isTold: await setKeep(
+      vanished.point,
+      withDeletionMarker(keepOf(vanished.point), massDeletionMarker(vanished)),
+    ),
+  };
+}

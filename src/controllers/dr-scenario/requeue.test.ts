@@ -1,0 +1,20 @@
+import { expect, test } from 'vitest';
+import { shopSpec } from '../../../test/support/dr-scenario/inputs.ts';
+import { seconds } from '../../domain/time.ts';
+import { requeueDelay } from './requeue.ts';
+
+test.each([
+  ['FailedOver', 3, 10],
+  ['FailedOver', 100, 50],
+  ['ExecutionRunning', 1000, 60],
+  // A rule that blocks its failover may stop applying with time alone.
+  ['SourceFailed', 1000, 10],
+] as const)('a scenario held as %s among %i is reconciled after %i s', (reason, scenarios, expected) => {
+  const capture = { kind: 'held', reason, message: '' } as const;
+  expect(requeueDelay({ effectiveSpec: shopSpec, capture }, false, scenarios)).toBe(seconds(expected));
+});
+
+test('a capture is not late because there are many scenarios', () => {
+  const capture = { kind: 'wait', delay: seconds(3), because: '' } as const;
+  expect(requeueDelay({ effectiveSpec: shopSpec, capture }, false, 1000)).toBe(seconds(3));
+});

@@ -1,0 +1,132 @@
+/**
+ * Queues automatic failovers within the installation's limits. Nothing here queries a cluster or awaits: a slot is
+ * granted and recorded synchronously, so two reconciles never get the same one.
+ */
+import type { AdmissionFacts } from '../../domain/execution/admit.ts';
+import {
+  type Candidate,
+  type FailoverLimits,
+  orderQueue,
+  type QueueOrder,
+  queueWaitOf,
+} from '../../domain/failover-queue/order.ts';
+import { queueSnapshotOf, type Verdicts, verdictsOf } from '../../domain/failover-queue/snapshot.ts';
+import { type Clock, type Millis, millis, seconds } from '../../domain/time.ts';
+import { after, done, type Key, keyText, type Next, type Reconcile } from '../../kube/reconciler.ts';
+import type { WorkQueue } from '../../kube/work-queue.ts';
+import type { Waiting } from '../dr-execution/decide.ts';
+import type { Watched } from '../notifications/audience.ts';
+import { emptyQueueState, type FailoverQueueState, queueFactsOf, updateQueueState } from './state.ts';
+
+export interface FailoverQueueDeps {
+  readonly limits: FailoverLimits;
+  readonly watched: Watched;
+  readonly clock: Pick<Clock, 'now' | 'tick'>;
+  /** Receives each execution that is offered a slot. */
+  readonly executions: Pick<WorkQueue, 'add'>;
+  /** The queue of `reconcile`. */
+  readonly turns: Pick<WorkQueue, 'add'>;
+}
+
+type SlotFacts = Pick<AdmissionFacts, 'automatic' | 'spec' | 'scenario' | 'source' | 'recovery'>;
+
+/** Call after all other admission rules have passed. @returns why the execution waits, or undefined to proceed */
+type RequestSlot = (execution: Key, facts: SlotFacts) => Waiting | undefined;
+
+export interface FailoverQueue {
+  /** Call before reading the recovery point, so that high-priority failovers get the store and the operator first. */
+  readonly requestPreparation: RequestSlot;
+  /** Call right before publishing the start. The execution then occupies a slot. */
+  readonly requestStart: RequestSlot;
+  /** Has a single key, and polls for as long as any failover is queued. */
+  readonly reconcile: Reconcile;
+}
+
+const POLL_INTERVAL = millis(250);
+
+export function createFailoverQueue(deps: FailoverQueueDeps): FailoverQueue {
+  const state = emptyQueueState();
+  return {
+    requestPreparation(execution, facts) {
+      const { approval, control } = facts.spec;
+      // Request approval immediately, and only once the failover is known to be ready.
+      const isUnapproved = approval === 'Required' && control?.approved !== true;
+      if (!facts.automatic || isUnapproved || state.preparing.has(keyText(execution))) return undefined;
+      const waiting = requestSlot(execution, facts, state, deps);
+      if (waiting === undefined) state.preparing.add(keyText(execution));
+      return waiting;
+    },
+    requestStart(execution, facts) {
+      if (!facts.automatic) return undefined;
+      const waiting = requestSlot(execution, facts, state, deps);
+      const start = { startedAt: deps.clock.now(), progress: 0, changed: deps.clock.tick() };
+      if (waiting === undefined) state.started.set(keyText(execution), start);
+      return waiting;
+    },
+    reconcile: () => Promise.resolve(offerSlots(state, deps)),
+  };
+}
+
+function offerSlots(state: FailoverQueueState, deps: FailoverQueueDeps): Next {
+  const { offered, waiting } = evaluateQueue(state, deps);
+  for (const key of offered.filter((one) => !state.called.has(one))) {
+    state.called.set(key, deps.clock.tick());
+    deps.executions.add(key);
+  }
+  return offered.length + waiting.length === 0 ? done : after(POLL_INTERVAL);
+}
+
+function requestSlot(
+  execution: Key,
+  facts: SlotFacts,
+  state: FailoverQueueState,
+  deps: FailoverQueueDeps,
+): Waiting | undefined {
+  const key = keyText(execution);
+  const spec = facts.scenario?.acceptedSpec;
+  // The caller has not started, even if it was granted a slot before: writing its start may have failed.
+  state.started.delete(key);
+  state.called.delete(key);
+  const requester: Requester = {
+    key,
+    priority: spec?.priority ?? 0,
+    verdicts: new Map(
+      spec && [
+        [spec.source.region, facts.source],
+        [spec.recovery.region, facts.recovery],
+      ],
+    ),
+  };
+  const hold = queueWaitOf(requester, evaluateQueue(state, deps, requester), deps.limits);
+  if (hold === undefined) return undefined;
+  deps.turns.add('all');
+  const manualCommand = `kubectl dr failover ${facts.spec.scenario} -n ${execution.namespace}`;
+  const message = `${hold.message}; a manual failover starts immediately: ${manualCommand}`;
+  return { kind: 'waiting', reason: hold.rule, message, retryAfter: requeueDelay(hold.position) };
+}
+
+/**
+ * Only refreshes the reported position, because an execution is woken when its slot is free. The delay grows with the
+ * position, or the cost would be quadratic in the length of the queue.
+ */
+const requeueDelay = (place: number): Millis => seconds(Math.min(4 + place, 60));
+
+/** The calling execution, with the verdicts that it has just read. They may be newer than the watches. */
+interface Requester extends Candidate {
+  readonly verdicts: Verdicts;
+}
+
+function evaluateQueue(
+  state: FailoverQueueState,
+  { watched, limits, clock }: FailoverQueueDeps,
+  requester?: Requester,
+): QueueOrder {
+  const verdicts = new Map([...verdictsOf(watched.regions()), ...(requester?.verdicts ?? [])]);
+  const snapshot = queueSnapshotOf(watched.scenarios(), watched.executions(), verdicts);
+  const [now, tick] = [clock.now(), clock.tick()];
+  updateQueueState(state, snapshot, now, tick);
+  const { begun, candidates } = queueFactsOf(state, snapshot, tick);
+  const others = candidates.filter(({ key }) => key !== requester?.key);
+  const own = requester === undefined ? [] : [{ ...requester, calledFor: millis(0) }];
+  return orderQueue({ limits, begun, candidates: [...others, ...own], now });
+}

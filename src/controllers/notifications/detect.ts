@@ -1,0 +1,48 @@
+/** Detects new notifications in resource statuses and queues them for their subscribers. It sends nothing. */
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { findNewNotifications } from '../../domain/notify/deduplicate.ts';
+import { outboxEntries, withinSize } from '../../domain/notify/outbox.ts';
+import type { Clock } from '../../domain/time.ts';
+import type { EventRecorder } from '../../kube/events.ts';
+import { done, type Reconcile } from '../../kube/reconciler.ts';
+import type { WorkQueue } from '../../kube/work-queue.ts';
+import { audienceOf, currentNotifications, type NotifyOptions, type Watched } from './audience.ts';
+import type { Ledger } from './ledger.ts';
+
+export interface DetectionDeps {
+  readonly watched: Watched;
+  readonly notify: NotifyOptions;
+  readonly ledger: Ledger;
+  readonly clock: Pick<Clock, 'now'>;
+  readonly events: EventRecorder;
+  readonly deliveries: Pick<WorkQueue, 'add'>;
+}
+
+/** Uses a single queue key. Each reconcile scans all resources, which are cached in memory. */
+export function detectionReconciler(deps: DetectionDeps): Reconcile {
+  const { watched, notify, ledger, clock, events, deliveries } = deps;
+  return async (_key, signal) => {
+    const { subscriptions, refused } = audienceOf(watched, notify);
+    for (const { receiver, scenario } of refused) {
+      if (scenario === undefined) continue;
+      const message = `receiver ${receiver.name} in spec.notify gets no notifications: this Antipode installation does not allow its URL; ask an administrator to add it to the chart value access.receivers`;
+      events.record(scenario, 'Warning', 'ReceiverNotAllowed' satisfies DRScenarioReason, message);
+    }
+    if (subscriptions.length === 0) return done;
+    const present = new Set(
+      [...watched.regions(), ...watched.scenarios()].map(({ metadata }) => metadata.uid ?? ''),
+    );
+    const keys = new Set(subscriptions.map(({ key }) => key));
+    const { letters } = await ledger.change((before) => {
+      const now = clock.now();
+      const { news, told } = findNewNotifications(currentNotifications(watched), present, before.told, now);
+      if (news.length === 0) return before;
+      const wanted = before.letters.filter(({ to }) => to.some((key) => keys.has(key)));
+      return { told, letters: withinSize([...wanted, ...outboxEntries(news, subscriptions, now)]) };
+    }, signal);
+    const waiting = new Set(letters.flatMap(({ to }) => to));
+    for (const { key, receiver } of subscriptions)
+      if (receiver.alertmanager !== undefined || waiting.has(key)) deliveries.add(key);
+    return done;
+  };
+}

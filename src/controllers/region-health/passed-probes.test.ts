@@ -1,0 +1,26 @@
+import { readFileSync } from 'node:fs';
+import { load } from 'js-yaml';
+import { expect, test } from 'vitest';
+import { partialCluster } from '../../../test/support/region.ts';
+import { arrayAt, textAt } from '../../api/fields.ts';
+import { toObject } from '../../kube/wire.ts';
+import { readSubject } from './gather.ts';
+import { passedProbesFromStatus, passedProbesStatus, passRecordOf } from './passed-probes.ts';
+
+const released = new URL('../../../test/fixtures/released/6e551e5/protected-drs.yaml', import.meta.url);
+
+test('after an upgrade, the probes of a Healthy region count as passed', async () => {
+  const items = arrayAt(load(readFileSync(released, 'utf8')), 'items');
+  const region = toObject(items.find((item) => textAt(item, 'metadata', 'name') === 'eu-west'));
+  const objective = partialCluster('objective', { get: async () => region });
+  const subject = await readSubject({ name: 'eu-west' }, objective, new AbortController().signal);
+  if (subject.kind !== 'valid') throw new Error(`the region is ${subject.kind}`);
+
+  const proofs = passedProbesFromStatus(subject);
+
+  expect(subject.probes.map((probe) => passRecordOf(proofs, probe))).toEqual(['passed', 'passed', 'passed']);
+  const [probe] = subject.probes;
+  expect(probe && passRecordOf(proofs, { ...probe, asked: 'something else' })).toBe('changed');
+  const noted = { ...subject, generation: 9, status: { provenProbes: passedProbesStatus(proofs) } };
+  expect(passedProbesFromStatus(noted)).toEqual(proofs);
+});

@@ -1,0 +1,48 @@
+/**
+ * Records which probes have ever passed, and with which target. This is stored in the status so that an operator
+ * started just before an outage knows which probes to trust. Pure.
+ */
+import type { RegionHealthStatus } from '../../api/v1alpha1/region-health.ts';
+import type { ProbePassRecord } from '../../domain/health/probe-history.ts';
+import type { ValidSubject } from './gather.ts';
+import type { PlannedProbe } from './probe-plan.ts';
+
+/** Maps a probe's name to the digest of its target when it last passed. */
+export type PassedProbes = ReadonlyMap<string, string>;
+
+/**
+ * Reads the passed probes from the status. The first release did not record them, so for its statuses every probe of a
+ * Healthy region counts as passed.
+ */
+export function passedProbesFromStatus({
+  status,
+  generation,
+  probes,
+}: Pick<ValidSubject, 'status' | 'generation' | 'probes'>): PassedProbes {
+  const { provenProbes, verdict, observedGeneration } = status;
+  if (provenProbes !== undefined) return new Map(provenProbes.map(({ name, asked }) => [name, asked]));
+  const hadPassed = verdict === 'Healthy' && observedGeneration === generation;
+  return new Map(hadPassed ? probes.map(({ name, asked }) => [name, asked]) : []);
+}
+
+export function passRecordOf(proofs: PassedProbes, { name, asked }: PlannedProbe): ProbePassRecord {
+  const proven = proofs.get(name);
+  if (proven === undefined) return 'none';
+  return proven === asked ? 'passed' : 'changed';
+}
+
+/** Adds the probes that have just passed and drops those that are no longer in the spec. */
+export function updatePassedProbes(
+  before: PassedProbes,
+  results: readonly { readonly probe: PlannedProbe; readonly outcome: { readonly kind: string } }[],
+): PassedProbes {
+  return new Map(
+    results.flatMap(({ probe: { name, asked }, outcome }) => {
+      const proven = outcome.kind === 'passed' ? asked : before.get(name);
+      return proven === undefined ? [] : [[name, proven]];
+    }),
+  );
+}
+
+export const passedProbesStatus = (proofs: PassedProbes): NonNullable<RegionHealthStatus['provenProbes']> =>
+  [...proofs].map(([name, asked]) => ({ name, asked }));

@@ -1,0 +1,42 @@
+/** Checks a recovery point's missing dependencies against the recovery region, which may already provide them. */
+import { parseRefKey } from '../api/object.ts';
+import { missingHosts, type RegionNames } from '../domain/feasibility/missing-dependencies/hosts.ts';
+import type { MissingDependency } from '../domain/feasibility/missing-dependencies/missing-dependency.ts';
+import type { Cluster } from '../kube/cluster.ts';
+import { KubeError } from '../kube/errors.ts';
+import type { OpenPoint } from '../replication/engine.ts';
+
+/**
+ * Lists the dependencies that would still be missing after the point is restored.
+ * @param cluster the recovery cluster; if it is unavailable (undefined), all dependencies count as missing
+ */
+export async function unmetDependencies(
+  point: OpenPoint,
+  places: RegionNames,
+  cluster: Cluster | undefined,
+  signal: AbortSignal,
+): Promise<readonly MissingDependency[]> {
+  const { lacks = [], objects } = point.manifest;
+  const missing: MissingDependency[] = [];
+  for (const dependency of lacks) if (!(await exists(dependency, cluster, signal))) missing.push(dependency);
+  const restored = objects.flatMap(({ key }) => point.object(key) ?? []);
+  const known = new Set(missing.map(({ object }) => object));
+  return [...missing, ...missingHosts(restored, places).filter(({ object }) => !known.has(object))];
+}
+
+async function exists(
+  { object }: MissingDependency,
+  cluster: Cluster | undefined,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const ref = parseRefKey(object);
+  if (cluster === undefined || ref === undefined) return false;
+  try {
+    const type = await cluster.typeFor(ref, signal);
+    return type !== undefined && (await cluster.get(type, ref, signal)) !== undefined;
+  } catch (error) {
+    // Report an unreadable dependency as missing: a needless warning costs less than a missed one.
+    if (!(error instanceof KubeError) || error.code !== 'Forbidden') throw error;
+    return false;
+  }
+}

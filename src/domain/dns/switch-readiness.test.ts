@@ -1,0 +1,107 @@
+import { describe, expect, test } from 'vitest';
+import { parseTarget } from './address.ts';
+import type { ServerReply, ServerView } from './classify-answers.ts';
+import { classifyDnsRecord, type DnsRecordFacts } from './switch-readiness.ts';
+
+const hostname = 'shop.example.com';
+const resource = 'service/dr/antipode-shop';
+const ours = { record: `a-${hostname}`, owner: 'objective', resource };
+const AWS = 'shop-1.eu-west-1.elb.amazonaws.com';
+const AWS_THERE = 'shop-2.elb.eu-north-1.amazonaws.com';
+
+const published = (target: string) => ({
+  hostname,
+  ttl: 30,
+  targets: [parseTarget(target)].flatMap((parsed) => parsed ?? []),
+});
+const answers = (records: { A?: string[]; CNAME?: string[] }, ttl = 30): ServerReply => ({
+  kind: 'answers',
+  records: { A: [], AAAA: [], CNAME: [], ...records },
+  ttl,
+});
+const on = (server: string, reply: ServerReply): ServerView[] => [{ server, reply }];
+const hosts = (name: string): DnsRecordFacts['hosts'] => ({
+  desired: { name, found: { kind: 'resolved', addresses: ['192.0.2.1'] } },
+  left: undefined,
+  before: undefined,
+  isBalancer: true,
+});
+const classify = (changes: Partial<DnsRecordFacts>) =>
+  classifyDnsRecord({
+    desired: published('192.0.2.1'),
+    views: on('ns1', answers({ A: ['192.0.2.1'] })),
+    claims: [ours],
+    resource,
+    next: undefined,
+    ...changes,
+  });
+
+describe('a DNS record', () => {
+  test('is ready while it resolves as published and external-dns owns it for this scenario', () => {
+    expect(classify({})).toMatchObject({
+      hostname,
+      state: 'ready',
+      message: `${hostname} resolves to 192.0.2.1 on ns1`,
+    });
+  });
+
+  test('is ready if no TXT ownership record is found', () => {
+    expect(classify({ claims: [] }).state).toBe('ready');
+  });
+
+  test('is ready, with a warning, if the provider serves a longer TTL', () => {
+    const { state, message } = classify({ views: on('ns1', answers({ A: ['192.0.2.1'] }, 300)) });
+    expect(state).toBe('ready');
+    expect(message).toContain('TTL of 300s instead of 30s');
+  });
+
+  test('is not served while it resolves to something else, with the reason', () => {
+    const { state, message } = classify({ views: on('ns1', answers({ A: ['203.0.113.9'] })), claims: [] });
+    expect(state).toBe('not-served');
+    expect(message).toMatch(/returns 203\.0\.113\.9 instead of 192\.0\.2\.1; .*created manually/);
+  });
+
+  test('is unclear while no server answers', () => {
+    expect(classify({ views: on('ns1', { kind: 'silent', message: 'is unreachable' }) }).state).toBe(
+      'unclear',
+    );
+    expect(classify({ views: [] }).state).toBe('unclear');
+  });
+
+  test('is unclear while it has another owner', () => {
+    const { state, message } = classify({
+      claims: [{ ...ours, owner: 'west', resource: 'ingress/shop/web' }],
+    });
+    expect(state).toBe('unclear');
+    expect(message).toContain('owner "west" for ingress/shop/web');
+  });
+
+  test('is ready with a warning if external-dns uses the default owner ID', () => {
+    const { state, message } = classify({ claims: [{ ...ours, owner: 'default' }] });
+    expect(state).toBe('ready');
+    expect(message).toContain('set --txt-owner-id');
+  });
+});
+
+const alias = { desired: published(AWS), hosts: hosts(AWS), views: on('ns1', answers({ A: ['192.0.2.1'] })) };
+const cname = {
+  desired: published('lb.example.net'),
+  views: on('ns1', answers({ CNAME: ['lb.example.net'] })),
+};
+const route53 = { ...cname, views: on('ns-1.awsdns-01.org', answers({ CNAME: ['lb.example.net'] })) };
+
+test.each([
+  ['an ALIAS cannot become a CNAME', alias, 'lb.example.net', 'stuck'],
+  ['an ALIAS can become another', alias, AWS_THERE, 'ready'],
+  ['a CNAME can become another', cname, 'lb.example.org', 'ready'],
+  ['a CNAME can lead to AWS where the provider has no ALIAS', cname, AWS, 'ready'],
+  ['a CNAME on Route 53 may not become an ALIAS', route53, AWS, 'unclear'],
+  [
+    'a CNAME of an AWS name stays one',
+    { ...route53, desired: published(AWS), views: on('ns-1.awsdns-01.org', answers({ CNAME: [AWS] })) },
+    'lb.example.net',
+    'ready',
+  ],
+])('%s', (_what, facts, next, state) => {
+  expect(classify({ ...facts, next }).state).toBe(state);
+});

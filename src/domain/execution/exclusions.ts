@@ -1,0 +1,127 @@
+/**
+ * Determines which objects of a recovery point are not restored: those that the scenario currently excludes, those
+ * in the execution's `leaveOut`, and those outside its `objects`. Exclusions also apply to older points, because no
+ * newer point can be captured after a region is lost. Pure.
+ */
+import { type KubeObject, type ObjectRef, parseRefKey } from '../../api/object.ts';
+import type { DRExecutionSpec } from '../../api/v1alpha1/dr-execution.ts';
+import { exclusionMatcher } from '../graph/exclusion.ts';
+import { definedKinds } from '../graph/kind-names.ts';
+import type { KindLookup } from '../graph/kinds.ts';
+import { type Resources } from '../graph/select.ts';
+import { isPassive } from '../graph/standalone-objects.ts';
+import type { PointManifest } from '../protection/point.ts';
+
+export interface RestoreExclusions extends Pick<Resources, 'exclude' | 'excludeKinds'> {
+  /** From the execution. A workload includes its whole unit, and a namespace includes everything in it. */
+  readonly leaveOut?: DRExecutionSpec['leaveOut'];
+  /** From the execution. Only these, their units and their dependencies are restored. Default: everything. */
+  readonly objects?: DRExecutionSpec['objects'];
+}
+
+export interface PointObjects {
+  readonly manifest: Pick<PointManifest, 'objects' | 'units' | 'edges'>;
+  object(key: string): KubeObject | undefined;
+}
+
+/**
+ * @param renamed maps a key to the recovery region, because conflict messages show that form
+ * @returns the source keys
+ */
+export function excludedKeys(
+  point: PointObjects,
+  { exclude, excludeKinds, leaveOut = [], objects }: RestoreExclusions,
+  renamed: (key: string) => string,
+): ReadonlySet<string> {
+  const named = (texts: readonly string[]) => namedIn(texts, point, renamed);
+  const keys = point.manifest.objects.map(({ key }) => key);
+  const isExcluded = matching({ exclude, excludeKinds }, point, renamed);
+  const excluded = [
+    ...keys.filter(isExcluded),
+    ...named(leaveOut).flatMap((key) => [key, ...includedWith(key, point)]),
+  ];
+  if (objects === undefined) return new Set(excluded);
+  const chosen = named(objects);
+  const wanted = withDependencies(chosen, point);
+  return new Set([
+    ...excluded.filter((key) => !chosen.includes(key)),
+    ...keys.filter((key) => !wanted.has(key)),
+  ]);
+}
+
+/** Returns the keys of the named objects. Names may use either the source or the recovery region's form. */
+export function namedIn(
+  texts: readonly string[],
+  point: PointObjects,
+  renamed: (key: string) => string,
+): readonly string[] {
+  if (texts.length === 0) return [];
+  return point.manifest.objects
+    .map(({ key }) => key)
+    .filter(matching({ exclude: [...texts] }, point, renamed));
+}
+
+function matching(
+  what: Pick<Resources, 'exclude' | 'excludeKinds'>,
+  point: PointObjects,
+  renamed: (key: string) => string,
+): (key: string) => boolean {
+  const matches = exclusionMatcher(what, kindsIn(point));
+  return (key) => refsOf(key, renamed).some(matches);
+}
+
+/** Expands the chosen objects to their units and transitive dependencies, including each dependency's whole unit. */
+function withDependencies(chosen: readonly string[], point: PointObjects): ReadonlySet<string> {
+  const { objects, units, edges } = point.manifest;
+  const known = new Set(objects.map(({ key }) => key));
+  const needs = new Map<string, string[]>();
+  for (const { from, to } of edges.flatMap(({ because }) => because))
+    needs.set(from, [...(needs.get(from) ?? []), to]);
+  const unitOf = new Map(units.flatMap(({ id, objects: members }) => members.map((key) => [key, id])));
+  const wanted = new Set<string>();
+  const open = chosen.flatMap((key) => [key, ...includedWith(key, point)]);
+  for (let key = open.pop(); key !== undefined; key = open.pop()) {
+    if (wanted.has(key) || !known.has(key)) continue;
+    wanted.add(key);
+    for (const need of needs.get(key) ?? []) open.push(need, ...unitMembers(unitOf.get(need) ?? need, point));
+    const namespace = parseRefKey(key)?.namespace;
+    if (namespace !== undefined) open.push(`Namespace/${namespace}`);
+  }
+  return wanted;
+}
+
+/** Returns the names that match no object in the point. */
+export function unmatchedNames(
+  texts: readonly string[],
+  point: PointObjects,
+  renamed: (key: string) => string,
+): readonly string[] {
+  return texts.filter((text) => namedIn([text], point, renamed).length === 0);
+}
+
+/** Resolves kind names from the CRDs in the point, because the source may no longer be reachable. */
+function kindsIn(point: PointObjects): KindLookup {
+  const isCrd = ({ key }: { readonly key: string }) => key.startsWith('CustomResourceDefinition.');
+  const crds = point.manifest.objects.filter(isCrd);
+  return definedKinds(crds.flatMap(({ key }) => point.object(key) ?? []));
+}
+
+function refsOf(key: string, renamed: (key: string) => string): readonly ObjectRef[] {
+  const renamedKey = renamed(key);
+  return (renamedKey === key ? [key] : [key, renamedKey]).flatMap((text) => parseRefKey(text) ?? []);
+}
+
+function includedWith(key: string, point: PointObjects): readonly string[] {
+  const ref = parseRefKey(key);
+  if (ref?.kind !== 'Namespace' || ref.group !== '') return unitMembers(key, point);
+  return point.manifest.objects
+    .map((each) => each.key)
+    .filter((each) => parseRefKey(each)?.namespace === ref.name);
+}
+
+/** Returns the unit of a workload. Unrelated objects can share a unit too, but do not include each other. */
+function unitMembers(key: string, point: PointObjects): readonly string[] {
+  const main = point.object(key);
+  if (main === undefined || isPassive(main)) return [];
+  return point.manifest.units.find(({ id }) => id === key)?.objects ?? [];
+}

@@ -1,0 +1,147 @@
+/**
+ * Derives from the watched objects which automatic failovers have started and which are queued. Every decision scans
+ * all objects, so the few fields it needs are read without schema validation. Pure.
+ */
+import type { KubeObject } from '../../api/object.ts';
+import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { storedExecution, storedRegion, storedScenario } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
+import { AUTOMATIC_LABEL } from '../execution/admit.ts';
+import { isEndPhase } from '../execution/ended.ts';
+import { executionName } from '../protection/automatic-failover.ts';
+import { denyingRule } from '../stored-text.ts';
+import { fromRfc3339, type Instant } from '../time.ts';
+import type { Candidate } from './order.ts';
+
+export interface Start {
+  readonly startedAt: Instant;
+  /** Changes when the failover progresses, but not on failed attempts. Undefined if it is paused or has ended. */
+  readonly progress: number | undefined;
+}
+
+/** Keys are `namespace/name` of executions. */
+export interface QueueSnapshot {
+  readonly started: ReadonlyMap<string, Start>;
+  readonly refused: ReadonlySet<string>;
+  readonly candidates: readonly Candidate[];
+}
+
+/** Keys are region names. */
+export type Verdicts = ReadonlyMap<
+  string,
+  { readonly verdict: string | undefined; readonly since?: Instant | undefined }
+>;
+
+export const verdictsOf = (regions: readonly KubeObject[]): Verdicts =>
+  new Map(
+    regions.map((region) => {
+      const { verdict, verdictSince = '' } = storedRegion(region).status ?? {};
+      return [region.metadata.name, { verdict, since: fromRfc3339(verdictSince) }];
+    }),
+  );
+
+export function queueSnapshotOf(
+  scenarios: readonly KubeObject[],
+  executions: readonly KubeObject[],
+  verdicts: Verdicts,
+): QueueSnapshot {
+  const automatic = executions.filter(({ metadata }) => metadata.labels?.[AUTOMATIC_LABEL] === 'true');
+  const created = new Set(automatic.map((object) => keyOf(object)));
+  const byKey = new Map(scenarios.map((object) => [keyOf(object), object]));
+  const pending = automatic.flatMap((object) => {
+    const scenario = byKey.get(keyOf(object, storedExecution(object).spec?.scenario));
+    return scenario !== undefined && isQueued(object, scenario, verdicts)
+      ? [{ key: keyOf(object), priority: priorityOf(scenario) }]
+      : [];
+  });
+  const expected = scenarios
+    .flatMap((object) => expectedOf(object, verdicts))
+    .filter(({ key }) => !created.has(key));
+  return {
+    started: new Map(automatic.flatMap(startOf)),
+    refused: new Set(
+      automatic.filter((object) => phaseOf(object) === 'Refused').map((object) => keyOf(object)),
+    ),
+    candidates: [...pending, ...expected],
+  };
+}
+
+/** Scenarios create their executions in any order, so a high-priority one is queued before its execution exists. */
+function expectedOf(scenario: KubeObject, verdicts: Verdicts): readonly Candidate[] {
+  const {
+    acceptedSpec: spec,
+    activeRegion,
+    conditions,
+    failoverDeniedBy,
+  } = storedScenario(scenario).status ?? {};
+  const { source } = regionsOf(scenario);
+  const { verdict, since } = verdicts.get(source) ?? {};
+  const { reason, message = '' } = findCondition(conditions, 'AutomaticFailover') ?? {};
+  const isDenied = reason === ('FailoverDenied' satisfies DRScenarioReason);
+  const isExpected =
+    verdict === 'Failed' &&
+    since !== undefined &&
+    activeRegion === source &&
+    spec?.failover?.mode === 'Automatic' &&
+    spec.suspend !== true &&
+    (!isDenied || hasPassed(denyingRule(failoverDeniedBy, message), scenario, verdicts));
+  if (!isExpected) return [];
+  const key = keyOf(scenario, executionName(scenario.metadata.name, since));
+  return [{ key, priority: priorityOf(scenario) }];
+}
+
+/** The source and recovery regions in the current direction of replication. */
+function regionsOf(scenario: KubeObject): { readonly source: string; readonly recovery: string } {
+  const { acceptedSpec, placement } = storedScenario(scenario).status ?? {};
+  const [source, recovery] = [acceptedSpec?.source?.region ?? '', acceptedSpec?.recovery?.region ?? ''];
+  const isReversed = placement?.reversed?.home === source && placement.reversed.away === recovery;
+  return isReversed ? { source: recovery, recovery: source } : { source, recovery };
+}
+
+/** The `Admitted` reasons with which an execution could use a slot. */
+const QUEUED_REASONS: ReadonlySet<string | undefined> = new Set<DRExecutionReason | undefined>([
+  undefined,
+  'FailoversAtOnce',
+  'FailoversPerHour',
+  'ReadingRecoveryPoint',
+  // This reason remains briefly after approval.
+  'WaitsForApproval',
+]);
+
+function isQueued(execution: KubeObject, scenario: KubeObject, verdicts: Verdicts): boolean {
+  const { spec, status } = storedExecution(execution);
+  const reason = findCondition(status?.conditions, 'Admitted')?.reason;
+  return (
+    phaseOf(execution) === 'Pending' &&
+    (QUEUED_REASONS.has(reason) || hasPassed(reason, scenario, verdicts)) &&
+    (spec?.approval === undefined || spec.control?.approved === true)
+  );
+}
+
+/** Whether the blocking rule no longer applies. A recovery region returns for all at once; they notice in any order. */
+function hasPassed(rule: string | undefined, scenario: KubeObject, verdicts: Verdicts): boolean {
+  const { verdict } = verdicts.get(regionsOf(scenario).recovery) ?? {};
+  return (
+    rule === ('RecoveryRegionUnhealthy' satisfies DRExecutionReason) &&
+    (verdict === 'Healthy' || verdict === 'Degraded')
+  );
+}
+
+function startOf(execution: KubeObject): readonly (readonly [string, Start])[] {
+  const { spec, status } = storedExecution(execution);
+  const startedAt = fromRfc3339(status?.startedAt ?? '');
+  if (startedAt === undefined) return [];
+  const isIdle = isEndPhase(phaseOf(execution)) || spec?.control?.paused === true;
+  return [[keyOf(execution), { startedAt, progress: isIdle ? undefined : progressOf(execution) }]];
+}
+
+const progressOf = (execution: KubeObject): number =>
+  (storedExecution(execution).status?.steps ?? [])
+    .flatMap(({ startedAt, appliedAt, finishedAt }) => [startedAt, appliedAt, finishedAt])
+    .filter((timestamp) => timestamp !== undefined).length;
+
+const keyOf = ({ metadata }: KubeObject, name = metadata.name): string => `${metadata.namespace}/${name}`;
+const phaseOf = (execution: KubeObject): string => storedExecution(execution).status?.phase ?? 'Pending';
+export const priorityOf = (scenario: KubeObject): number =>
+  storedScenario(scenario).status?.acceptedSpec?.priority ?? 0;

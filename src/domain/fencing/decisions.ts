@@ -1,0 +1,77 @@
+/**
+ * Decides, between executions, whether to fence the previous region and unfence the active one. Fencing the region
+ * that serves traffic would cause an outage, so any doubt is left to an administrator. Pure.
+ */
+import type { Placement, Side } from '../../api/v1alpha1/placement.ts';
+import { isOpenIn } from './epochs.ts';
+
+/** The fence state that was read from a region. */
+export interface FenceObservation {
+  readonly gate: Placement | undefined;
+  /** Why Antipode may not write fences in the region. Undefined if it may. */
+  readonly denied: string | undefined;
+}
+
+export interface FencingFacts {
+  readonly placement: Placement;
+  /** By region, for the reachable regions only. */
+  readonly observations: ReadonlyMap<string, FenceObservation>;
+  /** The regions that are marked Failed. */
+  readonly failed: readonly string[];
+  /** The regions that the scenario's DNS records point to. */
+  readonly dnsRegions: readonly string[];
+  /** Whether the application has Pods in the previous region and none in the active one. */
+  readonly runsOnlyInLeft: boolean;
+}
+
+export type FencingDecision =
+  | { readonly kind: 'close'; readonly gate: Placement }
+  | { readonly kind: 'unreachable' }
+  | { readonly kind: 'denied' | 'doubt'; readonly why: string };
+
+export const isObservedFenced = (observation: FenceObservation | undefined, region: string): boolean =>
+  observation?.gate !== undefined && !isOpenIn(observation.gate, region);
+
+export function decideFencing(facts: FencingFacts, { region, tooMany }: Side): FencingDecision {
+  const { placement, observations } = facts;
+  const observation = observations.get(region);
+  if (observation === undefined) return { kind: 'unreachable' };
+  if (observation.denied !== undefined) return { kind: 'denied', why: observation.denied };
+  if (tooMany === true) return { kind: 'denied', why: TOO_MANY_MEMBERS };
+  const { gate } = observation;
+  const later = gate !== undefined && gate.epoch > placement.epoch ? gate : undefined;
+  if (isObservedFenced(observation, region)) return { kind: 'close', gate: later ?? placement };
+  const why = later
+    ? `DRExecution ${later.execution} unfenced it and did not succeed`
+    : reasonForDoubt(facts, region);
+  return why === undefined ? { kind: 'close', gate: placement } : { kind: 'doubt', why };
+}
+
+export const TOO_MANY_MEMBERS =
+  'the scenario has more workloads, custom resources and PVCs than a fence can list: split it into several scenarios';
+
+function reasonForDoubt(
+  { placement, observations, failed, dnsRegions, runsOnlyInLeft }: FencingFacts,
+  left: string,
+): string | undefined {
+  const { region: active } = placement.active;
+  if (placement.closedAt !== undefined) return 'its fence was removed outside Antipode';
+  // Either an administrator chose the placement, or a rollback cannot unfence until this region is fenced.
+  if (placement.execution === undefined || isObservedFenced(observations.get(active), active))
+    return undefined;
+  if (dnsRegions.includes(left)) return 'DNS records still point to it';
+  if (failed.includes(active)) return `${active} is Failed`;
+  return runsOnlyInLeft ? `the application runs there, and not in ${active}` : undefined;
+}
+
+/**
+ * The previous region must be fenced before the active one is unfenced, unless the previous region is lost.
+ * @param isLeftEmpty whether the previous region is fenced and its Pods have terminated
+ */
+export function mayUnfence({ placement, observations, failed }: FencingFacts, isLeftEmpty: boolean): boolean {
+  const { active, left, execution } = placement;
+  const observation = observations.get(active.region);
+  if (observation === undefined || observation.denied !== undefined) return false;
+  if (left === undefined || isLeftEmpty || !isObservedFenced(observation, active.region)) return true;
+  return !observations.has(left.region) && (failed.includes(left.region) || execution === undefined);
+}

@@ -1,0 +1,12 @@
+/** Maps source namespaces to recovery namespaces according to a scenario's transforms. Pure and browser-safe. */
+import type { DRScenarioSpec } from '../api/v1alpha1/dr-scenario.ts';
+
+/** Returns a function that finds the name of a namespace in the recovery region. */
+export function namespaceMapper({ replication }: DRScenarioSpec): (name: string) => string {
+  const to = new Map(
+    replication.transforms.flatMap(({ namespaces = [] }) =>
+      namespaces.map((mapping) => [mapping.from, mapping.to] as const),
+    ),
+  );
+  return (name) => to.get(name) ?? name;
+}

@@ -1,0 +1,176 @@
+/**
+ * Derives notifications from the status of a DRExecution. The status records the whole history, so a late reader
+ * misses nothing. Pure.
+ */
+
+import type { KubeObject } from '../../api/object.ts';
+import type { DRExecutionReason } from '../../api/v1alpha1/reasons/dr-execution.ts';
+import { storedExecution } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
+import { MOVES } from '../execution/move-kinds.ts';
+import { firstFew } from '../first-few.ts';
+import { createNotification, type StatusNotification } from './notification.ts';
+
+export function executionNotifications(execution: KubeObject): readonly StatusNotification[] {
+  const kind = storedExecution(execution).spec?.kind;
+  if (MOVES.some((move) => move === kind))
+    return [...waiting(execution), ...started(execution), ...dnsSwitched(execution), ...ended(execution)];
+  return kind === 'Test' ? drTestFailed(execution) : [];
+}
+
+/** Reports an automatic execution that needs approval, or that the hourly limit may delay by up to an hour. */
+function waiting(execution: KubeObject): readonly StatusNotification[] {
+  const admitted = findCondition(storedExecution(execution).status?.conditions, 'Admitted');
+  const reason = admitted?.reason;
+  const isLimited = reason === ('FailoversPerHour' satisfies DRExecutionReason);
+  if (!isLimited && reason !== ('WaitsForApproval' satisfies DRExecutionReason)) return [];
+  const { move, scenario, name, message } = summarize(execution);
+  const since = admitted?.lastTransitionTime ?? '';
+  return [
+    createNotification(execution, {
+      event: 'FailoverWaiting',
+      since,
+      scenario,
+      occasion: isLimited ? reason : undefined,
+      summary: isLimited
+        ? `The failover of ${scenario} has been waiting since ${since}: the hourly limit of automatic failovers is reached.`
+        : `The ${move} of ${scenario} has been ready since ${since} and starts when you approve it.`,
+      action: `Decide whether to proceed. DRExecution ${name}: ${message}.`,
+    }),
+  ];
+}
+
+function started(execution: KubeObject): readonly StatusNotification[] {
+  const since = storedExecution(execution).status?.startedAt;
+  if (since === undefined) return [];
+  const { move, scenario, name, source, recovery, until } = summarize(execution);
+  return [
+    createNotification(execution, {
+      event: 'FailoverStarted',
+      since,
+      until,
+      scenario,
+      region: source,
+      summary: `The ${move} of ${scenario} from ${source} to ${recovery} started at ${since}.`,
+      action: `${move === 'failover' ? '' : 'The application is down until it completes. '}It continues automatically. DRExecution ${name} shows the progress.`,
+    }),
+  ];
+}
+
+function dnsSwitched(execution: KubeObject): readonly StatusNotification[] {
+  const dnsSteps = (storedExecution(execution).status?.steps ?? []).filter((step) => step.kind === 'DNS');
+  if (dnsSteps.length === 0 || dnsSteps.some((step) => step.phase !== 'Succeeded')) return [];
+  const since =
+    dnsSteps
+      .map((step) => step.finishedAt ?? '')
+      .toSorted()
+      .at(-1) ?? '';
+  const { scenario, source, recovery } = summarize(execution);
+  const hostnames = dnsSteps.map((step) => (step.id ?? '').replace(/^dns\//, ''));
+  return [
+    createNotification(execution, {
+      event: 'NamesMoved',
+      since,
+      until: since,
+      scenario,
+      region: source,
+      summary: `The DNS records of ${scenario} were switched to ${recovery} at ${since}: ${firstFew(hostnames, 5)}.`,
+      action: 'Users reach that region as soon as their cached DNS records expire.',
+    }),
+  ];
+}
+
+interface End {
+  readonly verb: string;
+  readonly action: string;
+}
+
+const ENDS: Readonly<Record<string, End>> = {
+  Succeeded: {
+    verb: 'succeeded',
+    action:
+      'Its report lists any data loss. The Fenced and Protected conditions of the DRScenario show when the old region is fenced and the application is protected again.',
+  },
+  Failed: {
+    verb: 'failed',
+    action:
+      'Fix the reported problem, then create another DRExecution. Resources that are already ready are kept.',
+  },
+  Refused: {
+    verb: 'was refused',
+    action: 'Nothing was changed. Follow the instructions in the message, then create another DRExecution.',
+  },
+};
+
+/** Describes a failed planned move. Unlike a failover, it cannot be continued by another execution. */
+function endOfPlanned(execution: KubeObject): End {
+  const reason: DRExecutionReason = 'RolledBack';
+  const { conditions = [], steps = [] } = storedExecution(execution).status ?? {};
+  if (!conditions.some((condition) => condition.reason === reason))
+    return {
+      verb: 'failed',
+      action: 'It was not rolled back. Fix the reported problem in the region where the application is now.',
+    };
+  const reopen = steps.find((step) => step.kind === 'Reopen');
+  return reopen === undefined || reopen.phase === 'Succeeded'
+    ? {
+        verb: 'was rolled back',
+        action: 'The application stays in its original region, and no data was lost.',
+      }
+    : {
+        verb: 'failed',
+        action:
+          'The application may be down. Follow the instructions in the Fenced condition of the DRScenario.',
+      };
+}
+
+function ended(execution: KubeObject): readonly StatusNotification[] {
+  const { move, scenario, source, recovery, until, phase, message } = summarize(execution);
+  const end = phase === 'Failed' && move !== 'failover' ? endOfPlanned(execution) : ENDS[phase];
+  if (end === undefined || until === undefined) return [];
+  const to = recovery === undefined ? '' : ` to ${recovery}`;
+  return [
+    createNotification(execution, {
+      event: 'FailoverEnded',
+      since: until,
+      until,
+      scenario,
+      region: source,
+      summary: `The ${move} of ${scenario}${to} ${end.verb} at ${until}: ${message}.`,
+      action: end.action,
+    }),
+  ];
+}
+
+function drTestFailed(execution: KubeObject): readonly StatusNotification[] {
+  const { scenario, source, until, phase, message } = summarize(execution);
+  if (phase !== 'Failed' || until === undefined) return [];
+  return [
+    createNotification(execution, {
+      event: 'ProofFailed',
+      since: until,
+      until,
+      scenario,
+      region: source,
+      summary: `The DR test of ${scenario} failed at ${until}: ${message}.`,
+      action: 'A real failover would hit the same problem. Fix it, then run the DR test again.',
+    }),
+  ];
+}
+
+function summarize(execution: KubeObject) {
+  const { namespace = '', name } = execution.metadata;
+  const { spec, status } = storedExecution(execution);
+  // The condition has the cause without the rule's name.
+  const refusal = status?.phase === 'Refused' ? findCondition(status.conditions, 'Admitted') : undefined;
+  return {
+    name,
+    move: (spec?.kind ?? '').toLowerCase(),
+    scenario: `${namespace}/${spec?.scenario ?? ''}`,
+    source: status?.plan?.sourceRegion,
+    recovery: status?.plan?.recoveryRegion,
+    until: status?.finishedAt,
+    phase: status?.phase ?? '',
+    message: refusal?.message ?? status?.message ?? 'no message',
+  };
+}

@@ -1,0 +1,93 @@
+/** Derives notifications from the status of a DRScenario. Pure. */
+
+import type { KubeObject } from '../../api/object.ts';
+import type { DRScenarioReason } from '../../api/v1alpha1/reasons/dr-scenario.ts';
+import { storedScenario } from '../../api/v1alpha1/stored.ts';
+import { findCondition } from '../conditions.ts';
+import { elapsed, fromRfc3339, parseDuration } from '../time.ts';
+import { createNotification, type StatusNotification } from './notification.ts';
+
+/** The reasons why no failover has started although the source has failed. */
+const WAITING_REASONS: readonly (string | undefined)[] = [
+  'ManualMode',
+  'FailoverDenied',
+] satisfies readonly DRScenarioReason[];
+/** These reasons prevent captures, but are either notified separately or intended. */
+const EXPECTED_REASONS: readonly (string | undefined)[] = [
+  'SourceFailed',
+  'ExecutionRunning',
+  'Suspended',
+] satisfies readonly DRScenarioReason[];
+
+export function scenarioNotifications(scenario: KubeObject): readonly StatusNotification[] {
+  return [...waiting(scenario), ...rpoMissed(scenario)];
+}
+
+function waiting(scenario: KubeObject): readonly StatusNotification[] {
+  const replicated = conditionOf(scenario, 'Replicated');
+  const automatic = conditionOf(scenario, 'AutomaticFailover');
+  if (replicated.reason !== 'SourceFailed' || !WAITING_REASONS.includes(automatic.reason)) return [];
+  const { name, about } = subjectOf(scenario);
+  const { recovery } = regionsOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'FailoverWaiting',
+      since: replicated.since,
+      // After an unsuccessful failover the scenario waits again with the same `since`, which needs a new ID.
+      occasion: storedScenario(scenario).status?.lastExecution?.name,
+      summary: `Region ${about.region}, the source of scenario ${name}, failed at ${replicated.since}, and the failover is waiting for your decision: ${automatic.message}.`,
+      action: `Decide whether to fail over. To start the application in ${recovery}, create a DRExecution of kind Failover for the scenario.`,
+    }),
+  ];
+}
+
+function rpoMissed(scenario: KubeObject): readonly StatusNotification[] {
+  const protection = conditionOf(scenario, 'Protected');
+  const replicated = conditionOf(scenario, 'Replicated');
+  if (!isMissed(scenario, protection) || EXPECTED_REASONS.includes(replicated.reason)) return [];
+  const { name, about } = subjectOf(scenario);
+  return [
+    createNotification(scenario, {
+      ...about,
+      event: 'RPOMissed',
+      since: protection.since,
+      summary: `Scenario ${name} has exceeded its RPO since ${protection.since}: ${protection.message}.`,
+      action: `If ${about.region} failed now, data loss would exceed the RPO. Cause: ${replicated.message}.`,
+    }),
+  ];
+}
+
+/** A new scenario that has no recovery point yet does not miss its RPO, but one that has lost all its points does. */
+function isMissed(scenario: KubeObject, { reason, since }: ReturnType<typeof conditionOf>): boolean {
+  if (reason !== ('NoRecoveryPoint' satisfies DRScenarioReason))
+    return reason === ('RecoveryPointTooOld' satisfies DRScenarioReason);
+  const created = fromRfc3339(scenario.metadata.creationTimestamp ?? since);
+  const lost = fromRfc3339(since);
+  const rpo = parseDuration(storedScenario(scenario).spec?.objectives?.rpo ?? '');
+  if (created === undefined || lost === undefined || rpo === undefined) return false;
+  return elapsed(created, lost) > rpo;
+}
+
+function subjectOf(scenario: KubeObject) {
+  const { namespace = '', name } = scenario.metadata;
+  const text = `${namespace}/${name}`;
+  return { name: text, about: { scenario: text, region: regionsOf(scenario).source } };
+}
+
+/** Returns the regions in the current direction of replication. */
+function regionsOf(scenario: KubeObject) {
+  const { spec, status } = storedScenario(scenario);
+  const [source, recovery] = [spec?.source?.region, spec?.recovery?.region];
+  const { home, away } = status?.placement?.reversed ?? {};
+  return home === source && away === recovery ? { source: away, recovery: home } : { source, recovery };
+}
+
+function conditionOf(object: KubeObject, type: string) {
+  const condition = findCondition(storedScenario(object).status?.conditions, type);
+  return {
+    reason: condition?.reason,
+    message: condition?.message ?? 'unknown',
+    since: condition?.lastTransitionTime ?? '',
+  };
+}

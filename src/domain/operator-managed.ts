@@ -1,0 +1,51 @@
+/**
+ * Identifies objects that an operator creates from a custom resource, such as the StatefulSet of a Database. In the
+ * recovery region the operator recreates them, and restored copies could come from another operator version and
+ * conflict with it. If no operator runs there, those copies are all that is left of the application. Pure.
+ */
+import { arrayAt, fieldsAt } from '../api/fields.ts';
+import { groupOf, type KubeObject, objectKey, refKey } from '../api/object.ts';
+import { isCustom, kindOf } from './graph/kinds.ts';
+import type { PointManifest } from './protection/point.ts';
+import { type Millis, seconds } from './time.ts';
+
+interface Point {
+  readonly manifest: Pick<PointManifest, 'objects'>;
+  object(key: string): KubeObject | undefined;
+}
+
+/** Operators adopt existing objects of these kinds (passwords, data), so they are restored before the operator starts. */
+const STATEFUL_KINDS: ReadonlySet<string> = new Set(['Secret', 'ConfigMap', 'PersistentVolumeClaim']);
+
+/** The Sealed Secrets controller rejects a Secret that it did not create, and always produces the same one. */
+const SEALED_SECRET = 'SealedSecret';
+
+/** @returns the key of the custom resource in the point that the object is created from, or undefined if there is none */
+export function owningCustomResource(object: KubeObject, point: Pick<Point, 'object'>): string | undefined {
+  const { namespace, ownerReferences = [] } = object.metadata;
+  const owner = ownerReferences.find(({ controller }) => controller === true);
+  if (owner === undefined || !isCustom(groupOf(owner.apiVersion))) return undefined;
+  if (STATEFUL_KINDS.has(kindOf(object)) && owner.kind !== SEALED_SECRET) return undefined;
+  const ref = { group: groupOf(owner.apiVersion), kind: owner.kind, name: owner.name };
+  const keys = [refKey(namespace === undefined ? ref : { ...ref, namespace }), refKey(ref)];
+  return keys.find((key) => point.object(key) !== undefined);
+}
+
+/** A running operator is expected to write a restored custom resource's status within this time. */
+export const OPERATOR_STATUS_TIMEOUT = seconds(20);
+
+/**
+ * True if a restored custom resource still has no status after the timeout, and the point contains objects that its
+ * operator created in the source. Waiting for the resource to become ready would then block restoring those objects.
+ * @param live the custom resource in the target cluster
+ * @param waited the time since it was restored
+ */
+export function hasNoRunningOperator(live: KubeObject, waited: Millis, point: Point): boolean {
+  if (waited < OPERATOR_STATUS_TIMEOUT || !isCustom(groupOf(live.apiVersion))) return false;
+  if (Object.keys(fieldsAt(live, 'status') ?? {}).length > 0) return false;
+  return point.manifest.objects.some(({ key }) => {
+    const owned = point.object(key);
+    if (owned === undefined || arrayAt(owned, 'metadata', 'ownerReferences').length === 0) return false;
+    return owningCustomResource(owned, point) === objectKey(live);
+  });
+}

@@ -1,0 +1,137 @@
+/** Assessment rules for a scenario whose region has failed or whose failover is in progress. Pure. */
+import { findCondition } from '../conditions.ts';
+import { firstFew } from '../first-few.ts';
+import { elapsed, formatDuration, fromRfc3339 } from '../time.ts';
+import { type Assessment, conditionOf, hasReason, type Rule } from './assessment.ts';
+import { activeRegionOf, directionOf, isLost, isMoved, type ScenarioFacts } from './facts.ts';
+import { timeToDecide } from './figures.ts';
+
+export const failingOver: Rule = ({ running }) =>
+  running?.spec.kind === 'Failover' ? assessRunningMove(running, 'Failing over') : undefined;
+
+/**
+ * Assesses a move that has not ended, and that may be blocked until the user acts.
+ * @param state the label to show once the move has started
+ */
+export function assessRunningMove(running: NonNullable<ScenarioFacts['running']>, state: string): Assessment {
+  const { status, name } = running;
+  if (
+    status.phase !== 'Running' &&
+    findCondition(status.conditions ?? [], 'Admitted')?.reason === 'WaitsForApproval'
+  )
+    return {
+      urgency: 'Act',
+      state: 'Approval required',
+      why: status.message ?? name,
+      next: `approve ${name}`,
+      execution: name,
+    };
+  if (findCondition(status.conditions ?? [], 'Admitted')?.reason === 'FailoversPerHour')
+    return {
+      urgency: 'Act',
+      state: 'Down, hourly failover limit reached',
+      why: status.message ?? name,
+      next: `cancel ${name} and fail over manually, or wait until the limit allows it to start`,
+      execution: name,
+    };
+  const failed = (status.steps ?? []).filter(({ phase }) => phase === 'Failed').map(({ id }) => id);
+  return failed.length === 0
+    ? assessRunningExecution(running, state)
+    : {
+        urgency: 'Act',
+        state: `${state}, with failed steps`,
+        why: `failed: ${firstFew(failed, 3)}`,
+        next: `check the errors in DRExecution ${name}; the other steps continue`,
+        execution: name,
+      };
+}
+
+/** @param state the label to show once the execution has started */
+export function assessRunningExecution(
+  { name, spec, status }: NonNullable<ScenarioFacts['running']>,
+  state: string,
+): Assessment {
+  const { phase = 'Pending', progress, message = 'queued' } = status;
+  return {
+    urgency: 'Busy',
+    state: phase === 'Pending' ? `${spec.kind} pending` : state,
+    why: progress === undefined ? `${name}: ${message}` : `${name}: ${progress} steps`,
+    execution: name,
+  };
+}
+
+export const regionDown: Rule = (facts) => {
+  const { active, scenario } = facts;
+  if (!isLost(active)) return undefined;
+  const region = activeRegionOf(scenario);
+  if (isMoved(scenario))
+    return {
+      urgency: 'Act',
+      state: 'Down after failover',
+      why: `${region} is down, and the application was not protected after it moved there`,
+      next: `bring ${region} back, or recover from the data that remains in ${directionOf(scenario).from}`,
+    };
+  if (scenario.status.recoveryPoint === undefined)
+    return {
+      urgency: 'Act',
+      state: 'Down, no recovery point',
+      why: `${region} is down, and there is no verified recovery point`,
+      next: `bring ${region} back, or fail over to an unverified recovery point by specifying its name`,
+    };
+  return failoverFailed(facts) ?? automaticFailoverStarting(facts) ?? manualFailoverRequired(facts);
+};
+
+/** Checked before the AutomaticFailover condition, which reports FailoverStarted even if that failover failed. */
+const failoverFailed: Rule = (facts) => {
+  const { active, failed } = facts;
+  const [lost, started] = [active?.status.failingSince, failed?.status.startedAt].map((time = '') =>
+    fromRfc3339(time),
+  );
+  // A failover that started before this outage is unrelated to it.
+  if (
+    failed?.spec.kind !== 'Failover' ||
+    lost === undefined ||
+    started === undefined ||
+    elapsed(lost, started) < 0
+  )
+    return undefined;
+  return {
+    urgency: 'Act',
+    state: 'Down, failover failed',
+    why: `${failed.name}: ${failed.status.message ?? 'failed'}`,
+    next: `fix the cause, then ${failoverAdvice(facts)}`,
+    remedy: 'Failover',
+    execution: failed.name,
+  };
+};
+
+const automaticFailoverStarting: Rule = (facts) => {
+  const automatic = conditionOf(facts, 'AutomaticFailover');
+  return hasReason(automatic, 'Armed', 'FailoverStarted')
+    ? { urgency: 'Busy', state: 'Down, failover starting', why: automatic?.message ?? '' }
+    : undefined;
+};
+
+function manualFailoverRequired(facts: ScenarioFacts): Assessment {
+  const blocker = automaticFailoverBlocker(facts);
+  return {
+    urgency: 'Act',
+    state: blocker === undefined ? 'Down, failover required' : 'Down, automatic failover blocked',
+    why: blocker ?? `${activeRegionOf(facts.scenario)} is down, and failover is manual`,
+    next: failoverAdvice(facts),
+    remedy: 'Failover',
+  };
+}
+
+/** Why automatic failover is configured but has not started, for a scenario whose region has failed. */
+export function automaticFailoverBlocker(facts: ScenarioFacts): string | undefined {
+  const automatic = conditionOf(facts, 'AutomaticFailover');
+  return hasReason(automatic, 'ManualMode', 'Armed', 'FailoverStarted') ? undefined : automatic?.message;
+}
+
+function failoverAdvice(facts: ScenarioFacts): string {
+  const left = timeToDecide(facts);
+  const inTime =
+    left > 0 ? `within ${formatDuration(left)} to meet the RTO` : 'now: the RTO can no longer be met';
+  return `fail over to ${directionOf(facts.scenario).to} ${inTime}`;
+}

@@ -1,0 +1,30 @@
+import { expect, it } from 'vitest';
+import { ago, aScenario, NOW, point, regions } from '../../../test/support/overview/fixtures.ts';
+import { isRecoverable, regionFailureImpact } from './region-failure-impact.ts';
+
+it('counts the scenarios that would need action or be unrecoverable, and names the largest loss', () => {
+  const scenarios = [
+    aScenario(),
+    aScenario(
+      { recoveryPoint: { ...point, confirmedAt: ago(90) } },
+      [['AutomaticFailover', 'Armed', 'True']],
+      'billing',
+    ),
+    aScenario({ recoveryPoint: undefined }, [], 'new'),
+  ];
+  const facts = { now: NOW, regions: regions(), executions: [], scenarios };
+
+  expect(regionFailureImpact('west', facts)).toEqual({
+    scenarios: 3,
+    waiting: 2,
+    forGood: 1,
+    worst: { name: 'billing', lossMillis: 90_000 },
+  });
+  expect(regionFailureImpact('north', facts)).toEqual({ scenarios: 0, waiting: 0, forGood: 0 });
+});
+
+it('does not count a scenario as recoverable if it has moved or would lose its volume data', () => {
+  expect(isRecoverable(aScenario({ activeRegion: 'north' }))).toBe(false);
+  expect(isRecoverable(aScenario())).toBe(true);
+  expect(isRecoverable(aScenario({}, [['VolumeDataProtected', 'VolumeDataNotCopied']]))).toBe(false);
+});

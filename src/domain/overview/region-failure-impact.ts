@@ -1,0 +1,56 @@
+/** Predicts the impact of a region failure on the scenarios that run in that region. Pure. */
+import { findCondition } from '../conditions.ts';
+import { type Millis, toRfc3339 } from '../time.ts';
+import {
+  activeRegionOf,
+  gatherScenarioFacts,
+  isMoved,
+  type OverviewFacts,
+  type ScenarioObject,
+} from './facts.ts';
+import { lineOf } from './overview.ts';
+
+export interface RegionFailureImpact {
+  readonly scenarios: number;
+  /** The number of scenarios that would need user action. */
+  readonly needingAction: number;
+  /** The number of scenarios that could not be recovered: they have no recovery point, or have already moved. */
+  readonly unrecoverable: number;
+  /** The recoverable scenario with the largest data loss. */
+  readonly worst?: { readonly name: string; readonly lossMillis: Millis };
+}
+
+/** Assesses the scenarios as if the region had failed, so the prediction matches what a real outage would show. */
+export function regionFailureImpact(region: string, facts: OverviewFacts): RegionFailureImpact {
+  const at = toRfc3339(facts.now);
+  const lost = { verdict: 'Failed', verdictSince: at, failingSince: at } as const;
+  const afterFailure: OverviewFacts = {
+    ...facts,
+    regions: facts.regions.map((item) =>
+      item.name === region ? { name: region, status: { ...item.status, ...lost } } : item,
+    ),
+  };
+  const affected = facts.scenarios
+    .filter((item) => activeRegionOf(item) === region)
+    .map((scenario) => ({ scenario, line: lineOf(gatherScenarioFacts(scenario, afterFailure)) }));
+  const recoverable = affected.filter(({ scenario }) => scenario.status.recoveryPoint && !isMoved(scenario));
+  const [worst] = recoverable
+    .flatMap(({ line: { name, lossMillis } }) => (lossMillis === undefined ? [] : [{ name, lossMillis }]))
+    .toSorted((a, b) => b.lossMillis - a.lossMillis);
+  return {
+    scenarios: affected.length,
+    needingAction: affected.filter(({ line }) => line.urgency === 'Act').length,
+    unrecoverable: affected.length - recoverable.length,
+    ...(worst && { worst }),
+  };
+}
+
+/**
+ * Whether the scenario could be recovered now, within both objectives and with all of its data. The conditions of a
+ * scenario that has moved may still describe the region that it left.
+ */
+export const isRecoverable = (scenario: ScenarioObject): boolean =>
+  !isMoved(scenario) &&
+  ['Protected', 'Feasible', 'VolumeDataProtected'].every(
+    (type) => findCondition(scenario.status.conditions, type)?.status === 'True',
+  );

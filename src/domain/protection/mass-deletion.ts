@@ -1,0 +1,148 @@
+/**
+ * Detects mass deletions in the source, such as a deleted namespace or a failed upgrade. Captures continue regardless,
+ * so the last point that contains the objects would soon be pruned. Each new point is compared with the previous one and,
+ * because a deletion can span several captures, with the largest point of the last day. Pure.
+ */
+
+import { type ObjectRef, parseRefKey } from '../../api/object.ts';
+import { truncate } from '../../api/truncate.ts';
+import type { DRScenarioSpec, DRScenarioStatus } from '../../api/v1alpha1/dr-scenario.ts';
+import { counted } from '../counted.ts';
+import { firstFew } from '../first-few.ts';
+import { exclusionMatcher } from '../graph/exclusion.ts';
+import { selectedKindMatcher } from '../graph/select.ts';
+import type { Instant } from '../time.ts';
+import { fromRfc3339, instant } from '../time.ts';
+import type { PointManifest } from './point.ts';
+import { isVerified } from './point-data.ts';
+import { newestFirst } from './point-order.ts';
+import { largestRecentPoint } from './retention.ts';
+
+/** The subset of a point's manifest that is compared. */
+export interface PointOutline {
+  readonly name: string;
+  /** The refKeys of the directly selected objects. */
+  readonly objects: ReadonlySet<string>;
+  /** Every other source object that the manifest mentions. */
+  readonly others: ReadonlySet<string>;
+  /** The name of each PVC's PersistentVolume, if known, by the PVC's refKey. */
+  readonly volumes: ReadonlyMap<string, string | undefined>;
+}
+
+export interface MassDeletion {
+  /** The point that still contains the deleted objects. */
+  readonly point: string;
+  readonly message: string;
+}
+
+export function outlineOf({ name, objects, leftOut, volumes = [] }: PointManifest): PointOutline {
+  const named = objects.filter(({ why }) => why === undefined).map(({ key }) => key);
+  const supporting = objects.filter(({ why }) => why !== undefined).map(({ key }) => key);
+  return {
+    name,
+    objects: new Set(named),
+    others: new Set([...supporting, ...leftOut.map(({ key }) => key)]),
+    volumes: new Map(volumes.map(({ claim, volume }) => [claim, volume?.name])),
+  };
+}
+
+interface Comparable {
+  readonly name: string;
+  readonly sequence?: number | undefined;
+  readonly capturedAt: string;
+  readonly objects: number;
+  readonly verifiedAt?: string | undefined;
+}
+
+/**
+ * Returns the names of the points that a new point is compared with.
+ * @param accepted the sequence number up to which deletions have been confirmed as intentional
+ * @param unconfirmed the point whose deletion is still unconfirmed
+ */
+export function comparedWith(
+  points: readonly Comparable[],
+  accepted: number,
+  unconfirmed: string | undefined,
+  now: Instant,
+): readonly string[] {
+  const candidates = newestFirst(
+    points.filter((point) => isVerified(point) && (point.sequence ?? 0) > accepted),
+  ).map((point) => ({
+    name: point.name,
+    objects: point.objects,
+    verified: true,
+    capturedAt: fromRfc3339(point.capturedAt) ?? instant(0),
+  }));
+  const [newest] = candidates;
+  const names = [unconfirmed, largestRecentPoint(candidates, now)?.name, newest?.name];
+  return [...new Set(names.filter((name) => name !== undefined))];
+}
+
+/** Appended to `spec.keep` of the last point before a mass deletion, and recorded in `status.vanished.marker`. */
+export const MASS_DELETION_MARKER = 'deleted by mistake?';
+
+/** @returns `keep` with the marker appended once */
+export function withDeletionMarker(keep: string | undefined, marker: string): string {
+  const own = withoutDeletionMarker(keep, marker);
+  return own === undefined ? marker : `${own}; ${marker}`;
+}
+
+/** The deletion is unconfirmed for as long as `spec.keep` ends with the marker. */
+export const hasDeletionMarker = (keep: string | undefined, marker: string): boolean =>
+  keep?.endsWith(marker) === true;
+
+/** @returns `keep` without the marker */
+export const withoutDeletionMarker = (keep: string | undefined, marker: string): string | undefined =>
+  keep?.slice(0, hasDeletionMarker(keep, marker) ? -`; ${marker}`.length : undefined) || undefined;
+
+/** Returns the description of the unconfirmed mass deletion, if there is one. */
+export const unconfirmedDeletion = ({ vanished }: Pick<DRScenarioStatus, 'vanished'>): string | undefined =>
+  vanished?.point === undefined ? undefined : (vanished.message ?? vanished.point);
+
+/** Smaller deletions are normal in any application. */
+const MIN_DELETED_OBJECTS = 3;
+/** The schema's limit for `status.vanished.message`. */
+const MAX_MESSAGE_LENGTH = 1024;
+const MAX_LISTED_OBJECTS = 5;
+
+/** @returns undefined if the new point still has most of the earlier point's objects that are still selected */
+export function detectMassDeletion(
+  earlier: PointOutline,
+  now: PointOutline,
+  { namespaces, includeKinds, excludeKinds, exclude }: DRScenarioSpec['resources'],
+): MassDeletion | undefined {
+  const selected = new Set(namespaces);
+  const isExcluded = exclusionMatcher({ excludeKinds, exclude });
+  const isChosen = selectedKindMatcher({ includeKinds });
+  const isWanted = (ref: ObjectRef): boolean =>
+    ref.namespace !== undefined && selected.has(ref.namespace) && isChosen(ref) && !isExcluded(ref);
+  const expected = [...earlier.objects].filter((key) => {
+    const ref = parseRefKey(key);
+    return ref !== undefined && isWanted(ref);
+  });
+  const isThere = (key: string): boolean => now.objects.has(key) || now.others.has(key);
+  const gone = expected.filter((key) => !isThere(key));
+  const pvcs = expected.filter((key) => earlier.volumes.has(key));
+  // A StatefulSet recreates a deleted PVC with an empty volume.
+  const emptied = pvcs.filter((key) => isDifferentVolume(earlier.volumes.get(key), now.volumes.get(key)));
+  const lostPvcs = pvcs.filter((key) => !isThere(key) || emptied.includes(key));
+  const isMassDeletion = gone.length >= MIN_DELETED_OBJECTS && gone.length * 2 >= expected.length;
+  if (!isMassDeletion && (lostPvcs.length === 0 || lostPvcs.length * 2 < pvcs.length)) return undefined;
+  const parts = [
+    ...(gone.length === 0
+      ? []
+      : [
+          `${gone.length} of ${counted(expected.length, 'object')} were deleted: ${firstFew(gone, MAX_LISTED_OBJECTS)}`,
+        ]),
+    ...(emptied.length === 0
+      ? []
+      : [
+          `${counted(emptied.length, 'PVC')} ${emptied.length === 1 ? 'was' : 'were'} bound to a different volume: ${firstFew(emptied, MAX_LISTED_OBJECTS)}`,
+        ]),
+  ];
+  const message = `since recovery point ${earlier.name}, ${parts.join('; ')}`;
+  return { point: earlier.name, message: truncate(message, MAX_MESSAGE_LENGTH) };
+}
+
+const isDifferentVolume = (before: string | undefined, now: string | undefined): boolean =>
+  before !== undefined && now !== undefined && before !== now;

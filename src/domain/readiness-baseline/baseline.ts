@@ -1,0 +1,76 @@
+/**
+ * Maintains each object's readiness baseline: its best state during the last day, because the newest recovery point
+ * may have been captured during the outage. An improvement always counts. A regression counts only in a Healthy
+ * region, and only after it has lasted a day. An object without a baseline is assumed to have been ready.
+ */
+import { elapsed, fromRfc3339, type Instant, type Millis, minutes, toRfc3339 } from '../time.ts';
+import type { RunningTemplate } from './running-template.ts';
+import type { UnreadyState } from './unready-state.ts';
+
+/** The baseline fields of an object in a recovery point's manifest. */
+export interface ReadinessBaseline {
+  /** The object's best state. Absent if it was ready, or is unknown. */
+  readonly stood?: UnreadyState | undefined;
+  /** Since when the object has been worse than its baseline, in RFC 3339. */
+  readonly worseSince?: string | undefined;
+  /** The readiness signals that the object has reported (graph/readiness/signs.ts). */
+  readonly shown?: readonly string[] | undefined;
+  /** The Pod template that the object ran, if a plain copy would start a different one. */
+  readonly ran?: RunningTemplate | undefined;
+}
+
+export interface BaselineCheck {
+  /** Whether the region was healthy, as far as is known. */
+  readonly isHealthy: boolean;
+  /** The time on this operator's clock, like every time in this module. */
+  readonly at: Instant;
+}
+
+/** A regression that lasts this long is treated as the object's normal state, not as an incident. */
+export const BASELINE_WINDOW: Millis = minutes(24 * 60);
+
+export interface ObservedReadiness {
+  /** Undefined if the object was ready. */
+  readonly stood: UnreadyState | undefined;
+  readonly shown: readonly string[];
+  readonly ran?: RunningTemplate | undefined;
+}
+
+/**
+ * @param before undefined if the object has no baseline yet
+ * @returns undefined if it still has none
+ */
+export function nextBaseline(
+  { stood, shown, ran }: ObservedReadiness,
+  before: ReadinessBaseline | undefined,
+  { isHealthy, at }: BaselineCheck,
+): ReadinessBaseline | undefined {
+  const now: ReadinessBaseline = { stood, shown, ran };
+  if (before === undefined) return stood === undefined || isHealthy ? now : undefined;
+  if (stood === undefined || rank(stood) > rank(before.stood)) return now;
+  // If nothing is running or the region is failing, keep the previously recorded template.
+  const isRepresentative = isHealthy && stood.available !== 0;
+  const known: ReadinessBaseline = {
+    stood: before.stood,
+    shown: union(before.shown, shown),
+    ran: isRepresentative ? ran : before.ran,
+  };
+  // Keep the earlier message too, so that an unchanged state does not produce a new recovery point.
+  if (rank(stood) === rank(before.stood) || !isHealthy) return known;
+  const since = fromRfc3339(before.worseSince ?? '') ?? at;
+  return elapsed(since, at) < BASELINE_WINDOW ? { ...known, worseSince: toRfc3339(since) } : now;
+}
+
+const union = (before: readonly string[] = [], now: readonly string[]): readonly string[] => [
+  ...new Set([...before, ...now]),
+];
+
+/** A higher rank is a better state. */
+const rank = (stood: UnreadyState | undefined): number =>
+  stood === undefined ? Number.POSITIVE_INFINITY : (stood.available ?? 0);
+
+/** Whether a regression has lasted long enough that an unchanged object must be evaluated again. */
+export function isBaselineExpired({ worseSince }: ReadinessBaseline, now: Instant): boolean {
+  const since = worseSince === undefined ? undefined : fromRfc3339(worseSince);
+  return since !== undefined && elapsed(since, now) >= BASELINE_WINDOW;
+}

@@ -1,0 +1,109 @@
+/**
+ * Finds the Pod template that a workload actually ran in the source, when a plain copy would start a different one
+ * or none: during a rollout that may never finish (a bad image, a canary), or while it is paused. That information
+ * is in ReplicaSets and ControllerRevisions, which are not replicated. It also records a replica count that a quota
+ * limited, because a copy at full scale would use up the quota of other workloads.
+ */
+import { isDeepStrictEqual } from 'node:util';
+import { at, type Fields, fieldsAt, numberAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { kindOf } from '../graph/kinds.ts';
+import { type Replicas, replicasOf } from '../graph/readiness/replicas.ts';
+import { conditionOf } from '../graph/readiness/verdict.ts';
+
+export interface RunningTemplate {
+  /** The value for `spec.template`. */
+  readonly template: Fields;
+  /** The value for `spec.replicas`, if a quota limited the workload. */
+  readonly replicas?: number | undefined;
+  /** Explains how the restored workload differs from its spec. It is shown after the object's name. */
+  readonly note: string;
+}
+
+/**
+ * Chooses the template that most Pods run. A tie goes to the older one, which has worked for longer.
+ * @param owned the ReplicaSets and ControllerRevisions that the workload controls
+ * @returns undefined if a plain copy starts the same Pods, or nothing is running
+ */
+export function runningTemplateOf(
+  workload: KubeObject,
+  owned: readonly KubeObject[],
+): RunningTemplate | undefined {
+  const ran = startedBy(workload, owned);
+  const replicas = replicasOf(workload);
+  const template = ran?.template ?? fieldsAt(workload, 'spec', 'template');
+  if (replicas === undefined || template === undefined || !isShortOfQuota(workload, replicas)) return ran;
+  const { available, wanted } = replicas;
+  const note = `is restored with the ${available} of ${wanted} replicas that a quota allowed in the source: scale it up when quota is available`;
+  return { template, replicas: available, note: ran === undefined ? note : `${note}; it ${ran.note}` };
+}
+
+const isShortOfQuota = (workload: KubeObject, { available, wanted }: Replicas): boolean =>
+  available < wanted &&
+  conditionOf(workload, 'ReplicaFailure')?.status === 'True' &&
+  conditionOf(workload, 'ReplicaFailure')?.message?.includes('exceeded quota') === true;
+
+function startedBy(workload: KubeObject, owned: readonly KubeObject[]): RunningTemplate | undefined {
+  const newest = fieldsAt(workload, 'spec', 'template');
+  if (newest === undefined) return undefined;
+  const most = templateOfMost(workload, owned);
+  const isPaused = ROLLED_OUT.includes(kindOf(workload)) && at(workload, 'spec', 'paused') === true;
+  if (most !== undefined && !isDeepStrictEqual(most, withoutControllerFields(newest)))
+    return {
+      template: most,
+      note: `${OLDER_TEMPLATE_NOTE}${isPaused ? `, and ${UNPAUSED_NOTE}` : ''}: apply the newest template again to resume the rollout`,
+    };
+  const serves = most !== undefined || (replicasOf(workload)?.available ?? 0) > 0;
+  return isPaused && serves ? { template: newest, note: UNPAUSED_NOTE } : undefined;
+}
+
+/** The kinds that keep a ReplicaSet per template, and do not start Pods from a new one while paused. */
+const ROLLED_OUT: readonly string[] = ['Deployment.apps', 'Rollout.argoproj.io'];
+
+const OLDER_TEMPLATE_NOTE =
+  'uses the Pod template that most of its Pods ran in the source, because its rollout was incomplete';
+const UNPAUSED_NOTE = 'is not paused as it was in the source, because it would otherwise start no Pods';
+
+/** Returns undefined if no Pod is available, or availability is unknown. */
+function templateOfMost(workload: KubeObject, owned: readonly KubeObject[]): Fields | undefined {
+  if (kindOf(workload) === 'StatefulSet.apps') return templateOfRevision(workload, owned);
+  if (!ROLLED_OUT.includes(kindOf(workload))) return undefined;
+  const [busiest] = owned.toSorted(
+    (a, b) => availableIn(b) - availableIn(a) || revisionOf(a) - revisionOf(b),
+  );
+  if (busiest === undefined || availableIn(busiest) === 0) return undefined;
+  const template = fieldsAt(busiest, 'spec', 'template');
+  return template && withoutControllerFields(template);
+}
+
+function templateOfRevision(set: KubeObject, owned: readonly KubeObject[]): Fields | undefined {
+  const { currentRevision, updateRevision } = fieldsAt(set, 'status') ?? {};
+  const countOf = (field: string) => numberAt(set, 'status', field) ?? 0;
+  const isOlder =
+    currentRevision !== updateRevision && countOf('currentReplicas') >= countOf('updatedReplicas');
+  if (!isOlder || countOf('availableReplicas') === 0) return undefined;
+  const revision = owned.find(({ metadata }) => metadata.name === currentRevision);
+  const template = fieldsAt(revision, 'data', 'spec', 'template');
+  return template && withoutControllerFields(template);
+}
+
+const availableIn = (set: KubeObject): number => numberAt(set, 'status', 'availableReplicas') ?? 0;
+
+const revisionOf = ({ metadata }: KubeObject): number =>
+  Number(
+    metadata.annotations?.['deployment.kubernetes.io/revision'] ??
+      metadata.annotations?.['rollout.argoproj.io/revision'] ??
+      0,
+  );
+
+/** Removes what controllers add to a template: the hash label, the creation timestamp and the patch directive. */
+function withoutControllerFields(template: Fields): Fields {
+  const { $patch: _patch, ...own } = template;
+  const { creationTimestamp: _created, ...metadata } = fieldsAt(template, 'metadata') ?? {};
+  const {
+    'pod-template-hash': _hash,
+    'rollouts-pod-template-hash': _ofRollout,
+    ...labels
+  } = fieldsAt(metadata, 'labels') ?? {};
+  return { ...own, metadata: { ...metadata, labels } };
+}

@@ -1,0 +1,19 @@
+/** Builds the report warnings about objects that were not ready, or not fully rolled out, in the source. */
+import { counted } from '../counted.ts';
+import { firstFew } from '../first-few.ts';
+import type { PointManifest } from '../protection/point.ts';
+
+const MAX_LISTED = 20;
+
+/** @returns no warnings if all objects were ready or have no baseline */
+export function baselineWarnings({ objects }: Pick<PointManifest, 'objects'>): readonly string[] {
+  const ran = objects.flatMap(({ key, ran: by }) => (by === undefined ? [] : [`${key} ${by.note}.`]));
+  const unready = objects.flatMap(({ key, stood }) =>
+    stood === undefined ? [] : [`${key} (${stood.message})`],
+  );
+  if (unready.length === 0) return ran.slice(0, MAX_LISTED);
+  return [
+    `${counted(unready.length, 'object')} not ready in the source either, so not waited for: ${firstFew(unready, MAX_LISTED)}.`,
+    ...ran.slice(0, MAX_LISTED),
+  ];
+}

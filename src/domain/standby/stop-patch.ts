@@ -1,0 +1,47 @@
+/** Builds the patch that stops a running workload. It uses the standby rules, so the change can be undone. */
+import type { KubeObject } from '../../api/object.ts';
+import { parsePointer, valueAt } from '../json-pointer.ts';
+import { isStandby, STANDBY_ANNOTATION, withStandbyAnnotation } from './annotation.ts';
+import { inert } from './inert.ts';
+
+export type StopPlan =
+  /** A JSON merge patch. */
+  | { readonly kind: 'patch'; readonly patch: object }
+  | { readonly kind: 'at-rest' }
+  /** No rule says how to stop this kind. */
+  | { readonly kind: 'unknown' };
+
+/** Changes only `spec`. The finalizers of a live object belong to the controllers that added them. */
+export function planStop(live: KubeObject): StopPlan {
+  if (isStandby(live)) return { kind: 'at-rest' };
+  const standby = inert(live);
+  if (standby.kind === 'held-back') return { kind: 'unknown' };
+  const changes = standby.changes.filter(({ field }) => field.startsWith('/spec/'));
+  if (changes.length === 0) return { kind: 'at-rest' };
+  const annotation = withStandbyAnnotation(live, changes).metadata.annotations?.[STANDBY_ANNOTATION];
+  const fields = changes.map(({ field }) => {
+    const path = parsePointer(field) ?? [];
+    return nestedPatch(path, valueAt(standby.object, path) ?? null);
+  });
+  const patch = fields.reduce(mergePatches, {
+    metadata: { annotations: { [STANDBY_ANNOTATION]: annotation } },
+  });
+  return { kind: 'patch', patch };
+}
+
+type Patch = { readonly [field: string]: unknown };
+
+function nestedPatch([name = '', ...below]: readonly string[], value: unknown): Patch {
+  return { [name]: below.length === 0 ? value : nestedPatch(below, value) };
+}
+
+function mergePatches(a: Patch, b: Patch): Patch {
+  const both = Object.entries(b).map(([name, value]) => {
+    const before = a[name];
+    return [name, isPatch(before) && isPatch(value) ? mergePatches(before, value) : value] as const;
+  });
+  return { ...a, ...Object.fromEntries(both) };
+}
+
+const isPatch = (value: unknown): value is Patch =>
+  typeof value === 'object' && value !== null && !Array.isArray(value);

@@ -1,0 +1,54 @@
+/** Describes each PVC after a recovery, for the report: it has its data, is empty, or waits for a volume. Pure. */
+import { MAX_VOLUME_STATUSES, type PvcState } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointManifest, PointVolume } from '../protection/point.ts';
+import type { PvcDataState } from './pvc-data-state.ts';
+import { isCopied } from './shared-storage.ts';
+
+/** Worst first, because a long list is truncated. */
+const ORDER: readonly PvcState['state'][] = ['Wrong', 'Waiting', 'Empty', 'HasData'];
+
+/**
+ * @param manifest with the recovery region's names
+ * @param dataStates by refKey; omits PVCs that were not checked or have no volume yet
+ * @param lostSince describes the data loss since an RFC 3339 time; returns undefined if it is unknown
+ */
+export function pvcStates(
+  { volumes = [] }: Pick<PointManifest, 'volumes'>,
+  dataStates: ReadonlyMap<string, PvcDataState>,
+  lostSince: (time: string) => string | undefined = () => undefined,
+): PvcState[] {
+  return volumes
+    .map((volume) => {
+      const dataState = dataStates.get(volume.claim);
+      const restoredAsOf = dataState?.kind === 'proven' ? volume.instant : undefined;
+      const lost = restoredAsOf === undefined ? undefined : lostSince(restoredAsOf);
+      const state = { claim: volume.claim, ...stateOf(volume, dataState) };
+      return lost === undefined ? state : { ...state, lost };
+    })
+    .toSorted((a, b) => ORDER.indexOf(a.state) - ORDER.indexOf(b.state))
+    .slice(0, MAX_VOLUME_STATUSES);
+}
+
+function stateOf(volume: PointVolume, dataState: PvcDataState | undefined): Omit<PvcState, 'claim'> {
+  switch (dataState?.kind) {
+    case 'proven':
+      return {
+        state: 'HasData',
+        message: `restored with data as of ${volume.instant ?? 'the recovery point'}`,
+      };
+    case 'kept':
+      return { state: 'HasData', message: `${dataState.message}, with the data that was last written there` };
+    case 'empty':
+      return { state: 'Empty', message: `the PVC is empty: ${dataState.message}` };
+    case 'refuted':
+      return { state: 'Wrong', message: dataState.message };
+    case 'pending':
+    case 'waits-for-pod':
+      return { state: 'Waiting', message: dataState.message };
+    case undefined:
+      break;
+  }
+  return isCopied(volume) || volume.strategy === 'Shared'
+    ? { state: 'Waiting', message: 'the restored data has not been verified' }
+    : { state: 'Empty', message: `the PVC is created empty: ${volume.reason}` };
+}

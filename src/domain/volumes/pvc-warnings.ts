@@ -1,0 +1,47 @@
+/** Builds the report's warnings about PVC data, which an administrator must read before relying on a recovery. Pure. */
+import type { PvcState } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { counted } from '../counted.ts';
+import { firstFew } from '../first-few.ts';
+import type { PointManifest } from '../protection/point.ts';
+import type { PvcDataState } from './pvc-data-state.ts';
+
+const MAX_LISTED_PVCS = 20;
+
+/** Returns the PVCs that have data in the source region but were restored empty. */
+export function emptyPvcs(
+  { volumesWithoutData }: Pick<PointManifest, 'volumesWithoutData'>,
+  states: readonly PvcState[],
+): readonly string[] {
+  const notEmpty = new Set(states.flatMap(({ claim, state }) => (state === 'Empty' ? [] : [claim])));
+  return volumesWithoutData.filter((claim) => !notEmpty.has(claim));
+}
+
+export function pvcWarnings(
+  manifest: Pick<PointManifest, 'volumesWithoutData' | 'sourceRegion'>,
+  states: readonly PvcState[],
+  dataStates: ReadonlyMap<string, PvcDataState>,
+): readonly string[] {
+  const { sourceRegion } = manifest;
+  const empty = emptyPvcs(manifest, states);
+  const shared = [...dataStates].flatMap(([claim, dataState]) =>
+    dataState.kind === 'kept' && dataState.isShared ? [claim] : [],
+  );
+  const unverified = states.filter(
+    ({ claim, state }) => state !== 'Empty' && state !== 'HasData' && dataStates.has(claim),
+  );
+  return [
+    ...(empty.length === 0
+      ? []
+      : [
+          `The data of ${counted(empty.length, 'PVC')} was NOT restored. Now empty: ${firstFew(empty, MAX_LISTED_PVCS)}. Restore the data by other means before relying on these workloads.`,
+        ]),
+    ...(shared.length === 0
+      ? []
+      : [
+          `${counted(shared.length, 'PVC')} restored on the same storage as in ${sourceRegion}: ${firstFew(shared, MAX_LISTED_PVCS)}. Nothing prevents both regions from writing to it at once. Make sure that ${sourceRegion} has stopped writing.`,
+        ]),
+    ...unverified
+      .slice(0, MAX_LISTED_PVCS)
+      .map(({ claim, message }) => `The data of ${claim} could not be verified: ${message}.`),
+  ];
+}

@@ -1,0 +1,37 @@
+/** Warns about PVCs of one unit that were captured at different times, and so may be inconsistent. */
+import { parseRefKey } from '../../api/object.ts';
+import type { PointManifest, PointVolume } from '../protection/point.ts';
+import { fromRfc3339, type Instant } from '../time.ts';
+
+/** Timestamps may differ by the clock's resolution even within one group snapshot. */
+const SAME_INSTANT_MS = 1;
+
+const instantsOf = (volumes: readonly PointVolume[]): readonly Instant[] =>
+  volumes.flatMap(({ instant: text }) => (text === undefined ? [] : (fromRfc3339(text) ?? [])));
+
+/**
+ * Returns a warning for each unit whose PVCs were captured at different times, because an application that writes
+ * to several of them may find them inconsistent. A shared PVC counts for every unit that uses it.
+ */
+export function snapshotSkewWarnings(
+  volumes: readonly PointVolume[],
+  { units, edges }: Pick<PointManifest, 'units' | 'edges'>,
+): readonly string[] {
+  const byClaim = new Map(volumes.map((volume) => [volume.claim, volume]));
+  const objectsOf = new Map(units.map(({ id, objects }) => [id, objects]));
+  return units.flatMap(({ id, objects }) => {
+    const needed = edges.filter(({ from }) => from === id).flatMap(({ to }) => objectsOf.get(to) ?? []);
+    const pvcs = new Set([...objects, ...needed].filter((key) => byClaim.has(key)));
+    const used = [...pvcs].flatMap((key) => byClaim.get(key) ?? []);
+    return describe(id, used) ?? [];
+  });
+}
+
+function describe(unit: string, used: readonly PointVolume[]): string | undefined {
+  const instants = instantsOf(used);
+  if (instants.length < 2) return undefined;
+  const skew = Math.max(...instants) - Math.min(...instants);
+  if (skew <= SAME_INSTANT_MS) return undefined;
+  const names = used.map(({ claim }) => parseRefKey(claim)?.name ?? claim).join(', ');
+  return `the PVCs of ${unit} were captured ${Math.round(skew)} ms apart (${names}): data written across them may be inconsistent`;
+}

@@ -1,0 +1,10 @@
+/** How long a capture waits for volume snapshots. Pure. */
+import type { VolumesSpec } from '../../api/v1alpha1/dr-scenario-volumes.ts';
+import { type Millis, minutes, parseDuration } from '../time.ts';
+
+export const snapshotTimeoutOf = (volumes: VolumesSpec | undefined): Millis =>
+  parseDuration(volumes?.snapshotTimeout ?? '') ?? minutes(5);
+
+/** The first snapshot of a cloud disk copies all of it, which can take hours. */
+export const firstSnapshotTimeoutOf = ({ firstSnapshotTimeout = '' }: VolumesSpec): Millis =>
+  parseDuration(firstSnapshotTimeout) ?? minutes(4 * 60);

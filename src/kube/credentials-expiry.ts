@@ -1,0 +1,32 @@
+/**
+ * Determines when the credentials of a kubeconfig expire, so that users can be warned in advance. After expiry the
+ * server only returns 401, without a reason.
+ */
+import { numberAt, parseJson } from '../api/fields.ts';
+import { type Instant, instant } from '../domain/time.ts';
+import type { Validity } from './certificates.ts';
+
+export interface CredentialsExpiry {
+  readonly of: 'token' | 'client certificate';
+  readonly at: Instant;
+}
+
+/** @returns the earliest expiry, or undefined if the credentials state none */
+export function credentialsExpiry(
+  token: string | undefined,
+  validity: Validity | undefined,
+): CredentialsExpiry | undefined {
+  const expiries: CredentialsExpiry[] = [];
+  const expiry = expiryOf(token);
+  if (expiry !== undefined) expiries.push({ of: 'token', at: expiry });
+  if (validity !== undefined) expiries.push({ of: 'client certificate', at: validity.notAfter });
+  return expiries.toSorted((a, b) => a.at - b.at)[0];
+}
+
+/** Reads the expiry of a JSON Web Token, as issued by `kubectl create token`. Other tokens do not state one. */
+function expiryOf(token = ''): Instant | undefined {
+  const [, payload, signature] = token.split('.');
+  if (payload === undefined || signature === undefined) return undefined;
+  const seconds = numberAt(parseJson(Buffer.from(payload, 'base64url').toString('utf8')), 'exp');
+  return seconds === undefined ? undefined : instant(seconds * 1000);
+}

@@ -1,0 +1,105 @@
+import { describe, expect, test } from 'vitest';
+import { manifestOf } from '../../../test/support/execution/manifest.ts';
+import { anObject } from '../../../test/support/objects.ts';
+import { type KubeObject, objectKey } from '../../api/object.ts';
+import { BASELINE_WINDOW } from '../../domain/readiness-baseline/baseline.ts';
+import { instant } from '../../domain/time.ts';
+import {
+  areBaselinesDue,
+  baselineFields,
+  baselinesFromManifest,
+  NO_BASELINES,
+  type ScenarioBaselines,
+  updateBaselines,
+} from './baselines.ts';
+
+const KEY = 'Deployment.apps/shop/web';
+const template = (image: string) => ({
+  metadata: { labels: { app: 'web' } },
+  spec: { containers: [{ image }] },
+});
+const web = (availableReplicas: number) =>
+  anObject('Deployment', 'shop/web', {
+    metadata: { uid: 'web' },
+    spec: { replicas: 2, template: template('web:2') },
+    status: { availableReplicas, updatedReplicas: availableReplicas, replicas: availableReplicas },
+  });
+const found = (...objects: readonly KubeObject[]) => {
+  const type = { group: '', version: 'v1', kind: '', resource: '', namespaced: true, verbs: [] };
+  return new Map(objects.map((object) => [objectKey(object), { object, type }]));
+};
+const support = { infer: true, lookup: () => undefined, excluded: () => false };
+const look = (
+  object: KubeObject,
+  before: ScenarioBaselines,
+  at: number,
+  isHealthy = true,
+  made: readonly KubeObject[] = [],
+) =>
+  updateBaselines({ included: found(object), listed: found(object, ...made), support }, before, {
+    isHealthy,
+    at: instant(at),
+  });
+/** The baselines that a restarted operator loads from a point. */
+const restarted = ({ objects, isKnown }: ScenarioBaselines, region = 'eu-west') => {
+  const known = { key: KEY, apiVersion: 'apps/v1', digest: '', resourceVersion: '', bytes: 1 };
+  const told = [...objects].map(([key, standing]) => ({ ...known, key, ...baselineFields(standing) }));
+  const manifest = { ...manifestOf(), sourceRegion: 'eu-west', objects: told };
+  return baselinesFromManifest(isKnown ? { ...manifest, isStandingKnown: true } : manifest, region);
+};
+
+describe('the readiness baseline of a workload', () => {
+  test('survives an operator restart', () => {
+    const before = restarted(look(web(2), NO_BASELINES, 0));
+
+    expect(look(web(0), before, 1).objects.get(KEY)?.stood).toBeUndefined();
+    expect(
+      look(web(0), restarted(look(web(0), before, 1)), BASELINE_WINDOW + 1).objects.get(KEY)?.stood,
+    ).toMatchObject({
+      available: 0,
+    });
+  });
+
+  test('is unknown in another region, and for a point that recorded no baselines', () => {
+    expect(restarted(look(web(2), NO_BASELINES, 0), 'eu-north')).toEqual(NO_BASELINES);
+    expect(restarted(look(web(2), NO_BASELINES, 0, false))).toEqual(NO_BASELINES);
+  });
+
+  test('includes the template that last ran, even if nothing is running now', () => {
+    const older = anObject('ReplicaSet', 'shop/web-1', {
+      metadata: {
+        ownerReferences: [
+          { apiVersion: 'apps/v1', kind: 'Deployment', name: 'web', uid: 'web', controller: true },
+        ],
+      },
+      spec: { template: template('web:1') },
+      status: { availableReplicas: 2 },
+    });
+    const serving = look(web(2), NO_BASELINES, 0, true, [older]);
+
+    expect(serving.objects.get(KEY)?.ran?.template).toEqual(template('web:1'));
+    expect(look(web(0), restarted(serving), 1, false).objects.get(KEY)?.ran?.template).toEqual(
+      template('web:1'),
+    );
+  });
+});
+
+describe('unchanged objects are evaluated again', () => {
+  const at = (now: number, isHealthy = true) => ({ isHealthy, at: instant(now) });
+
+  test('once, when their region becomes or stops being Healthy', () => {
+    const unknown = look(web(0), NO_BASELINES, 0, false);
+
+    expect(areBaselinesDue(unknown, at(1, false))).toBe(false);
+    expect(areBaselinesDue(unknown, at(1))).toBe(true);
+    expect(areBaselinesDue(look(web(0), unknown, 1), at(2))).toBe(false);
+    expect(areBaselinesDue(look(web(0), unknown, 1), at(2, false))).toBe(true);
+  });
+
+  test('when one has been degraded for a day', () => {
+    const worse = look(web(0), look(web(2), NO_BASELINES, 0), 0);
+
+    expect(areBaselinesDue(worse, at(BASELINE_WINDOW - 1))).toBe(false);
+    expect(areBaselinesDue(worse, at(BASELINE_WINDOW))).toBe(true);
+  });
+});

@@ -1,0 +1,134 @@
+/**
+ * Tracks the readiness baselines of a scenario's objects from one capture to the next (see domain/readiness-baseline),
+ * and decides when unchanged objects must be evaluated again.
+ */
+import { arrayAt, at, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import { groupBy } from '../../domain/graph/group-by.ts';
+import { readinessSignalsOf } from '../../domain/graph/readiness/signals.ts';
+import type { ReadinessContext } from '../../domain/graph/types.ts';
+import type { PointManifest, PointObject } from '../../domain/protection/point.ts';
+import {
+  type BaselineCheck,
+  isBaselineExpired,
+  nextBaseline,
+  type ReadinessBaseline,
+} from '../../domain/readiness-baseline/baseline.ts';
+import { runningTemplateOf } from '../../domain/readiness-baseline/running-template.ts';
+import { unreadyStateOf } from '../../domain/readiness-baseline/unready-state.ts';
+import type { SourceObject } from '../source/source.ts';
+import type { Collection } from './collect.ts';
+
+export interface ScenarioBaselines {
+  /** By refKey. Objects without a known baseline are omitted. */
+  readonly objects: ReadonlyMap<string, ReadinessBaseline>;
+  /** Whether the region was Healthy at any check. If so, objects without a baseline were ready. */
+  readonly isKnown: boolean;
+  /** Whether the region was Healthy at the last check. */
+  readonly wasHealthy: boolean;
+}
+
+export const NO_BASELINES: ScenarioBaselines = { objects: new Map(), isKnown: false, wasHealthy: false };
+
+/** Loads the baselines from a point. @param region the current source; baselines from another region are ignored */
+export function baselinesFromManifest(
+  manifest: PointManifest | undefined,
+  region: string,
+): ScenarioBaselines {
+  if (manifest?.isStandingKnown !== true || manifest.sourceRegion !== region) return NO_BASELINES;
+  const objects = manifest.objects.map(({ key, stood, worseSince, shown, ran }) => {
+    return [key, { stood, worseSince, shown, ran }] as const;
+  });
+  return { objects: new Map(objects), isKnown: true, wasHealthy: false };
+}
+
+export function updateBaselines(
+  collection: Pick<Collection, 'included' | 'listed' | 'support'>,
+  before: ScenarioBaselines,
+  observation: BaselineCheck,
+): ScenarioBaselines {
+  const context = contextOf(collection);
+  const revisions = revisionsByOwner(collection.listed);
+  const objects = [...collection.included].flatMap(([key, { object }]) => {
+    const ran = runningTemplateOf(object, revisions.get(object.metadata.uid ?? '') ?? []);
+    const observed = { stood: unreadyStateOf(object, context), shown: readinessSignalsOf(object), ran };
+    const baseline = nextBaseline(observed, before.objects.get(key), observation);
+    return baseline === undefined ? [] : [[key, baseline] as const];
+  });
+  return {
+    objects: new Map(objects),
+    isKnown: before.isKnown || observation.isHealthy,
+    wasHealthy: observation.isHealthy,
+  };
+}
+
+/** Whether baselines can have changed even though the objects have not. */
+export function areBaselinesDue(
+  { objects, wasHealthy }: ScenarioBaselines,
+  { isHealthy, at: now }: BaselineCheck,
+): boolean {
+  if (isHealthy !== wasHealthy) return true;
+  return isHealthy && [...objects.values()].some((baseline) => isBaselineExpired(baseline, now));
+}
+
+/** Provides the other source objects that a readiness check needs. */
+function contextOf({ included, listed, support }: Parameters<typeof updateBaselines>[0]): ReadinessContext {
+  const slices = slicesByService(listed);
+  return {
+    bindingMode: (storageClass) => {
+      const found = included.get(`StorageClass.storage.k8s.io/${storageClass}`)?.object;
+      if (found === undefined) return undefined;
+      return textAt(found, 'volumeBindingMode') === 'WaitForFirstConsumer'
+        ? 'WaitForFirstConsumer'
+        : 'Immediate';
+    },
+    hasReadyEndpoint: (namespace, service) => slices.get(`${namespace}/${service}`)?.some(hasReadyEndpoint),
+    shown: () => [],
+    rules: support.rules?.readiness ?? [],
+  };
+}
+
+/** Returns ReplicaSets and ControllerRevisions, which record earlier Pod templates, by the uid of their workload. */
+function revisionsByOwner(
+  listed: ReadonlyMap<string, SourceObject>,
+): ReadonlyMap<string, readonly KubeObject[]> {
+  const revisions = [...listed].flatMap(([key, { object }]) =>
+    key.startsWith('ReplicaSet.apps/') || key.startsWith('ControllerRevision.apps/') ? [object] : [],
+  );
+  return groupBy(
+    revisions,
+    ({ metadata }) => metadata.ownerReferences?.find((owner) => owner.controller)?.uid ?? '',
+  );
+}
+
+/** Returns EndpointSlices by the `namespace/name` of their Service. */
+function slicesByService(
+  listed: ReadonlyMap<string, SourceObject>,
+): ReadonlyMap<string, readonly KubeObject[]> {
+  const slices = [...listed].flatMap(([key, { object }]) =>
+    key.startsWith('EndpointSlice.discovery.k8s.io/') ? [object] : [],
+  );
+  return groupBy(
+    slices,
+    ({ metadata: { namespace, labels } }) => `${namespace}/${labels?.['kubernetes.io/service-name']}`,
+  );
+}
+
+/** The API defines an endpoint with no `ready` condition as ready. */
+const hasReadyEndpoint = (slice: KubeObject): boolean =>
+  arrayAt(slice, 'endpoints').some((endpoint) => at(endpoint, 'conditions', 'ready') !== false);
+
+/** Converts a baseline to the fields that the manifest stores for one object. */
+export function baselineFields({
+  stood,
+  worseSince,
+  shown = [],
+  ran,
+}: ReadinessBaseline): Pick<PointObject, 'stood' | 'worseSince' | 'shown' | 'ran'> {
+  return {
+    ...(stood === undefined ? {} : { stood }),
+    ...(worseSince === undefined ? {} : { worseSince }),
+    ...(shown.length === 0 ? {} : { shown: [...shown] }),
+    ...(ran === undefined ? {} : { ran }),
+  };
+}

@@ -1,0 +1,187 @@
+/**
+ * Adds the dependencies of the selected objects: everything they reference, transitively, and the objects that serve
+ * them. Dependencies that the operator is not permitted to read are reported, and the capture continues without them.
+ */
+import { type KubeObject, refKey, refOf } from '../../api/object.ts';
+import { omissionChecker } from '../../domain/graph/omitted-objects.ts';
+import { findServingObjects } from '../../domain/graph/serving.ts';
+import { BACKEND_KINDS, CLUSTER_WIDE_SERVING_KINDS } from '../../domain/graph/serving-kinds.ts';
+import { nextReferences, type SupportOptions } from '../../domain/graph/supporting-objects.ts';
+import type { LeftOut, Reference } from '../../domain/graph/types.ts';
+import type { ResourceType } from '../../kube/cluster.ts';
+import type { ReadScope } from '../source/mirror-kind.ts';
+import type { SourceReader } from '../source/reader.ts';
+import {
+  keyOf,
+  type Listed,
+  listClusterWide,
+  listKinds,
+  readAll,
+  type SourceObject,
+} from '../source/source.ts';
+
+/** A referenced object that the operator is not permitted to read, or a kind that it is not permitted to list. */
+export interface ForbiddenRead extends ReadScope {
+  /** The refKey of the referencing object. */
+  readonly by?: string | undefined;
+}
+
+/**
+ * The maximum reference depth, which guarantees termination. Real chains are far shorter (workload, Service, Ingress,
+ * other Services, their workloads, ServiceAccount, binding, role).
+ */
+const MAX_DEPTH = 64;
+
+export const objectsOf = (found: ReadonlyMap<string, SourceObject>): readonly KubeObject[] =>
+  [...found.values()].map(({ object }) => object);
+
+interface Selection {
+  readonly chosen: ReadonlyMap<string, SourceObject>;
+  readonly listed: Listed;
+  readonly leftOut: readonly LeftOut[];
+}
+
+interface Supported {
+  /** The selected objects and their dependencies, sorted by key. */
+  readonly supported: ReadonlyMap<string, SourceObject>;
+  readonly leftOut: readonly LeftOut[];
+  readonly withheld: readonly ForbiddenRead[];
+  /** The source's MutatingWebhookConfigurations that serve none of the included objects. */
+  readonly injectors: readonly KubeObject[];
+}
+
+/** The working state of the dependency search. */
+interface SearchState {
+  readonly supported: Map<string, SourceObject>;
+  readonly left: LeftOut[];
+  readonly withheld: ForbiddenRead[];
+  /** Every object read so far, included or not. Used to look up owners. */
+  readonly seen: Map<string, SourceObject>;
+  /** Keys that need not be looked up again. */
+  readonly visited: Set<string>;
+  /** Objects that might serve an included object. See {@link candidatesOf}. */
+  readonly candidates: Map<string, SourceObject>;
+  /** The namespaces that have been listed for candidates. */
+  readonly listedNamespaces: Set<string>;
+}
+
+/** Adds dependencies to the selected objects until no new reference or serving object is found. */
+export async function addDependencies(
+  { chosen, listed, leftOut }: Selection,
+  source: SourceReader,
+  options: SupportOptions,
+  signal: AbortSignal,
+): Promise<Supported> {
+  const forbidden: ForbiddenRead[] = [];
+  const state: SearchState = {
+    supported: new Map(chosen),
+    left: [...leftOut],
+    withheld: forbidden,
+    seen: new Map(listed.objects),
+    visited: new Set(leftOut.map(({ key }) => key)),
+    candidates: options.infer ? await candidatesOf(source, listed, forbidden, signal) : new Map(),
+    listedNamespaces: new Set(listed.namespaces),
+  };
+  const { supported, left, visited, candidates } = state;
+  for (let round = 0; round < MAX_DEPTH; round += 1) {
+    if (options.infer) await listNewNamespaces(state, source, options, signal);
+    const known = objectsOf(supported);
+    const wanted = nextReferences(known, visited, options);
+    const serving = findServingObjects(known, objectsOf(candidates), options.excluded, options.lookup);
+    const found = [
+      ...(await readWanted(state, wanted, source, signal)),
+      ...serving.flatMap(({ object }) => candidates.get(keyOf({ object })) ?? []),
+    ].filter((candidate) => !supported.has(keyOf(candidate)) && !visited.has(keyOf(candidate)));
+    if (found.length === 0 && wanted.length === 0) break;
+    includeOrExclude(state, found);
+    for (const { to } of wanted) visited.add(refKey(to));
+  }
+  const unserved = [...candidates].filter(([key]) => !supported.has(key)).map(([, { object }]) => object);
+  const injectors = unserved.filter(
+    (object) => object.kind === 'MutatingWebhookConfiguration' && !options.excluded(refOf(object)),
+  );
+  return { supported: sortedByKey(supported), leftOut: left, withheld: forbidden, injectors };
+}
+
+async function readWanted(
+  { left, withheld: forbidden }: SearchState,
+  wanted: readonly Reference[],
+  source: SourceReader,
+  signal: AbortSignal,
+): Promise<readonly SourceObject[]> {
+  const refs = wanted.map(({ to }) => to);
+  const referring = new Map(wanted.map(({ from, to }) => [refKey(to), from]));
+  return readAll(source, refs, signal, (part) => {
+    const { type, namespace, name = '' } = part;
+    const place = namespace === undefined ? { name } : { namespace, name };
+    const key = refKey({ group: type.group, kind: type.kind, ...place });
+    left.push({ key, reason: 'NotReadable' });
+    forbidden.push({ ...part, by: referring.get(key) });
+  });
+}
+
+/** Lists possible Service backends in unselected namespaces that references have led into. */
+async function listNewNamespaces(
+  { supported, seen, candidates, listedNamespaces, withheld: forbidden }: SearchState,
+  source: SourceReader,
+  { excluded }: SupportOptions,
+  signal: AbortSignal,
+): Promise<void> {
+  const namespaces = objectsOf(supported).flatMap(({ metadata: { namespace } }) => namespace ?? []);
+  const newNamespaces = [...new Set(namespaces)].filter((namespace) => !listedNamespaces.has(namespace));
+  if (newNamespaces.length === 0) return;
+  const types = typesOf(source, [...BACKEND_KINDS]);
+  const wanted = types.filter(({ group, kind }) => !excluded({ group, kind, name: '' }));
+  const { objects } = await listKinds(source, wanted, newNamespaces, signal, (part) => forbidden.push(part));
+  for (const [key, found] of objects) {
+    seen.set(key, found);
+    candidates.set(key, found);
+  }
+  for (const namespace of newNamespaces) listedNamespaces.add(namespace);
+}
+
+/** Includes each object, or records why it is excluded. */
+function includeOrExclude(
+  { supported, left, seen, visited }: SearchState,
+  found: readonly SourceObject[],
+): void {
+  for (const candidate of found) seen.set(keyOf(candidate), candidate);
+  const reasonOf = omissionChecker({ get: (neighbour) => seen.get(neighbour)?.object });
+  for (const candidate of found) {
+    const key = keyOf(candidate);
+    visited.add(key);
+    const reason = reasonOf(candidate.object);
+    if (reason === undefined) supported.set(key, candidate);
+    else left.push({ key, reason });
+  }
+}
+
+/**
+ * Lists the objects that might serve a selected object without being referenced by it: certain cluster-scoped kinds,
+ * and everything in the selected namespaces.
+ */
+async function candidatesOf(
+  source: SourceReader,
+  listed: Listed,
+  forbidden: ForbiddenRead[],
+  signal: AbortSignal,
+): Promise<Map<string, SourceObject>> {
+  const types = typesOf(source, CLUSTER_WIDE_SERVING_KINDS);
+  const wide = await Promise.all(
+    types.map((type) => listClusterWide(source, type, signal, (part) => forbidden.push(part))),
+  );
+  return new Map([...wide.flat(), ...listed.objects.values()].map((found) => [keyOf(found), found]));
+}
+
+/** Resolves kind names, skipping those that the source does not serve. */
+function typesOf(source: SourceReader, kinds: readonly string[]): readonly ResourceType[] {
+  return kinds.flatMap((name) => {
+    const [kind = '', ...group] = name.split('.');
+    return source.kinds.lookup(group.join('.'), kind) ?? [];
+  });
+}
+
+/** Makes the result independent of the order in which the lists arrived. */
+function sortedByKey(found: ReadonlyMap<string, SourceObject>): ReadonlyMap<string, SourceObject> {
+  return new Map([...found].toSorted(([a], [b]) => (a < b ? -1 : 1)));
+}

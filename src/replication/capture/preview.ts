@@ -1,0 +1,67 @@
+/** Previews what a recovery point for a spec would contain, without writing or copying anything. */
+import type { DRScenarioSpec } from '../../api/v1alpha1/dr-scenario.ts';
+import { snapshotSkewWarnings } from '../../domain/volumes/snapshot-skew.ts';
+import type { CapturePreview, Regions } from '../engine.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
+import { viewOf } from '../source/view.ts';
+import { chooseAll, NO_DATA, plannedData, regionPairOf, type VolumeData } from '../volumes/choose/choose.ts';
+import { type FactsRequest, volumeFacts } from '../volumes/choose/facts.ts';
+import { NO_BASELINES } from './baselines.ts';
+import type { CaptureDeps } from './capture.ts';
+import { collectFrom, dependencyDetailsOf } from './collect.ts';
+import { draftOf, orderOf } from './draft.ts';
+import { readerWarnings } from './reader-warnings.ts';
+import { restoreOrderOf } from './restore-order.ts';
+import { pvcsIn } from './with-data.ts';
+
+type SurveyDeps = Pick<CaptureDeps, 'clock' | 'trials' | 'mover'>;
+
+/** See Engine.survey. @throws KubeError, InvalidRulesError */
+export async function survey(
+  { clock, trials, mover }: SurveyDeps,
+  scenario: ScenarioIdentity,
+  spec: DRScenarioSpec,
+  regions: Regions,
+  signal: AbortSignal,
+): Promise<CapturePreview> {
+  // Bypass the mirrors, so that a preview starts no watches for an idle scenario.
+  const view = await viewOf({ clock }, { ...scenario, spec, source: regions.source }, signal);
+  const collection = await collectFrom(spec, view.reader, signal);
+  const order = restoreOrderOf(collection, spec);
+  if (order.kind !== 'graph') return order;
+  const { graph } = order;
+  const dependencies = dependencyDetailsOf(collection);
+  const request = { claims: pvcsIn(collection), spec, regions, maker: { owner: scenario }, mover };
+  const data = await dataOf({ ...request, copiedBefore: new Set() }, trials, signal);
+  const warnings = [
+    ...order.warnings,
+    ...readerWarnings(collection, dependencies, view, spec.source.region),
+    ...snapshotSkewWarnings(data.volumes, orderOf(graph)),
+  ];
+  const parts = { collection, graph, warnings, data };
+  return {
+    kind: 'seen',
+    draft: draftOf({
+      ...parts,
+      dependencies,
+      baselines: NO_BASELINES,
+      scenario,
+      spec,
+      name: '',
+      capturedAt: view.asOf(),
+      clock,
+    }),
+  };
+}
+
+async function dataOf(
+  request: FactsRequest,
+  trials: SurveyDeps['trials'],
+  signal: AbortSignal,
+): Promise<VolumeData> {
+  const { claims, spec, regions } = request;
+  if (claims.length === 0) return NO_DATA;
+  return plannedData(
+    chooseAll(await volumeFacts(request, signal), spec, regionPairOf(spec, regions), trials),
+  );
+}

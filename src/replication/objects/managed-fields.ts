@@ -1,0 +1,56 @@
+/**
+ * Compacts `managedFields`, which is preserved so that the next deployment after a recovery still owns its fields.
+ * It makes up half of a typical object, so each field set is held in memory as a string. Field sets are dropped for
+ * controller-owned objects, which their controller writes again.
+ */
+import { arrayAt, type Fields, isFields, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+
+/** Returns the compact in-memory form of an object. */
+export function compactObject(object: KubeObject): KubeObject {
+  if (!('managedFields' in object.metadata)) return object;
+  const hasController =
+    object.metadata.ownerReferences?.some(({ controller }) => controller === true) === true;
+  const managedFields = entriesOf(object)
+    .filter((entry) => entry['subresource'] !== 'status')
+    .map((entry) => (hasController ? nameOnly(entry) : packed(entry)));
+  return { ...object, metadata: { ...object.metadata, managedFields } };
+}
+
+function nameOnly({ manager, time, subresource }: Fields): Fields {
+  return { manager, time, ...(subresource === undefined ? {} : { subresource }) };
+}
+
+function packed(entry: Fields): Fields {
+  const { fieldsV1 } = entry;
+  return isFields(fieldsV1) ? { ...entry, fieldsV1: JSON.stringify(fieldsV1) } : entry;
+}
+
+/** Returns the archived form of an object, with only the complete entries that another cluster would accept. */
+export function withExpandedManagedFields(object: KubeObject): KubeObject {
+  if (!('managedFields' in object.metadata)) return object;
+  const managedFields = managedFieldsEntries(object);
+  const { managedFields: _, ...metadata } = object.metadata;
+  return { ...object, metadata: managedFields.length === 0 ? metadata : { ...metadata, managedFields } };
+}
+
+/** A `managedFields` entry that includes its field set. */
+export interface ManagedFieldsEntry extends Fields {
+  readonly manager: string;
+  readonly operation: string;
+  readonly fieldsV1: Fields;
+}
+
+/** Accepts both the compact form and an object as the API server returns it. */
+export function managedFieldsEntries(object: KubeObject): readonly ManagedFieldsEntry[] {
+  return entriesOf(object).flatMap((entry) => {
+    const { fieldsV1: kept } = entry;
+    const [manager, operation] = [textAt(entry, 'manager'), textAt(entry, 'operation')];
+    const fieldsV1: unknown = typeof kept === 'string' ? JSON.parse(kept) : kept;
+    if (manager === undefined || operation === undefined || !isFields(fieldsV1)) return [];
+    return [{ ...entry, manager, operation, fieldsV1 }];
+  });
+}
+
+const entriesOf = (object: KubeObject): readonly Fields[] =>
+  arrayAt(object, 'metadata', 'managedFields').filter(isFields);

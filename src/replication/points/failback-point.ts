@@ -1,0 +1,47 @@
+/** A view of a recovery point for failback: the failover's transforms are undone and later changes are kept. */
+import { fieldsAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { TransformSpec } from '../../api/v1alpha1/dr-scenario-transforms.ts';
+import { merge } from '../../domain/fencing/merge.ts';
+import { firstFew } from '../../domain/first-few.ts';
+import type { OpenPoint } from '../engine.ts';
+import { objectDigest } from '../objects/digest.ts';
+import { type TransformedPoint, transformedPoint, withoutFailures } from './transformed-point.ts';
+
+export interface FailbackPoint {
+  readonly point: TransformedPoint;
+  /** One sentence for each object in which a transform and a later change affected the same field. */
+  readonly conflicts: readonly string[];
+}
+
+/**
+ * @param away a point of the recovery region, already transformed by `back`
+ * @param departed the point that was restored, transformed by `there`, when the application left the primary region
+ * @throws InvalidTransformsError
+ */
+export function failbackPoint(
+  away: TransformedPoint,
+  departed: OpenPoint,
+  { there, back }: { readonly there: readonly TransformSpec[]; readonly back: readonly TransformSpec[] },
+): FailbackPoint {
+  const restored = transformedPoint(withoutFailures(transformedPoint(departed, there)), back);
+  const merged = new Map<string, KubeObject>();
+  const conflicts: string[] = [];
+  for (const { key } of away.manifest.objects) {
+    const [home, base, now] = [departed.object(key), restored.object(key), away.object(key)];
+    if (home === undefined || base === undefined || now === undefined) continue;
+    const { fields, conflicts: paths } = merge({ home, base, away: now });
+    const metadata = { ...fieldsAt(fields, 'metadata'), name: now.metadata.name };
+    merged.set(key, { apiVersion: now.apiVersion, kind: now.kind, ...fields, metadata });
+    if (paths.length > 0)
+      conflicts.push(
+        `${key}: ${firstFew(paths, 5)} reverts to its value in the primary region; a transform set it, and it was changed afterwards`,
+      );
+  }
+  const object = (key: string) => merged.get(key) ?? away.object(key);
+  const digestOf = (key: string) => {
+    const found = object(key);
+    return found && objectDigest(found);
+  };
+  return { point: { ...away, object, objectDigest: digestOf }, conflicts };
+}

@@ -1,0 +1,102 @@
+/**
+ * Tracks who owns each recovery point in a store. Several operators may share a bucket and use the same scenario name.
+ * An ownership marker (stored under `claims/`) is written before any other file of a point, and only the owner may
+ * remove the point.
+ */
+import { z } from 'zod';
+import { fromRfc3339, type Instant } from '../../domain/time.ts';
+import { type Store, StoreError } from '../../store/store.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
+import { manifestKey, ownershipMarkerKey } from './layout.ts';
+
+/** Identifies a writer to a store. */
+export interface Owner extends ScenarioIdentity {
+  /** Uid of the objective cluster; undefined when it is not known. */
+  readonly objective?: string | undefined;
+}
+
+const record = z.object({
+  scenario: z.object({ namespace: z.string(), name: z.string(), uid: z.string().optional() }),
+  objective: z.string().optional(),
+});
+type OwnedRecord = z.infer<typeof record>;
+
+const marker = record.extend({ startedAt: z.string() });
+
+/**
+ * Whether a marker or manifest belongs to this owner: the same scenario, even if it was deleted and recreated, in the
+ * same objective cluster. A scenario of the same name in another cluster is a different owner.
+ */
+export function isOwn({ scenario, objective }: OwnedRecord, owner: Owner): boolean {
+  if (scenario.namespace !== owner.namespace || scenario.name !== owner.name) return false;
+  if (scenario.uid !== undefined && scenario.uid === owner.uid) return true;
+  return objective !== undefined && objective === owner.objective;
+}
+
+/** @param startedAt RFC 3339 */
+export function ownershipMarkerBody(
+  startedAt: string,
+  { namespace, name, uid, objective }: Owner,
+): Uint8Array {
+  const mine = objective === undefined ? {} : { objective };
+  return Buffer.from(`${JSON.stringify({ startedAt, scenario: { namespace, name, uid }, ...mine })}\n`);
+}
+
+/**
+ * Reserves the name of a point that is about to be written. Exactly one concurrent writer wins; on a server without
+ * conditional writes it is the last one.
+ * @throws StoreError if another writer owns the name, in which case no file with that name may be modified
+ */
+export async function reservePointName(
+  store: Store,
+  name: string,
+  body: Uint8Array,
+  signal: AbortSignal,
+): Promise<void> {
+  const created = await store.create(ownershipMarkerKey(name), body, signal);
+  if (!created) await confirmOwnership(store, name, body, signal);
+}
+
+/** @throws StoreError if the stored marker is missing or differs from `body` */
+export async function confirmOwnership(
+  store: Store,
+  name: string,
+  body: Uint8Array,
+  signal: AbortSignal,
+): Promise<void> {
+  const found = await store.get(ownershipMarkerKey(name), signal);
+  if (found !== undefined && Buffer.compare(found, body) === 0) return;
+  throw new StoreError(
+    'StoreBusy',
+    `another operator is writing the recovery point ${name} to ${store.location}: give each operator its own spec.replication.store.s3.prefix; the next capture will use a different name`,
+  );
+}
+
+/** Returns the capture's start time from a marker; undefined if the marker is unreadable or has another owner. */
+export function markerStartTime(body: Uint8Array, owner: Owner): Instant | undefined {
+  const parsed = marker.safeParse(parseJson(body));
+  return parsed.success && isOwn(parsed.data, owner) ? fromRfc3339(parsed.data.startedAt) : undefined;
+}
+
+/** Whether this owner may remove a point or the leftovers of an interrupted capture. @throws StoreError */
+export async function mayRemove(
+  store: Store,
+  name: string,
+  owner: Owner,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const body =
+    (await store.get(manifestKey(name), signal)) ?? (await store.get(ownershipMarkerKey(name), signal));
+  const ownership = body === undefined ? undefined : record.safeParse(parseJson(body)).data;
+  return body === undefined || (ownership !== undefined && isOwn(ownership, owner));
+}
+
+/** @returns undefined for invalid JSON; the caller reports the error with its own context */
+export function parseJson(body: Uint8Array): unknown {
+  try {
+    const value: unknown = JSON.parse(Buffer.from(body).toString('utf8'));
+    return value;
+  } catch {
+    return undefined;
+  }
+}

@@ -1,0 +1,24 @@
+/**
+ * A view of a recovery point in which workloads use the Pod template that was actually running in the source. It
+ * applies where the captured spec would start a different template or, if paused, none. The stored point is unchanged.
+ */
+import { fieldsAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { RunningTemplate } from '../../domain/readiness-baseline/running-template.ts';
+import type { OpenPoint } from '../engine.ts';
+
+export function withRunningTemplates(point: OpenPoint): OpenPoint {
+  const started = new Map(
+    point.manifest.objects.flatMap(({ key, ran }) => {
+      const object = ran === undefined ? undefined : point.object(key);
+      return ran === undefined || object === undefined ? [] : [[key, running(object, ran)] as const];
+    }),
+  );
+  return started.size === 0 ? point : { ...point, object: (key) => started.get(key) ?? point.object(key) };
+}
+
+function running(object: KubeObject, { template, replicas }: RunningTemplate): KubeObject {
+  const { paused: _, ...spec } = fieldsAt(object, 'spec') ?? {};
+  const started = { ...spec, template, ...(replicas === undefined ? {} : { replicas }) };
+  return { ...object, spec: started };
+}

@@ -1,0 +1,237 @@
+/**
+ * Builds the outcomes for objects that the target does not accept: the cause, whether a retry can help, and the remedy.
+ */
+
+import { arrayAt, textAt } from '../../api/fields.ts';
+import type { KubeObject } from '../../api/object.ts';
+import type { KubeError } from '../../kube/errors.ts';
+import type { ApplyOutcome } from '../apply-outcome.ts';
+import type { Decision, ForeignOwner } from '../objects/decide.ts';
+import type { NotProvided } from '../volumes/methods/method.ts';
+
+/** An outcome that blocks the restore of an object. */
+export type RestoreBlocker = Exclude<ApplyOutcome, { kind: 'applied' }>;
+
+interface Classification {
+  readonly kind: 'blocked' | 'refused';
+  readonly remedy: string;
+}
+
+const DENIALS: Readonly<Record<'rbac' | 'quota' | 'admission', Classification>> = {
+  rbac: {
+    kind: 'refused',
+    remedy: "grant the operator's user the required RBAC permissions in that cluster",
+  },
+  quota: {
+    kind: 'blocked',
+    remedy: 'raise or remove the ResourceQuota, or free up the resources that it limits',
+  },
+  // Worth retrying, because the webhook's backend may still be starting.
+  admission: {
+    kind: 'blocked',
+    remedy:
+      'an admission policy or webhook in that cluster denies it: adjust or remove the policy or webhook',
+  },
+};
+
+const CLASSIFICATIONS: Readonly<Record<Exclude<KubeError['code'], 'Forbidden'>, Classification>> = {
+  NotFound: { kind: 'blocked', remedy: 'its namespace or kind no longer exists in that cluster: create it' },
+  AlreadyExists: {
+    kind: 'blocked',
+    remedy: 'another controller keeps creating and deleting it: stop that controller',
+  },
+  Conflict: {
+    kind: 'blocked',
+    remedy: 'another controller is modifying it concurrently: stop that controller',
+  },
+  Invalid: {
+    kind: 'refused',
+    remedy: 'that cluster rejects the object as captured: exclude it, or align the two clusters',
+  },
+  Unauthorized: { kind: 'blocked', remedy: "renew the kubeconfig in the region's Secret" },
+  UntrustedCertificate: { kind: 'blocked', remedy: "correct the kubeconfig in the region's Secret" },
+  Gone: { kind: 'blocked', remedy: 'Antipode will retry' },
+  TooManyRequests: { kind: 'blocked', remedy: 'that API server is overloaded; Antipode will retry' },
+  Unavailable: {
+    kind: 'blocked',
+    remedy: 'that API server or one of its webhooks is failing; Antipode will retry',
+  },
+  Unreachable: { kind: 'blocked', remedy: 'that API server is unreachable; Antipode will retry' },
+  Malformed: { kind: 'blocked', remedy: 'check that the address is a Kubernetes API server' },
+};
+
+/** @param key refKey of the object that was to be applied */
+export function blockerFromError(key: string, error: KubeError): RestoreBlocker {
+  const classification =
+    error.code === 'Forbidden' ? DENIALS[error.denial ?? 'rbac'] : CLASSIFICATIONS[error.code];
+  const { kind, remedy } = classification;
+  const why = { cause: error.message, remedy };
+  return { kind, key, message: `${key}: ${error.message} (${remedy})`, why };
+}
+
+function blocker(
+  kind: RestoreBlocker['kind'],
+  key: string,
+  cause: string,
+  remedy: string,
+  join = ': ',
+): RestoreBlocker {
+  return { kind, key, message: `${key}: ${cause}${join}${remedy}`, why: { cause, remedy } };
+}
+
+/** @param cluster name of the target */
+export function notServed(key: string, apiVersion: string, cluster: string): RestoreBlocker {
+  const remedy =
+    'install its CustomResourceDefinition or upgrade Kubernetes, or exclude the kind with resources.excludeKinds';
+  return blocker('refused', key, `${cluster} does not serve ${apiVersion}`, remedy);
+}
+
+/** @param served the apiVersion in which the target serves the same kind */
+export function versionNotServed(
+  key: string,
+  wanted: KindAt,
+  served: string,
+  cluster: string,
+): RestoreBlocker {
+  const { apiVersion, kind } = wanted;
+  const cause = `${cluster} serves ${kind} as ${served}, but it was captured as ${apiVersion}`;
+  const remedy = `serve ${apiVersion} there as well, or make ${served} the preferred version in the source so that the next recovery point uses it`;
+  return blocker('refused', key, cause, remedy);
+}
+
+type KindAt = Pick<KubeObject, 'apiVersion' | 'kind'>;
+
+/** For a kind whose CRD is in the same recovery point but is not established yet. */
+export function notServedYet(key: string, apiVersion: string, cluster: string): RestoreBlocker {
+  const remedy = 'its CustomResourceDefinition is part of the recovery';
+  return blocker('blocked', key, `${cluster} does not serve ${apiVersion} yet`, remedy, '; ');
+}
+
+/** @param found the terminating object in the target: either the one with the same name, or the namespace */
+export function beingDeleted(
+  key: string,
+  subject: string,
+  found: KubeObject,
+  cluster: string,
+): RestoreBlocker {
+  const finalizers = finalizersOf(found);
+  const cause = `${subject} is being deleted in ${cluster}`;
+  if (finalizers === '')
+    return blocker('blocked', key, cause, 'the recovery continues once it is gone', '; ');
+  const remedy =
+    'the recovery continues once it is gone: the controllers that added the finalizers must remove them, because Antipode never does';
+  return blocker('blocked', key, `${cause}, held by the finalizers ${finalizers}`, remedy, '; ');
+}
+
+/** Lists an object's finalizers. For a namespace, adds its controller's report of the finalizers left inside it. */
+function finalizersOf(found: KubeObject): string {
+  const remaining = arrayAt(found, 'status', 'conditions')
+    .filter((condition) => textAt(condition, 'status') === 'True')
+    .filter((condition) => textAt(condition, 'type') === 'NamespaceFinalizersRemaining')
+    .map((condition) => textAt(condition, 'message') ?? '');
+  return [...(found.metadata.finalizers ?? []), ...remaining].join(', ');
+}
+
+/**
+ * For an object that Antipode restored earlier and that differs in immutable fields.
+ * @param fields the immutable fields
+ */
+export function unchangeable(
+  key: string,
+  fields: readonly string[],
+  cluster: string,
+  remedy: string,
+): RestoreBlocker {
+  const cause = `${cluster} has an earlier copy that differs in immutable fields (${fields.join(', ')})`;
+  return blocker('refused', key, cause, remedy);
+}
+
+/** For an object that was deleted in order to be recreated and is still terminating. */
+export function awaitingDeletion(key: string, found: KubeObject, cluster: string): RestoreBlocker {
+  const finalizers = finalizersOf(found);
+  const cause = `the earlier copy in ${cluster} was deleted so that it can be recreated, and is still terminating`;
+  const held = finalizers === '' ? cause : `${cause}, held by the finalizers ${finalizers}`;
+  return blocker('blocked', key, held, 'the recovery continues once it is gone', '; ');
+}
+
+/** For an existing PVC that was requested by name in the active region. */
+export const pvcAlreadyExists = (key: string, cluster: string): RestoreBlocker =>
+  blocker(
+    'refused',
+    key,
+    `this PVC already exists in ${cluster}, and Antipode never overwrites its data`,
+    'stop the workloads that use it, delete it there, then restore it again',
+  );
+
+/** For a PVC that is to be recreated. @param where the location of its data */
+export const dataElsewhere = (key: string, where: string, remedy: string): RestoreBlocker =>
+  blocker('refused', key, `its data is ${where}`, remedy);
+
+export function namespaceMissing(key: string, namespace: string, cluster: string): RestoreBlocker {
+  return blocker('blocked', key, `${cluster} has no namespace ${namespace}`, 'create it');
+}
+
+/** @param fields the fields that the target's CRD does not define */
+export function fieldsPruned(key: string, fields: string, cluster: string): RestoreBlocker {
+  const cause = `the CRD installed in ${cluster} would drop ${fields}`;
+  const remedy =
+    "upgrade the operator there to the source's release, or remove the fields with a patch in spec.replication.transforms";
+  return blocker('refused', key, cause, remedy);
+}
+
+/** For a PVC whose data is not ready to be used. */
+export function notProvided(key: string, why: NotProvided): RestoreBlocker {
+  if (!('kind' in why)) return blocker('blocked', key, why.cause, why.remedy);
+  const message = `${key}: ${why.message}`;
+  return why.kind === 'failed'
+    ? { kind: 'blocked', key, message }
+    : { kind: 'awaited', key, message, isProgressing: why.isProgressing === true };
+}
+
+/** For a token Secret without its ServiceAccount, which the cluster would delete immediately. */
+export function serviceAccountMissing(key: string, account: string, cluster: string): RestoreBlocker {
+  const cause = `${cluster} has no ServiceAccount ${account}, so it would delete this token Secret`;
+  return blocker(
+    'blocked',
+    key,
+    cause,
+    'create the ServiceAccount, or exclude the Secret with resources.exclude',
+  );
+}
+
+/**
+ * For an object that belongs to someone else, or a shared object that cannot be used. The remedy never suggests
+ * deleting an object that a controller would recreate, or whose deletion would cascade.
+ */
+export function foreign(key: string, cluster: string, { owner, why }: ForeignDecision): RestoreBlocker {
+  if (why !== undefined) {
+    const cause = `the existing object in ${cluster} is left untouched and ${why.cause}`;
+    return blocker('foreign', key, cause, why.remedy);
+  }
+  const cause = `it already exists in ${cluster} and ${describeOwner(owner)}; it is left untouched`;
+  return blocker(
+    'foreign',
+    key,
+    cause,
+    owner.kind === 'user'
+      ? `${RELOCATE_REMEDY}, or delete the existing object if it is not needed`
+      : RELOCATE_REMEDY,
+  );
+}
+
+type ForeignDecision = Pick<Extract<Decision, { kind: 'foreign' }>, 'owner' | 'why'>;
+
+const RELOCATE_REMEDY =
+  'restore into another namespace with namespaces in spec.replication.transforms, or exclude it with resources.exclude';
+
+function describeOwner(owner: ForeignOwner): string {
+  switch (owner.kind) {
+    case 'scenario':
+      return `belongs to the scenario ${owner.name}`;
+    case 'controller':
+      return `was not created by Antipode, but by ${owner.name}`;
+    case 'user':
+      break;
+  }
+  return 'was not created by Antipode';
+}

@@ -1,0 +1,147 @@
+/**
+ * Gathers the context for an ownership decision (objects/decide.ts) from the target: the existing object's owners, and
+ * whether a platform created the same object in other namespaces. Restores, preflights and dry runs all use it, so
+ * they agree. Only existing controller-created objects that Antipode does not own cost extra requests.
+ */
+import { textAt } from '../../api/fields.ts';
+import { type KubeObject, parseRefKey } from '../../api/object.ts';
+import { isOurs, SCENARIO_LABEL } from '../../api/ownership.ts';
+import { isCustom, kindOf } from '../../domain/graph/kinds.ts';
+import { storageClassOf } from '../../domain/graph/storage-class.ts';
+import type { Cluster, ResourceType } from '../../kube/cluster.ts';
+import { KubeError } from '../../kube/errors.ts';
+import type { OpenPoint } from '../engine.ts';
+import { type Decision, decide, type OwnershipContext } from '../objects/decide.ts';
+import { controllersOf } from '../objects/field-managers.ts';
+import type { SharedRequirements } from '../objects/shared.ts';
+import type { ScenarioIdentity } from '../scenario.ts';
+import { isUsedByOthers, ownerChainOf } from './owner-chain.ts';
+
+export interface DecisionContext {
+  readonly cluster: Cluster;
+  readonly point: OpenPoint;
+  readonly scenario: ScenarioIdentity;
+}
+
+/** `type` is the resource type of `captured` in the target. @throws KubeError */
+export async function decideInTarget(
+  context: DecisionContext,
+  key: string,
+  { captured, existing, type }: RestoreCandidate,
+  signal: AbortSignal,
+): Promise<Decision> {
+  const { scenario, point } = context;
+  const isUnowned = existing !== undefined && !isOurs(existing, scenario);
+  if (!isUnowned) return decide(captured, existing, scenario);
+  if (captured.metadata.namespace === undefined)
+    return decide(captured, existing, scenario, { needs: requirementsOf(captured, point) });
+  const makers = point.manifest.objects.find((entry) => entry.key === key)?.makers;
+  const known = await ownershipContext(context, { captured, existing, type }, signal);
+  return decide(captured, existing, scenario, { ...known, makers });
+}
+
+export interface RestoreCandidate {
+  readonly captured: KubeObject;
+  readonly existing: KubeObject | undefined;
+  readonly type: ResourceType;
+}
+
+/** @throws KubeError */
+async function ownershipContext(
+  context: DecisionContext,
+  { captured, existing, type }: RestoreCandidate & { readonly existing: KubeObject },
+  signal: AbortSignal,
+): Promise<OwnershipContext> {
+  if (existing.metadata.labels?.[SCENARIO_LABEL] !== undefined) return {};
+  const owners = await ownerChainOf(context.cluster, existing, signal);
+  const hasNamespacedOwner = owners.some(({ metadata }) => metadata.namespace !== undefined);
+  if (hasNamespacedOwner || controllersOf(existing).length === 0) return { owners };
+  const named = await namedBy(context, captured, existing, signal);
+  if (named.length > 0) return { owners, named };
+  const sameNameObjects = await sameNameObjectsOf(context.cluster, existing, type, signal);
+  if (sameNameObjects.length > 0) return { owners, sameNameObjects };
+  const { namespace = '' } = existing.metadata;
+  const isPrepared = !(await isUsedByOthers(context.cluster, namespace, context.scenario, signal));
+  return { owners, isPrepared };
+}
+
+/**
+ * Returns the source's custom resources that both objects name in the same label or annotation, and their owners.
+ * Operators use this to link objects that they create without an owner reference.
+ * @throws KubeError
+ */
+async function namedBy(
+  { cluster, point }: DecisionContext,
+  captured: KubeObject,
+  existing: KubeObject,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  const [inSource, inTarget] = [captured, existing].map(({ metadata }) => ({
+    ...metadata.labels,
+    ...metadata.annotations,
+  }));
+  const values = new Set(
+    Object.entries(inSource ?? {}).flatMap(([name, value]) => (inTarget?.[name] === value ? [value] : [])),
+  );
+  const { objects, leftOut } = point.manifest;
+  const refs = [...objects, ...leftOut].flatMap(({ key }) => {
+    const ref = parseRefKey(key);
+    const isNamed =
+      ref !== undefined &&
+      isCustom(ref.group) &&
+      ref.namespace === existing.metadata.namespace &&
+      values.has(ref.name);
+    return isNamed ? [ref] : [];
+  });
+  const found = await Promise.all(
+    refs.map(async (ref) => {
+      const type = await cluster.typeFor(ref, signal);
+      const resource = type && (await cluster.get(type, ref, signal));
+      return resource === undefined ? [] : [resource, ...(await ownerChainOf(cluster, resource, signal))];
+    }),
+  );
+  return found.flat();
+}
+
+/** Returns nothing if listing across namespaces is forbidden. @throws KubeError */
+async function sameNameObjectsOf(
+  cluster: Cluster,
+  { metadata }: KubeObject,
+  type: ResourceType,
+  signal: AbortSignal,
+): Promise<readonly KubeObject[]> {
+  try {
+    const { items } = await cluster.list(type, { fieldSelector: `metadata.name=${metadata.name}` }, signal);
+    return items.filter(
+      (item) => item.metadata.name === metadata.name && item.metadata.namespace !== metadata.namespace,
+    );
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'Forbidden') return [];
+    throw error;
+  }
+}
+
+/** Returns what the rest of the point requires of a shared, cluster-scoped object. */
+function requirementsOf(captured: KubeObject, point: OpenPoint): SharedRequirements {
+  switch (kindOf(captured)) {
+    case 'CustomResourceDefinition.apiextensions.k8s.io': {
+      const prefix = `${textAt(captured, 'spec', 'names', 'kind')}.${textAt(captured, 'spec', 'group')}/`;
+      const instances = point.manifest.objects.filter(({ key }) => key.startsWith(prefix));
+      return { versions: [...new Set(instances.map(({ apiVersion }) => apiVersion))] };
+    }
+    case 'StorageClass.storage.k8s.io':
+      return { drivers: driversOf(captured.metadata.name, point) };
+    default:
+      return {};
+  }
+}
+
+function driversOf(name: string, point: OpenPoint): ReadonlyMap<string, string> {
+  return new Map(
+    (point.manifest.volumes ?? []).flatMap(({ claim, snapshot }) =>
+      snapshot !== undefined && storageClassOf(point.object(claim))?.name === name
+        ? [[claim, snapshot.driver] as const]
+        : [],
+    ),
+  );
+}

@@ -1,0 +1,78 @@
+/**
+ * Checks by server-side dry run whether the target would accept a recovery point. This file handles concurrency and
+ * the time budget, and aggregates the results. object.ts checks each object.
+ */
+
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { between } from '../../../domain/time.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import type { DryRunBudget, DryRunProgress } from '../../apply-outcome.ts';
+import type { OpenPoint } from '../../engine.ts';
+import type { ScenarioIdentity } from '../../scenario.ts';
+import type { ObjectDryRunResult } from './answer.ts';
+import { ObjectDryRunner } from './object.ts';
+
+/** The maximum number of concurrent requests. */
+const PARALLEL = 8;
+/** Objects between two checks of the time budget. Each takes few requests, so a call overruns only slightly. */
+const BATCH_SIZE = 32;
+/** Further findings are dropped. The first ones are enough to show the cause. */
+const MAX_FINDINGS = 256;
+
+/** See Engine.rehearse. */
+export async function dryRunPoint(
+  point: OpenPoint,
+  scenario: ScenarioIdentity,
+  target: Cluster,
+  before: DryRunProgress | undefined,
+  { clock, time }: DryRunBudget,
+  signal: AbortSignal,
+): Promise<DryRunProgress> {
+  const startedAt = clock.tick();
+  const keys = point.manifest.units.flatMap(({ objects }) => objects);
+  const runner = new ObjectDryRunner(point, scenario, target);
+  let progress = before ?? emptyProgress(keys.length);
+  do {
+    signal.throwIfAborted();
+    const batch = keys.slice(progress.done, progress.done + BATCH_SIZE);
+    const answers = await inParallel(batch, PARALLEL, (key) => runner.check(key, signal));
+    progress = add(progress, answers);
+  } while (progress.done < progress.total && between(startedAt, clock.tick()) < time);
+  return progress;
+}
+
+const emptyProgress = (total: number): DryRunProgress => ({
+  done: 0,
+  total,
+  accepted: 0,
+  unchecked: new Map(),
+  findings: [],
+  added: [],
+});
+
+function add(before: DryRunProgress, answers: readonly ObjectDryRunResult[]): DryRunProgress {
+  const unchecked = new Map(before.unchecked);
+  for (const { verdict } of answers)
+    if (verdict.kind === 'not-rehearsed') unchecked.set(verdict.why, (unchecked.get(verdict.why) ?? 0) + 1);
+  return {
+    ...before,
+    done: before.done + answers.length,
+    accepted: before.accepted + answers.filter(({ verdict }) => verdict.kind === 'accepted').length,
+    unchecked,
+    findings: distinct([...before.findings, ...answers.flatMap(({ findings }) => findings)]),
+    notes: [...(before.notes ?? []), ...answers.flatMap(({ notes }) => notes)].slice(0, MAX_FINDINGS),
+    added: [
+      ...before.added,
+      ...answers.flatMap(({ key, verdict }) =>
+        verdict.kind === 'accepted' && verdict.newAs !== undefined ? [{ key, resource: verdict.newAs }] : [],
+      ),
+    ],
+  };
+}
+
+/** Removes duplicates, such as the same unusable namespace reported for many objects. */
+function distinct(findings: readonly Finding[]): readonly Finding[] {
+  const byText = new Map(findings.map((finding) => [`${finding.object} ${finding.message}`, finding]));
+  return [...byText.values()].slice(0, MAX_FINDINGS);
+}

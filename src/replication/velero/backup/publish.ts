@@ -1,0 +1,186 @@
+/** Waits for a requested Backup to finish, and publishes its manifest if the recovery point is complete. */
+import { numberAt } from '../../../api/fields.ts';
+import type { DRScenarioSpec } from '../../../api/v1alpha1/dr-scenario.ts';
+import { type Clock, fromRfc3339, type Millis } from '../../../domain/time.ts';
+import { previouslyCopiedPvcs } from '../../../domain/volumes/previously-copied.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { Store } from '../../../store/store.ts';
+import type { Collection } from '../../capture/collect.ts';
+import { type CaptureResult, PointDamagedError } from '../../engine.ts';
+import { archiveKey, manifestKey } from '../../points/layout.ts';
+import { type ManifestCache, nextPointSequence } from '../../points/list.ts';
+import { newestPoint } from '../../points/points.ts';
+import { pointDigest } from '../../points/publish.ts';
+import type { ScenarioIdentity } from '../../scenario.ts';
+import { discardBackup } from '../clean.ts';
+import { veleroType } from '../location.ts';
+import { VeleroProblem } from '../problem.ts';
+import { logKey, readBackupFile } from '../results/backup-files.ts';
+import { pvcOperations } from '../results/operations.ts';
+import { describeLogErrors, withLog } from '../results/velero-log.ts';
+import { failedVolumes } from '../results/volume-info.ts';
+import type { VeleroSettings } from '../settings.ts';
+import type { Stage } from '../stage.ts';
+import { type Ended, untilEnded, type WaitOptions } from '../until-ended.ts';
+import { type Assembled, assemble } from './assemble.ts';
+import { missingObjects } from './completeness.ts';
+import { copyBackupObject } from './copy.ts';
+import { withErrorWarning } from './partially-failed.ts';
+import type { Requested } from './request.ts';
+import { dataLossMessages, omittedVolumes, unmetRequests } from './requested-volumes.ts';
+
+export interface VeleroDeps {
+  readonly store: Store;
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly settings: VeleroSettings;
+  /** The points that this process is capturing. They are never garbage collected as incomplete. */
+  readonly busy: Set<string>;
+  /** The cache of the manifests in the store. */
+  readonly manifests: ManifestCache;
+  /** Uid of the objective cluster, when known: recorded in every point. */
+  readonly objective?: string | undefined;
+}
+
+export interface Run {
+  readonly requested: Requested;
+  /** Warnings about an unreachable recovery region, undiscoverable APIs and tolerated hook failures. */
+  readonly warnings: readonly string[];
+  /** The state of the source just before the Backup was requested. */
+  readonly live: Collection;
+  readonly scenario: ScenarioIdentity;
+  readonly spec: DRScenarioSpec;
+  readonly source: Cluster;
+  readonly recovery: Cluster | undefined;
+  readonly isSourceHealthy: boolean;
+}
+
+/** @throws VeleroProblem, KubeError, StoreError, InvalidRulesError */
+export async function awaitAndPublish(
+  run: Run,
+  deps: VeleroDeps,
+  signal: AbortSignal,
+): Promise<CaptureResult> {
+  const { requested, source, spec, recovery } = run;
+  const { volumes } = spec.replication;
+  const ended = await waitForBackup(requested.name, { source, volumes }, deps, signal);
+  const result = await publishEnded(ended, run, deps, signal);
+  if (result.kind !== 'captured') {
+    await discardBackup(requested.name, run.scenario, source, deps, signal);
+    return result;
+  }
+  if (recovery !== undefined) await copyBackupObject(ended.object, recovery, deps, signal);
+  return result;
+}
+
+async function publishEnded(
+  { stage, object }: Ended,
+  run: Run,
+  deps: VeleroDeps,
+  signal: AbortSignal,
+): Promise<CaptureResult> {
+  const { name } = run.requested;
+  const subject = `Velero backup ${name}`;
+  const { store } = deps;
+  if (stage.kind === 'failed') {
+    const reason = await withLog(stage.reason, logKey(name), store, signal);
+    return { kind: 'incomplete', messages: [`${subject} failed: ${reason}`] };
+  }
+  const archive = await store.get(archiveKey(name), signal);
+  if (archive === undefined) throw notInStore(name, store);
+  const volumeInfo = await readBackupFile(store, name, 'volumeinfo.json.gz', signal);
+  const capturedAt = fromRfc3339(run.requested.capturedAt);
+  if (capturedAt === undefined)
+    return {
+      kind: 'incomplete',
+      messages: [`${subject} has no valid capture time; a new backup will be created`],
+    };
+  const { live, warnings } = run;
+  const newest = await newestPoint(store, run.scenario, deps.manifests, deps.log, signal);
+  const { objective } = deps;
+  const context = { before: newest?.manifest, isHealthy: run.isSourceHealthy, capturedAt };
+  const contents = { ...context, name, archive, volumeInfo, live, warnings, objective };
+  const assembled = await assemble(contents, run.scenario, run.spec, deps.clock, signal).catch(damaged);
+  if (assembled.kind !== 'assembled') return assembled;
+  const results = await readBackupFile(store, name, 'results.gz', signal);
+  const isPartial = stage.kind === 'partially-failed';
+  const problems = await problemsOf(assembled, run, { volumeInfo, results }, deps, signal);
+  const [first, ...others] = problems;
+  if (first !== undefined) {
+    const reported = problems.join('; ');
+    const logErrors = isPartial ? await describeLogErrors(reported, logKey(name), store, signal) : undefined;
+    return {
+      kind: 'incomplete',
+      messages: [logErrors === undefined ? first : `${first}; ${logErrors}`, ...others],
+    };
+  }
+  const complete = isPartial
+    ? withErrorWarning(assembled.manifest, results, numberAt(object, 'status', 'errors'))
+    : assembled.manifest;
+  const sequence = await nextPointSequence(store, run.scenario, deps.manifests, deps.log, signal);
+  const manifest = { ...complete, sequence };
+  const body = Buffer.from(`${JSON.stringify(manifest)}\n`);
+  await store.put(manifestKey(name), body, signal);
+  return { kind: 'captured', point: { manifest, digest: pointDigest(body) } };
+}
+
+/** Returns a message for each object or volume that belongs to the point and is missing from the backup. */
+async function problemsOf(
+  { manifest, archived }: Extract<Assembled, { kind: 'assembled' }>,
+  run: Run,
+  { volumeInfo, results }: { readonly volumeInfo: unknown; readonly results: unknown },
+  { store, manifests, log }: VeleroDeps,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  const { live, requested, scenario, spec } = run;
+  const missing = await missingObjects(archived, run, results, signal);
+  const operations = pvcOperations(
+    await readBackupFile(store, requested.name, 'itemoperations.json.gz', signal),
+  );
+  const failed = failedVolumes(manifest.volumesWithoutData, volumeInfo, operations);
+  if (failed.length > 0) return [...missing, ...failed];
+  const objectOf = (claim: string) => live.included.get(claim)?.object;
+  const { volumes = [] } = manifest;
+  const unmet = unmetRequests(volumes, spec, objectOf);
+  const omitted = omittedVolumes(volumes, spec, objectOf);
+  if (unmet.length > 0 || omitted.length === 0) return [...missing, ...unmet];
+  const newest = await newestPoint(store, scenario, manifests, log, signal);
+  return [...missing, ...dataLossMessages(omitted, previouslyCopiedPvcs(newest?.manifest, spec))];
+}
+
+function damaged(error: unknown): Exclude<Assembled, { kind: 'assembled' }> | CaptureIncomplete {
+  if (error instanceof PointDamagedError) return { kind: 'incomplete', messages: [error.message] };
+  throw error;
+}
+type CaptureIncomplete = Extract<CaptureResult, { kind: 'incomplete' }>;
+
+function notInStore(name: string, store: Store): VeleroProblem {
+  return new VeleroProblem(
+    'LocationMismatch',
+    `Velero reports backup ${name} as complete, but it is not in ${store.location}: point the BackupStorageLocation and replication.store.s3 at the same server`,
+  );
+}
+
+/** @throws what {@link untilEnded} throws */
+export async function waitForBackup(
+  name: string,
+  { source, volumes, stopAt, queued }: FollowOptions,
+  deps: VeleroDeps,
+  signal: AbortSignal,
+): Promise<Ended> {
+  const type = await veleroType(source, 'Backup', signal);
+  const { namespace } = deps.settings;
+  const snapshots = snapshotTimeoutOf(volumes);
+  const waitOptions: WaitOptions = stopAt === undefined ? { snapshots } : { snapshots, queued, stopAt };
+  return untilEnded({ cluster: source, type, namespace, name }, waitOptions, deps, signal);
+}
+
+interface FollowOptions {
+  readonly source: Cluster;
+  readonly volumes: DRScenarioSpec['replication']['volumes'];
+  readonly stopAt?: (stage: Stage) => boolean;
+  /** How long it may stay in Velero's queue. Default: an hour. */
+  readonly queued?: Millis;
+}

@@ -1,0 +1,20 @@
+/** Checks with a server-side dry run whether Antipode has the RBAC permission to create an object. */
+import type { KubeObject } from '../../../api/object.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+
+/**
+ * @param trial need not be valid, and its namespace need not exist, because authorization is checked first
+ * @throws KubeError if the cluster is unreachable
+ */
+export async function mayCreate(trial: KubeObject, cluster: Cluster, signal: AbortSignal): Promise<boolean> {
+  try {
+    await cluster.create(trial, signal, { dryRun: true });
+    return true;
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
+    return error.denial !== 'rbac';
+  }
+}
+
+export const DRY_RUN_NAME = 'antipode-may-create';

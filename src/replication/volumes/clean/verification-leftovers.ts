@@ -1,0 +1,75 @@
+/**
+ * Removes the objects that an interrupted verification left in the recovery region: imported snapshots, and the PVC
+ * of a sample restore with its volume.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { KubeError } from '../../../kube/errors.ts';
+import { inParallel } from '../../../kube/parallel.ts';
+import {
+  CONTENT,
+  GROUP_CONTENT,
+  type KindName,
+  listOf,
+  type PointOwner,
+  PVC,
+  pointOf,
+  SNAPSHOT,
+  selectorOf,
+  typeOf,
+  VOLUME,
+  volumeNameOf,
+} from '../kinds.ts';
+import { tryEach } from './try-each.ts';
+
+/** The namespace of the chart's ServiceAccount in the recovery region. It may delete PVCs only there. */
+export const CHECK_NAMESPACE = 'antipode-system';
+
+const CONCURRENCY = 16;
+const IN_CHECK_NAMESPACE = { namespace: CHECK_NAMESPACE };
+const LEFTOVER_KINDS: readonly (readonly [KindName, { readonly namespace?: string }])[] = [
+  [PVC, IN_CHECK_NAMESPACE],
+  [SNAPSHOT, IN_CHECK_NAMESPACE],
+  [CONTENT, {}],
+  [GROUP_CONTENT, {}],
+];
+
+/**
+ * @param isNeeded whether that recovery point may be under verification right now
+ * @returns the errors; a failure for one kind does not block the others
+ */
+export function removeVerificationLeftovers(
+  maker: PointOwner,
+  isNeeded: (point: string) => boolean,
+  recovery: Cluster,
+  signal: AbortSignal,
+): Promise<readonly KubeError[]> {
+  const labelSelector = selectorOf(maker, 'check');
+  const isLeftOver = (object: KubeObject): boolean => {
+    const point = pointOf(object, maker);
+    return point !== undefined && !isNeeded(point);
+  };
+  const steps = LEFTOVER_KINDS.map(([kind, scope]) => async () => {
+    const type = await typeOf(recovery, kind, signal);
+    if (type === undefined) return;
+    const objects = await listOf(recovery, kind, { ...scope, labelSelector }, signal);
+    await inParallel(objects.filter(isLeftOver), CONCURRENCY, async (object) => {
+      if (kind === PVC) await setReclaimPolicyDelete(object, recovery, signal);
+      await recovery.remove(type, { ...scope, name: object.metadata.name }, signal);
+    });
+  });
+  return tryEach(steps, signal);
+}
+
+/** Sets the reclaim policy to Delete. With Retain, every check would leak a volume. @throws KubeError */
+export async function setReclaimPolicyDelete(
+  pvc: KubeObject,
+  recovery: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  const name = volumeNameOf(pvc);
+  if (name === undefined) return;
+  const type = await typeOf(recovery, VOLUME, signal);
+  const patch = { spec: { persistentVolumeReclaimPolicy: 'Delete' } };
+  if (type !== undefined) await recovery.mergePatch(type, { name }, patch, signal);
+}

@@ -1,0 +1,63 @@
+/**
+ * Reads a region's volumes and StorageClasses to predict which volume a PVC would get. Dry runs, restores and
+ * readiness checks all use this, so that they agree.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import type { VolumesSpec } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { requestedStrategy } from '../../../domain/volumes/requested-strategy.ts';
+import { isCopied, isShared } from '../../../domain/volumes/shared-storage.ts';
+import { decideVolumeBinding, type VolumeBinding } from '../../../domain/volumes/volume-binding.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { type KindName, STORAGE_CLASS, VOLUME } from '../kinds.ts';
+import type { SharedLists } from '../verify/shared-lists.ts';
+
+export interface BindingRequest {
+  /** The PVC to create in the region, or the one that exists there. */
+  readonly claim: KubeObject;
+  /** Its entry in the recovery point, if any. */
+  readonly volume: PointVolume | undefined;
+  /** The current spec, which may have changed since the outage. Default: the spec at the time of the capture. */
+  readonly request?: VolumesSpec | undefined;
+  /** StorageClasses that are restored with the recovery point. Default: none. */
+  readonly classes?: readonly KubeObject[];
+}
+
+export interface PredictedBinding {
+  readonly placement: VolumeBinding;
+  /** The region's PersistentVolumes. */
+  readonly volumes: readonly KubeObject[];
+}
+
+/** Without permission to list them, the PVC is created as if there were none, and checked once it is bound. */
+function emptyIfForbidden(error: unknown): ReadonlyMap<string, KubeObject> {
+  if (error instanceof KubeError && error.code === 'Forbidden') return new Map();
+  throw error;
+}
+
+/** @throws KubeError */
+export async function predictVolumeBinding(
+  { claim, volume, request, classes = [] }: BindingRequest,
+  lists: SharedLists,
+  signal: AbortSignal,
+): Promise<PredictedBinding> {
+  const listed = (kind: KindName) => lists.list(kind, {}, signal).catch(emptyIfForbidden);
+  const [existingClasses, volumesByName] = await Promise.all([listed(STORAGE_CLASS), listed(VOLUME)]);
+  const volumes = [...volumesByName.values()];
+  const { namespace = '', name } = claim.metadata;
+  const isExcludedNow =
+    request !== undefined && requestedStrategy(`${namespace}/${name}`, request) === 'Exclude';
+  const placement = decideVolumeBinding({
+    claim,
+    sourceVolume: volume?.volume,
+    isCopied: volume !== undefined && isCopied(volume),
+    isShared: volume?.strategy === 'Shared' || isShared(volume?.volume, request ?? {}),
+    isExcluded: volume?.onPurpose === true || isExcludedNow,
+    classes: [
+      ...existingClasses.values(),
+      ...classes.filter(({ metadata }) => !existingClasses.has(metadata.name)),
+    ],
+    volumes,
+  });
+  return { placement, volumes };
+}

@@ -1,0 +1,141 @@
+/**
+ * Builds the PVCs that a restore writes to a region. Each gets the recovery point's data, its own volume, or a new
+ * one, and never an unrelated volume that happens to be available.
+ */
+import { fieldsAt, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import { RECOVERY_POINT_ANNOTATION, SCENARIO_LABEL, scenarioLabel } from '../../../api/ownership.ts';
+import { kindOf } from '../../../domain/graph/kinds.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { omit } from '../../objects/editing.ts';
+import type { OwnerMetadata } from '../kinds.ts';
+import type { PreparedPvc, ProvideContext } from '../methods/method.ts';
+import { methodOf } from '../methods/methods.ts';
+import { asEmptyPvc } from './empty-pvc.ts';
+import {
+  asBound,
+  blockedByExistingVolume,
+  boundTo,
+  provideVolume,
+  volumeFor,
+  waitingFor,
+} from './pre-bind.ts';
+import { predictVolumeBinding } from './predict-binding.ts';
+
+export interface PvcPreparer {
+  /**
+   * @param object the object to write, of any kind
+   * @param existing our existing object that is being updated
+   * @returns undefined if the object is not a PVC. @throws KubeError
+   */
+  placed(
+    key: string,
+    object: KubeObject,
+    existing: KubeObject | undefined,
+    signal: AbortSignal,
+  ): Promise<PreparedPvc | undefined>;
+}
+
+export interface PvcPreparerDeps extends ProvideContext {
+  readonly scenario: { readonly namespace: string; readonly name: string };
+}
+
+export function createPvcPreparer(deps: PvcPreparerDeps): PvcPreparer {
+  const volumes = new Map((deps.point.manifest.volumes ?? []).map((volume) => [volume.claim, volume]));
+  return {
+    placed: async (key, object, existing, signal) => {
+      if (kindOf(object) !== 'PersistentVolumeClaim') return undefined;
+      const volume = volumes.get(key);
+      const method = methodOf(volume);
+      if (volume !== undefined && method !== undefined)
+        return method.provide(volume, object, existing, deps, signal);
+      return existing === undefined
+        ? prepareNew(deps, key, volume, object, signal)
+        : prepareExisting(deps, volume, object, existing, signal);
+    },
+  };
+}
+
+async function prepareNew(
+  deps: PvcPreparerDeps,
+  key: string,
+  volume: PointVolume | undefined,
+  claim: KubeObject,
+  signal: AbortSignal,
+): Promise<PreparedPvc> {
+  const { point, target, lists, request } = deps;
+  const { placement, volumes } = await predictVolumeBinding({ claim, volume, request }, lists, signal);
+  switch (placement.kind) {
+    case 'own':
+      return { object: boundTo(withoutSource(claim), placement.volume) };
+    case 'restored':
+      return withRecreatedVolume(deps, volume, withoutSource(claim), volumes);
+    case 'waits': {
+      const name = volume?.volume?.name ?? textAt(point.object(key), 'spec', 'volumeName');
+      return { object: waitingFor(withoutSource(claim), name) };
+    }
+    case 'given-another':
+      return blockedByExistingVolume(claim, placement.volume, target);
+    case 'new':
+      break;
+  }
+  return asEmptyPvc(claim, point.manifest);
+}
+
+/** Updates an existing PVC. If it is still Pending, the user may since have declared its storage as shared. */
+async function prepareExisting(
+  deps: PvcPreparerDeps,
+  volume: PointVolume | undefined,
+  claim: KubeObject,
+  existing: KubeObject,
+  signal: AbortSignal,
+): Promise<PreparedPvc> {
+  const empty = asEmptyPvc(claim, deps.point.manifest, existing);
+  const object = asBound(empty.object, existing);
+  const notes = [empty.note, keptClassNote(claim, existing)].filter((note) => note !== undefined);
+  const noteField = notes.length === 0 ? {} : { note: notes.join('; ') };
+  if (textAt(existing, 'status', 'phase') === 'Bound') return { ...noteField, object };
+  const { lists, request } = deps;
+  const { placement, volumes } = await predictVolumeBinding(
+    { claim: existing, volume, request },
+    lists,
+    signal,
+  );
+  if (placement.kind !== 'restored') return { ...noteField, object };
+  const { provide } = withRecreatedVolume(deps, volume, existing, volumes);
+  return provide === undefined ? { ...noteField, object } : { ...noteField, object, provide };
+}
+
+/** Returns a note if the existing PVC keeps its StorageClass although the recovery point has a different one. */
+function keptClassNote(claim: KubeObject, existing: KubeObject): string | undefined {
+  const [sourceClass, existingClass] = [claim, existing].map(
+    (pvc) => textAt(pvc, 'spec', 'storageClassName') ?? '',
+  );
+  if (sourceClass === '' || existingClass === '' || sourceClass === existingClass) return undefined;
+  return `${claim.kind} ${claim.metadata.name} keeps its StorageClass ${existingClass} and its data: the source uses ${sourceClass}, but the class of a PVC cannot be changed`;
+}
+
+function withRecreatedVolume(
+  { point, scenario, target }: PvcPreparerDeps,
+  volume: PointVolume | undefined,
+  claim: KubeObject,
+  existingVolumes: readonly KubeObject[],
+): PreparedPvc {
+  const sourceVolume = volume?.volume;
+  if (sourceVolume === undefined) return { object: claim };
+  const marks: OwnerMetadata = {
+    labels: { [SCENARIO_LABEL]: scenarioLabel(scenario) },
+    annotations: { [RECOVERY_POINT_ANNOTATION]: point.manifest.name },
+  };
+  const recreated = volumeFor(claim, sourceVolume, marks, existingVolumes);
+  return {
+    object: boundTo(claim, recreated),
+    provide: (signal) => provideVolume(recreated, claim, target, signal),
+  };
+}
+
+/** A PVC that gets its own volume needs no data source. */
+const withoutSource = (claim: KubeObject): KubeObject => ({
+  ...claim,
+  spec: omit(fieldsAt(claim, 'spec') ?? {}, ['dataSource', 'dataSourceRef']),
+});

@@ -1,0 +1,79 @@
+/** Preflight check for a recovery point's PVCs: finds missing volumes, and unrelated ones that they would bind to. */
+import { textAt } from '../../../api/fields.ts';
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import type { Finding } from '../../../domain/feasibility/feasibility-finding.ts';
+import { kindOf } from '../../../domain/graph/kinds.ts';
+import { tick } from '../../../domain/time.ts';
+import { describeMissingVolume, type MissingVolume } from '../../../domain/volumes/missing-volume.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import type { OpenPoint } from '../../engine.ts';
+import { normalize } from '../../objects/normalize.ts';
+import { type SharedLists, sharedLists } from '../verify/shared-lists.ts';
+import { describeUnwantedBinding } from './pre-bind.ts';
+import { predictVolumeBinding } from './predict-binding.ts';
+
+export interface VolumeCheckResult {
+  /** Whether its StorageClass must provision a volume. */
+  readonly needsClass: boolean;
+  readonly findings: readonly Finding[];
+}
+
+const NO_FINDINGS: VolumeCheckResult = { needsClass: true, findings: [] };
+
+export class VolumePreflight {
+  readonly #cluster: Cluster;
+  readonly #point: OpenPoint;
+  readonly #lists: SharedLists;
+  #classes: readonly KubeObject[] | undefined;
+
+  constructor(cluster: Cluster, point: OpenPoint) {
+    this.#cluster = cluster;
+    this.#point = point;
+    // The frozen clock caches every list for the whole check.
+    this.#lists = sharedLists(cluster, { tick: () => tick(0) });
+  }
+
+  /** @throws KubeError */
+  async check(key: string, captured: KubeObject, signal: AbortSignal): Promise<VolumeCheckResult> {
+    if (kindOf(captured) !== 'PersistentVolumeClaim') return NO_FINDINGS;
+    const { manifest } = this.#point;
+    const volume = manifest.volumes?.find(({ claim }) => claim === key);
+    const request = { claim: normalize(captured), volume, classes: this.#classesOfPoint() };
+    const { placement } = await predictVolumeBinding(request, this.#lists, signal);
+    const { name: region } = this.#cluster;
+    const finding = (why: { readonly cause: string; readonly remedy: string }): Finding => ({
+      object: key,
+      reason: 'RecoveryRefuses',
+      message: why.cause,
+      remedy: why.remedy,
+    });
+    switch (placement.kind) {
+      case 'own':
+      case 'restored':
+        return { needsClass: false, findings: [] };
+      case 'waits': {
+        const missing: MissingVolume = {
+          sourceVolume: volume?.volume,
+          name: textAt(captured, 'spec', 'volumeName'),
+          why: placement.why,
+        };
+        return {
+          needsClass: false,
+          findings: [finding(describeMissingVolume(missing, manifest.sourceRegion, region))],
+        };
+      }
+      case 'given-another':
+        return { needsClass: true, findings: [finding(describeUnwantedBinding(placement.volume, region))] };
+      case 'new':
+        break;
+    }
+    return NO_FINDINGS;
+  }
+
+  #classesOfPoint(): readonly KubeObject[] {
+    this.#classes ??= this.#point.manifest.objects.flatMap(({ key }) =>
+      parseRefKey(key)?.kind === 'StorageClass' ? (this.#point.object(key) ?? []) : [],
+    );
+    return this.#classes;
+  }
+}

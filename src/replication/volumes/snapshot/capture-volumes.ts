@@ -1,0 +1,210 @@
+/**
+ * Copies the data of a recovery point's PVCs as planned: takes the snapshots and waits until they are usable. The
+ * first snapshot of a driver is also tested in the recovery region. The caller reads the source's objects between
+ * taking the snapshots and `settle`, so that objects and data match while the storage finishes its work.
+ */
+import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { between, type Instant, instant, seconds, type Tick } from '../../../domain/time.ts';
+import { firstSnapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import { hasCaptureHooks } from '../../hooks/around-capture.ts';
+import {
+  chooseAll,
+  describeVolumes,
+  pvcsWithVolume,
+  regionPairOf,
+  snapshotRequestsOf,
+  unmetRequests,
+  type VolumeData,
+} from '../choose/choose.ts';
+import { removeSnapshots } from '../clean/clean.ts';
+import { removeVolumeSnapshots } from '../clean/remove-snapshots.ts';
+import { describeFailed } from '../clean/try-each.ts';
+import { problemsIn, type StartedCopy } from '../methods/method.ts';
+import { protectGroups, readGroupSnapshots } from './groups.ts';
+import { assignedBy, type Incomplete, incomplete, type VolumeCapturePlan } from './plan-capture.ts';
+import { type RequestedSnapshots, requestAllSnapshots } from './request-snapshots.ts';
+import {
+  pvcKey,
+  readSnapshotDetails,
+  readSnapshots,
+  retainContents,
+  type TakenSnapshot,
+} from './snapshots.ts';
+import { testDrivers } from './test-drivers.ts';
+import { type Milestone, waitForSnapshots } from './wait-for-snapshots.ts';
+
+export type Settled = { readonly kind: 'settled'; readonly data: VolumeData } | Incomplete;
+
+export interface VolumeCapture {
+  /** The time of the earliest snapshot or copy; undefined if there is none. */
+  readonly at: Instant | undefined;
+  /** refKeys of the PVCs that had a volume at planning time. PVCs that were bound later are not copied. */
+  readonly claims: ReadonlySet<string>;
+  /** Waits until the copies are usable. Deletes the snapshots unless the result is `settled`. @throws KubeError */
+  settle(signal: AbortSignal): Promise<Settled>;
+  /** Abandons the recovery point. Its snapshots are deleted, now or by a later prune. */
+  discard(signal: AbortSignal): Promise<void>;
+}
+
+/** A volume capture in progress. */
+interface CaptureRun extends VolumeCapturePlan {
+  readonly since: Tick;
+}
+
+export type VolumeCaptureResult = { readonly kind: 'cut'; readonly cut: VolumeCapture } | Incomplete;
+
+/** @throws KubeError, after which any snapshots are deleted, now or by a later prune */
+export async function captureVolumes(
+  planned: VolumeCapturePlan,
+  signal: AbortSignal,
+): Promise<VolumeCaptureResult> {
+  const capture: CaptureRun = { ...planned, since: planned.clock.tick() };
+  return discardOnFailure(capture, () => takeSnapshots(capture, signal), signal);
+}
+
+async function takeSnapshots(capture: CaptureRun, signal: AbortSignal): Promise<VolumeCaptureResult> {
+  const { regions, choices, prepared } = capture;
+  const { requested, refused } = await requestAllSnapshots(capture, signal);
+  if (refused.size > 0) return incomplete(refused);
+  const { reached, problems } = await waitFor('cut', capture, requested, signal);
+  if (problems.size > 0) return incomplete(problems);
+  const taken = await readSnapshotDetails(reached, regions.source, signal);
+  const started = new Map<MethodName, StartedCopy>();
+  for (const [name, copy] of prepared) started.set(name, await copy.start(signal));
+  // An application that hooks have frozen stays frozen until every method has its data. Without hooks nothing waits.
+  for (const copy of hasCaptureHooks(capture.spec.replication.hooks) ? started.values() : []) {
+    const inconsistent = await copy.untilConsistent?.(signal);
+    if (inconsistent !== undefined && inconsistent.size > 0) return incomplete(inconsistent);
+  }
+  const instants = [
+    ...[...taken.values()].map(({ cutAt }) => cutAt),
+    ...[...started.values()].flatMap(({ at }) => at ?? []),
+  ];
+  return {
+    kind: 'cut',
+    cut: {
+      at: instants.length === 0 ? undefined : instant(Math.min(...instants)),
+      claims: pvcsWithVolume(choices),
+      settle: (settleSignal) =>
+        discardOnFailure(capture, () => settle(capture, requested, started, settleSignal), settleSignal),
+      discard: (discardSignal) => discard(capture, discardSignal),
+    },
+  };
+}
+
+/** A first snapshot that takes longer than this is shown in status.transfers. */
+const SLOW_SNAPSHOT = seconds(10);
+
+async function waitFor(
+  milestone: Milestone,
+  capture: CaptureRun,
+  { groups, singles }: RequestedSnapshots,
+  signal: AbortSignal,
+) {
+  const { wanted, point, maker, regions, since, timeout, clock, copiedBefore, spec } = capture;
+  const transfers = capture.mover?.transfers;
+  const keys = wanted.map(({ claim }) => pvcKey(claim));
+  const first = keys.filter((key) => milestone === 'ready' && !copiedBefore.has(key));
+  const transferOf = (claim: string) =>
+    ({ claim, operation: 'Snapshot', region: regions.source.name }) as const;
+  const read = async (readSignal: AbortSignal) => {
+    if (between(since, clock.tick()) > SLOW_SNAPSHOT)
+      for (const key of first) transfers?.report(maker.owner, transferOf(key));
+    const [grouped, single] = await Promise.all([
+      readGroupSnapshots(groups, regions.source, readSignal),
+      readSnapshots(singles, point, maker, regions.source, readSignal),
+    ]);
+    return new Map([...grouped, ...single]);
+  };
+  const slow = { keys: new Set(first), timeout: firstSnapshotTimeoutOf(spec.replication.volumes) };
+  try {
+    return await waitForSnapshots({ read, keys, milestone, since, timeout, slow, clock }, signal);
+  } finally {
+    for (const key of first) transfers?.end(maker.owner, transferOf(key));
+  }
+}
+
+async function settle(
+  capture: CaptureRun,
+  requested: RequestedSnapshots,
+  started: ReadonlyMap<MethodName, StartedCopy>,
+  signal: AbortSignal,
+): Promise<Settled> {
+  const { point, maker, regions, spec, wanted, facts, trials } = capture;
+  const { reached, problems } = await waitFor('ready', capture, requested, signal);
+  if (problems.size > 0) return incomplete(problems);
+  const taken = await readSnapshotDetails(reached, regions.source, signal);
+  const withoutHandle = wanted.map(({ claim }) => pvcKey(claim)).filter((key) => !taken.has(key));
+  if (withoutHandle.length > 0)
+    return incomplete(new Map(withoutHandle.map((key) => [key, 'its snapshot has no handle'] as const)));
+  await retainContents([...taken.values()], point, maker, regions.source, signal);
+  await protectGroups(requested.groups, point, maker, regions.source, signal);
+  const pair = regionPairOf(spec, regions);
+  const byHandle = wanted.filter(
+    ({ claim }) => capture.choices.get(pvcKey(claim))?.choice.kind === 'snapshot',
+  );
+  const trial = { ...capture, pair, recovery: regions.recovery, transforms: spec.replication.transforms };
+  const untestable = await testDrivers(trial, byHandle, taken, signal);
+  if (untestable !== undefined) return { kind: 'incomplete', messages: [untestable] };
+  // Choose again, now that the drivers have been tested.
+  const choices = chooseAll(facts, spec, pair, trials);
+  const impossible = unmetRequests(choices);
+  if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
+  const kept = [...taken.values()].filter(({ claim }) => choices.get(claim)?.choice.kind === 'snapshot');
+  const isInKeptGroup = ({ namespace, group }: TakenSnapshot): boolean =>
+    group !== undefined && kept.some((other) => other.group === group && other.namespace === namespace);
+  const copies = new Map<string, PointVolume | string>();
+  for (const { name, items } of assignedBy(choices))
+    for (const [claim, copy] of (await started.get(name)?.finish(items, { taken, isInKeptGroup }, signal)) ??
+      [])
+      copies.set(claim, copy);
+  const failed = problemsIn(copies);
+  if (failed.size > 0) return incomplete(failed);
+  // The driver test showed that no method can use these snapshots.
+  const needed = new Set(snapshotRequestsOf(choices).map(({ claim }) => pvcKey(claim)));
+  const unused = [...taken.values()].filter(
+    (snapshot) => !needed.has(snapshot.claim) && !isInKeptGroup(snapshot),
+  );
+  const objects = unused.flatMap(({ claim }) => reached.get(claim) ?? []);
+  if (objects.length > 0) await removeVolumeSnapshots(objects, regions.source, trials.lateContents, signal);
+  return { kind: 'settled', data: describeVolumes(choices, copies) };
+}
+
+/** Deletes the snapshots after any failure, unless another capture with the same name owns them. */
+async function discardOnFailure<Result extends { readonly kind: string }>(
+  capture: CaptureRun,
+  run: () => Promise<Result>,
+  signal: AbortSignal,
+): Promise<Result | Incomplete> {
+  try {
+    const result = await run();
+    if (result.kind === 'incomplete') await discard(capture, signal);
+    return result;
+  } catch (error) {
+    if (error instanceof KubeError && error.code === 'AlreadyExists') return nameCollision(capture, error);
+    await discard(capture, signal);
+    throw error;
+  }
+}
+
+/** The snapshots may belong to a recovery point that is published by now. A prune deletes them if not. */
+const nameCollision = ({ point }: CaptureRun, { message }: KubeError): Incomplete => ({
+  kind: 'incomplete',
+  messages: [`another capture is creating ${point}: ${message}; the next capture will use a different name`],
+});
+
+async function discard(
+  { point, maker, regions, log, wanted, trials }: CaptureRun,
+  signal: AbortSignal,
+): Promise<void> {
+  if (signal.aborted || wanted.length === 0) return;
+  const isNeeded = (name: string) => name !== point;
+  const { failed } = await removeSnapshots(maker, isNeeded, regions.source, trials.lateContents, signal);
+  if (failed.length > 0)
+    log.warn(
+      { point, problem: describeFailed(failed) },
+      'could not delete the snapshots of an abandoned recovery point; a later prune will delete them',
+    );
+}

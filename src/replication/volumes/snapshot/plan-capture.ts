@@ -1,0 +1,93 @@
+/**
+ * Plans how a recovery point's PVCs are copied: reads both regions and chooses a method for each PVC. This is slow
+ * and may reject the capture, so it runs before hooks freeze anything.
+ */
+import type { MethodName } from '../../../api/v1alpha1/dr-scenario-volumes.ts';
+import type { Clock, Millis } from '../../../domain/time.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import { chosenMethod } from '../../../domain/volumes/strategy.ts';
+import type { Log } from '../../../kube/log.ts';
+import {
+  assignmentsOf,
+  type Choices,
+  chooseAll,
+  regionPairOf,
+  snapshotRequestsOf,
+  unmetRequests,
+} from '../choose/choose.ts';
+import { type FactsRequest, type VolumeFacts, volumeFacts } from '../choose/facts.ts';
+import type { PointOwner } from '../kinds.ts';
+import type { PreparedCopy } from '../methods/method.ts';
+import { byMethod } from '../methods/methods.ts';
+import type { Mover } from '../mover/access.ts';
+import type { DriverKnowledge } from './driver-knowledge.ts';
+import type { SnapshotRequest } from './snapshots.ts';
+
+export interface VolumeDeps {
+  readonly clock: Clock;
+  readonly log: Log;
+  readonly trials: DriverKnowledge;
+  readonly maker: PointOwner;
+  readonly mover?: Mover | undefined;
+}
+
+export interface VolumeCaptureRequest extends Omit<FactsRequest, 'maker' | 'mover'> {
+  /** Name of the recovery point being captured. */
+  readonly point: string;
+}
+
+/** The data of some PVCs could not be copied, so no recovery point is published. */
+export interface Incomplete {
+  readonly kind: 'incomplete';
+  /** One message for each PVC, naming it. */
+  readonly messages: readonly string[];
+}
+
+/** How each PVC will be copied. */
+export interface VolumeCapturePlan extends VolumeCaptureRequest, VolumeDeps {
+  readonly kind: 'planned';
+  readonly facts: VolumeFacts;
+  readonly choices: Choices;
+  readonly wanted: readonly SnapshotRequest[];
+  readonly timeout: Millis;
+  readonly prepared: ReadonlyMap<MethodName, PreparedCopy>;
+}
+
+/** Does everything that can be done before the snapshots are taken. @throws KubeError */
+export async function planVolumeCapture(
+  request: VolumeCaptureRequest,
+  deps: VolumeDeps,
+  signal: AbortSignal,
+): Promise<VolumeCapturePlan | Incomplete> {
+  const { spec } = request;
+  const facts = await volumeFacts({ ...request, ...deps }, signal);
+  const regions = { ...request.regions, recovery: facts.recovery };
+  const choices = chooseAll(facts, spec, regionPairOf(spec, regions), deps.trials);
+  const impossible = unmetRequests(choices);
+  if (impossible.length > 0) return { kind: 'incomplete', messages: impossible };
+  const timeout = snapshotTimeoutOf(spec.replication.volumes);
+  const context = { ...request, ...deps, regions };
+  const prepared = new Map<MethodName, PreparedCopy>();
+  for (const { name, method, items } of assignedBy(choices)) {
+    const copy = await method.prepare(items, { ...context, timeout }, signal);
+    if (copy.problems.size > 0) return incomplete(copy.problems);
+    prepared.set(name, copy);
+  }
+  return {
+    kind: 'planned',
+    ...context,
+    facts,
+    choices,
+    wanted: snapshotRequestsOf(choices),
+    timeout,
+    prepared,
+  };
+}
+
+export const assignedBy = (choices: Choices) =>
+  byMethod(assignmentsOf(choices), ({ choice }) => chosenMethod(choice));
+
+export const incomplete = (problems: ReadonlyMap<string, string>): Incomplete => ({
+  kind: 'incomplete',
+  messages: [...problems].map(([claim, problem]) => `${claim}: ${problem}`),
+});

@@ -1,0 +1,86 @@
+/**
+ * Requests all snapshots of a capture in the source region: group snapshots where possible, single ones for the rest.
+ * Creating a VolumeGroupSnapshot does not guarantee that it is taken, because the CRDs and class may exist while the
+ * sidecar's feature gate is off. Groups that are not taken soon are replaced by single snapshots.
+ */
+import { type Clock, type Millis, millis, type Tick } from '../../../domain/time.ts';
+import type { Log } from '../../../kube/log.ts';
+import type { Regions } from '../../engine.ts';
+import { removeGroups } from '../clean/remove-snapshots.ts';
+import type { PointOwner } from '../kinds.ts';
+import type { DriverKnowledge } from './driver-knowledge.ts';
+import { type RequestedGroup, readGroupSnapshots, requestGroupSnapshots } from './groups.ts';
+import { pvcKey, requestSnapshots, type SnapshotRequest } from './snapshots.ts';
+import { waitForSnapshots } from './wait-for-snapshots.ts';
+
+/** The share of the timeout for groups: more than a sidecar allows one driver call, with time left for singles. */
+const GROUP_TIMEOUT_SHARE = 1 / 4;
+
+export interface RequestedSnapshots {
+  readonly groups: readonly RequestedGroup[];
+  /** The PVCs that are in no group. */
+  readonly singles: readonly SnapshotRequest[];
+}
+
+export interface SnapshotsRequest {
+  readonly wanted: readonly SnapshotRequest[];
+  readonly point: string;
+  readonly maker: PointOwner;
+  readonly regions: Regions;
+  readonly trials: Pick<DriverKnowledge, 'supportsGroups' | 'markGroupsUnsupported' | 'lateContents'>;
+  readonly since: Tick;
+  readonly timeout: Millis;
+  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
+  readonly log: Log;
+}
+
+/**
+ * @returns the snapshots to wait for; and by PVC, why its snapshot request was rejected
+ * @throws KubeError if a region is unreachable; code `AlreadyExists` if another capture uses this recovery point name
+ */
+export async function requestAllSnapshots(
+  request: SnapshotsRequest,
+  signal: AbortSignal,
+): Promise<{ readonly requested: RequestedSnapshots; readonly refused: ReadonlyMap<string, string> }> {
+  const { wanted, point, maker, regions, trials } = request;
+  const { source } = regions;
+  const groupable = wanted.filter(({ driver }) => trials.supportsGroups(source.name, driver));
+  const groups = await requestGroupSnapshots(groupable, point, maker, regions, signal);
+  const grouped = new Set(groups.flatMap(({ members }) => members));
+  const singles = wanted.filter((item) => !grouped.has(item));
+  const refused = await requestSnapshots(singles, point, maker, source, signal);
+  if (refused.size > 0 || groups.length === 0) return { requested: { groups, singles }, refused };
+  const failedGroups = await groupsNotTaken(groups, request, signal);
+  if (failedGroups.length === 0) return { requested: { groups, singles }, refused };
+  const members = failedGroups.flatMap((group) => group.members);
+  for (const { driver } of members) trials.markGroupsUnsupported(source.name, driver);
+  await removeGroups(failedGroups, source, trials.lateContents, signal);
+  return {
+    requested: {
+      groups: groups.filter((group) => !failedGroups.includes(group)),
+      singles: [...singles, ...members],
+    },
+    refused: await requestSnapshots(members, point, maker, source, signal),
+  };
+}
+
+async function groupsNotTaken(
+  groups: readonly RequestedGroup[],
+  { point, regions: { source }, since, timeout, clock, log }: SnapshotsRequest,
+  signal: AbortSignal,
+): Promise<readonly RequestedGroup[]> {
+  const read = (readSignal: AbortSignal) => readGroupSnapshots(groups, source, readSignal);
+  const keys = groups.flatMap(({ members }) => members.map(({ claim }) => pvcKey(claim)));
+  const groupTimeout = millis(timeout * GROUP_TIMEOUT_SHARE);
+  const wait = { read, keys, milestone: 'cut', since, timeout: groupTimeout, clock } as const;
+  const { problems } = await waitForSnapshots(wait, signal);
+  return groups.filter(({ namespace, name, members }) => {
+    const problem = members.map(({ claim }) => problems.get(pvcKey(claim))).find(Boolean);
+    if (problem !== undefined)
+      log.warn(
+        { point, cluster: source.name, group: `${namespace}/${name}`, problem },
+        'a group snapshot was not taken, so its PVCs are snapshotted individually; check that the CSI sidecar has the feature gate CSIVolumeGroupSnapshot',
+      );
+    return problem !== undefined;
+  });
+}

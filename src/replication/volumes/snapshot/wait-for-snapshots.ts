@@ -1,0 +1,113 @@
+/**
+ * Waits until snapshots are taken or ready. It polls instead of watching: a watch on a failing cluster looks the same
+ * as one without changes, and a capture of a failing region must end quickly.
+ */
+import { at, numberAt, textAt } from '../../../api/fields.ts';
+import type { KubeObject } from '../../../api/object.ts';
+import {
+  between,
+  type Clock,
+  formatDuration,
+  type Millis,
+  millis,
+  seconds,
+  type Tick,
+} from '../../../domain/time.ts';
+import { pollUntil } from '../../../kube/poll.ts';
+
+const INITIAL_POLL_INTERVAL = millis(100);
+const MAX_POLL_INTERVAL = millis(1000);
+/** The storage retries automatically, so an error is reported only after it has lasted this long. */
+const ERROR_GRACE_PERIOD = seconds(10);
+
+/** `cut`: the snapshot is taken, so later writes do not affect it. `ready`: volumes can be provisioned from it. */
+export type Milestone = 'cut' | 'ready';
+
+export interface SnapshotWait {
+  /** Returns the current snapshot objects by key, e.g. the PVC's key. Objects that do not exist are omitted. */
+  readonly read: (signal: AbortSignal) => Promise<ReadonlyMap<string, KubeObject>>;
+  /** The keys to wait for. */
+  readonly keys: readonly string[];
+  readonly milestone: Milestone;
+  /** When the timeout started. */
+  readonly since: Tick;
+  readonly timeout: Millis;
+  /** These may take longer to become ready, as long as they are taken and report no error. */
+  readonly slow?: { readonly keys: ReadonlySet<string>; readonly timeout: Millis };
+  readonly clock: Pick<Clock, 'tick' | 'sleep'>;
+}
+
+export interface SnapshotWaitResult {
+  /** The snapshots that have reached the milestone. */
+  readonly reached: ReadonlyMap<string, KubeObject>;
+  /** By key, why a snapshot has not. */
+  readonly problems: ReadonlyMap<string, string>;
+}
+
+/** Returns when every snapshot has reached the milestone or failed. @throws what the read throws */
+export function waitForSnapshots(wait: SnapshotWait, signal: AbortSignal): Promise<SnapshotWaitResult> {
+  const { read, keys, since, clock } = wait;
+  const failingSince = new Map<string, Tick>();
+  const everSeen = new Set<string>();
+  let polls = 0;
+  const interval = (): Millis => millis(Math.min(INITIAL_POLL_INTERVAL * 1.5 ** polls++, MAX_POLL_INTERVAL));
+  return pollUntil({ clock, interval }, signal, async () => {
+    const current = await read(signal);
+    const now = clock.tick();
+    const reached = new Map<string, KubeObject>();
+    const problems = new Map<string, string>();
+    for (const key of keys) {
+      const object = current.get(key);
+      if (object !== undefined) everSeen.add(key);
+      if (object !== undefined && hasReached(object, wait.milestone)) {
+        reached.set(key, object);
+        continue;
+      }
+      const error = errorOf(object);
+      const timeout = timeoutFor(key, object, wait);
+      const overdue = between(since, now) >= timeout;
+      if (error === undefined) failingSince.delete(key);
+      else if (!failingSince.has(key)) failingSince.set(key, now);
+      const isPersistent = between(failingSince.get(key) ?? now, now) >= ERROR_GRACE_PERIOD;
+      if (error !== undefined && (isPersistent || overdue)) problems.set(key, error);
+      else if (overdue) {
+        const what =
+          object === undefined
+            ? describeAbsent(everSeen.has(key))
+            : describeNotReached(object, wait.milestone);
+        problems.set(key, `${what} after ${formatDuration(timeout)}`);
+      }
+    }
+    return reached.size + problems.size >= keys.length ? { reached, problems } : undefined;
+  });
+}
+
+function timeoutFor(key: string, object: KubeObject | undefined, { timeout, slow }: SnapshotWait): Millis {
+  const isInProgress = object !== undefined && hasReached(object, 'cut') && errorOf(object) === undefined;
+  return isInProgress && slow?.keys.has(key) === true ? millis(Math.max(timeout, slow.timeout)) : timeout;
+}
+
+/** Whether a snapshot object has reached the milestone. */
+export function hasReached(object: KubeObject, milestone: Milestone): boolean {
+  if (at(object, 'status', 'readyToUse') === true) return true;
+  if (milestone === 'ready') return false;
+  const time = at(object, 'status', 'creationTime');
+  return time !== undefined && time !== null;
+}
+
+export const errorOf = (object: KubeObject | undefined): string | undefined =>
+  textAt(object, 'status', 'error', 'message');
+
+const describeAbsent = (existed: boolean): string =>
+  existed
+    ? 'its VolumeSnapshot was deleted externally and is still missing'
+    : 'no VolumeSnapshot was created for it (check that the snapshot controller and the CSI snapshotter are running)';
+
+function describeNotReached(object: KubeObject, milestone: Milestone): string {
+  if (
+    numberAt(object, 'status', 'creationTime') === undefined &&
+    textAt(object, 'status', 'creationTime') === undefined
+  )
+    return 'no snapshot was taken (check that the CSI driver and its snapshotter are running)';
+  return milestone === 'cut' ? 'no snapshot was taken' : 'its snapshot was taken, but is not ready to use';
+}

@@ -1,0 +1,239 @@
+/**
+ * Runs a sample restore: restores one PVC of a recovery point into a separate namespace of the recovery region, then
+ * deletes it. A snapshot that is reported as ready does not guarantee that a volume can be provisioned from it.
+ */
+import { fieldsAt } from '../../../api/fields.ts';
+import { type KubeObject, parseRefKey } from '../../../api/object.ts';
+import { distinctName } from '../../../api/ownership.ts';
+import type { TransformSpec } from '../../../api/v1alpha1/dr-scenario-transforms.ts';
+import type { PointManifest, PointVolume } from '../../../domain/protection/point.ts';
+import { between, type Clock, formatDuration, type Millis, millis } from '../../../domain/time.ts';
+import { provisioningFailure } from '../../../domain/volumes/provisioning.ts';
+import { classifyPvcData, type ExpectedSnapshot } from '../../../domain/volumes/pvc-data-state.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { KubeError } from '../../../kube/errors.ts';
+import type { Log } from '../../../kube/log.ts';
+import { pollUntil } from '../../../kube/poll.ts';
+import { pvcInRecovery } from '../choose/recovery-storage.ts';
+import { CHECK_NAMESPACE, setReclaimPolicyDelete } from '../clean/verification-leftovers.ts';
+import { createImport, removeImport } from '../fill/create-import.ts';
+import { groupOf, type SnapshotImport } from '../fill/import.ts';
+import { withSnapshotSource } from '../fill/pvc-data-sources.ts';
+import {
+  CONTENT,
+  GROUP_CONTENT,
+  getOne,
+  NAMESPACE,
+  ownerMetadataFor,
+  type PointOwner,
+  PVC,
+  SNAPSHOT,
+  typeOf,
+} from '../kinds.ts';
+import { sampleTargetFor } from './sample-target.ts';
+import { MAX_EVENT_MESSAGE_LENGTH, readSnapshotChain, warningsAbout } from './snapshot-chain.ts';
+
+const SELECTED_NODE = 'volume.kubernetes.io/selected-node';
+const POLL_INTERVAL = millis(250);
+
+export type SampleResult =
+  | { readonly kind: 'filled' }
+  /** No volume can be provisioned from the snapshot. `message` names the PVC. */
+  | { readonly kind: 'failed'; readonly message: string }
+  /** The restore could not be attempted, or timed out. */
+  | { readonly kind: 'unknown'; readonly message: string };
+
+export interface Sample {
+  readonly manifest: Pick<PointManifest, 'name' | 'volumes'>;
+  readonly volume: PointVolume;
+  /** The PVC in the source region. */
+  readonly claim: KubeObject;
+  readonly transforms: readonly TransformSpec[];
+  readonly recovery: Cluster;
+  readonly classes: ReadonlyMap<string, string>;
+  readonly maker: PointOwner;
+  readonly timeout: Millis;
+  /** A provisioning error ends the wait after this long. Default: the timeout. */
+  readonly refusalAfter?: Millis;
+  readonly clock: Clock;
+}
+
+/** Runs a sample restore and logs the result. */
+export async function runLoggedSampleRestore(
+  sample: Sample,
+  log: Log,
+  signal: AbortSignal,
+): Promise<SampleResult> {
+  const sampled = await runSampleRestore(sample, signal);
+  const fields = { point: sample.manifest.name, claim: sample.volume.claim, cluster: sample.recovery.name };
+  if (sampled.kind === 'filled') log.info(fields, 'sample restore succeeded; its volume was deleted');
+  else log.warn({ ...fields, problem: sampled.message }, 'sample restore did not succeed');
+  return sampled;
+}
+
+/** @throws KubeError if the recovery region is unreachable */
+export async function runSampleRestore(sample: Sample, signal: AbortSignal): Promise<SampleResult> {
+  const { recovery, volume, maker } = sample;
+  if ((await getOne(recovery, NAMESPACE, { name: CHECK_NAMESPACE }, signal)) === undefined)
+    return {
+      kind: 'unknown',
+      message: `${recovery.name} has no namespace ${CHECK_NAMESPACE} for a sample restore: install the region chart there`,
+    };
+  const { owner } = maker;
+  const name = distinctName(
+    `antipode-check-${owner.namespace}-${owner.name}`,
+    [owner.namespace, owner.name],
+    63,
+  );
+  const snapshotImport = importFor(sample, name);
+  if (snapshotImport === undefined) return { kind: 'unknown', message: `${volume.claim} has no snapshot` };
+  const transformed = pvcInRecovery(sample.claim, sample.transforms);
+  const target = await sampleTargetFor(transformed, recovery, signal);
+  if (target.kind === 'missing') return { kind: 'unknown', message: `${volume.claim}: ${target.message}` };
+  await removeSample(name, snapshotImport, recovery, signal);
+  if (!(await waitUntilDeleted(name, snapshotImport, sample, signal)))
+    return {
+      kind: 'unknown',
+      message: `objects from the previous sample restore in ${CHECK_NAMESPACE} are still being deleted`,
+    };
+  try {
+    const conflict = await createImport(snapshotImport, recovery, signal);
+    if (conflict !== undefined) return { kind: 'unknown', message: `${conflict.cause}: ${conflict.remedy}` };
+    const claim = await recovery.create(samplePvc(sample, transformed, name, target.node), signal);
+    return await waitUntilRestored(sample, claim, snapshotImport, signal);
+  } catch (error) {
+    if (!(error instanceof KubeError) || error.retry === 'backoff') throw error;
+    return { kind: 'unknown', message: error.message };
+  } finally {
+    if (!signal.aborted) await removeSample(name, snapshotImport, recovery, signal);
+  }
+}
+
+function importFor({ manifest, volume, maker, classes }: Sample, name: string): SnapshotImport | undefined {
+  const { snapshot } = volume;
+  if (snapshot === undefined) return undefined;
+  return {
+    snapshot,
+    content: name,
+    ref: { namespace: CHECK_NAMESPACE, name },
+    marks: ownerMetadataFor(maker, 'check', manifest.name),
+    snapshotClass: classes.get(snapshot.driver),
+    group: groupOf(volume, manifest.volumes ?? []),
+  };
+}
+
+/** @param node the node to provision the volume on; undefined unless the class is WaitForFirstConsumer */
+function samplePvc(
+  { volume, manifest, maker }: Sample,
+  transformed: KubeObject,
+  name: string,
+  node: string | undefined,
+): KubeObject {
+  const { volumeName: _, selector: __, ...spec } = fieldsAt(transformed, 'spec') ?? {};
+  const { labels, annotations } = ownerMetadataFor(maker, 'check', manifest.name);
+  const plain = {
+    apiVersion: 'v1',
+    kind: PVC.kind,
+    metadata: {
+      namespace: CHECK_NAMESPACE,
+      name,
+      labels,
+      // The scheduler normally sets this for a Pod, but a sample restore has no Pod.
+      annotations: { ...annotations, ...(node === undefined ? {} : { [SELECTED_NODE]: node }) },
+    },
+    spec,
+  };
+  return withSnapshotSource(plain, name, volume);
+}
+
+async function waitUntilRestored(
+  { recovery, volume, timeout, refusalAfter = timeout, clock }: Sample,
+  created: KubeObject,
+  snapshotImport: SnapshotImport,
+  signal: AbortSignal,
+): Promise<SampleResult> {
+  const { snapshot, content, ref } = snapshotImport;
+  const expected: ExpectedSnapshot = {
+    snapshot: ref.name,
+    content,
+    handle: snapshot.handle,
+    annotationValue: '',
+  };
+  const { namespace = '', name } = created.metadata;
+  const subject = `${volume.claim}: the sample restore from its snapshot in ${recovery.name}`;
+  const since = clock.tick();
+  return pollUntil<SampleResult>({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const claim = (await getOne(recovery, PVC, { namespace, name }, signal)) ?? created;
+    const chain = await readSnapshotChain(claim, expected, recovery, signal);
+    const dataState = classifyPvcData(chain, expected);
+    if (dataState.kind === 'proven') return { kind: 'filled' };
+    if (dataState.kind === 'refuted')
+      return { kind: 'failed', message: `${subject} failed: ${dataState.message}` };
+    const waited = between(since, clock.tick());
+    if (waited >= Math.min(refusalAfter, timeout)) {
+      const refusal = provisioningFailure(await warningsAbout(claim, recovery, signal));
+      if (refusal !== undefined)
+        return {
+          kind: 'failed',
+          message: `${subject} failed: ${refusal.slice(0, MAX_EVENT_MESSAGE_LENGTH)}`,
+        };
+    }
+    if (waited < timeout) return undefined;
+    return {
+      kind: 'unknown',
+      message: `${subject} was not ready after ${formatDuration(timeout)}: ${dataState.message}`,
+    };
+  });
+}
+
+/** Deletes the sample's PVC with its volume, and the imported snapshot objects. @throws KubeError */
+async function removeSample(
+  name: string,
+  snapshotImport: SnapshotImport,
+  recovery: Cluster,
+  signal: AbortSignal,
+): Promise<void> {
+  const key = { namespace: CHECK_NAMESPACE, name };
+  const type = await typeOf(recovery, PVC, signal);
+  const claim = await getOne(recovery, PVC, key, signal);
+  if (claim !== undefined && type !== undefined) {
+    await setReclaimPolicyDelete(claim, recovery, signal);
+    await recovery.remove(type, key, signal);
+  }
+  await removeImport(snapshotImport, recovery, signal);
+}
+
+/**
+ * Waits for the previous sample's objects to finish terminating, so that they are not mistaken for the new ones.
+ * @returns false on timeout
+ */
+async function waitUntilDeleted(
+  name: string,
+  { content, group }: SnapshotImport,
+  { recovery, clock, timeout }: Sample,
+  signal: AbortSignal,
+): Promise<boolean> {
+  const key = { namespace: CHECK_NAMESPACE, name };
+  const since = clock.tick();
+  return pollUntil({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const remaining = await Promise.all([
+      getOne(recovery, PVC, key, signal),
+      getOne(recovery, SNAPSHOT, key, signal),
+      getOne(recovery, CONTENT, { name: content }, signal),
+      group && getOne(recovery, GROUP_CONTENT, { name: content }, signal),
+    ]);
+    if (remaining.every((object) => object === undefined)) return true;
+    return between(since, clock.tick()) >= timeout ? false : undefined;
+  });
+}
+
+/** Picks the volume for a sample restore, a different one for each `round`. */
+export function pickSampleVolume(
+  { volumes = [] }: Pick<PointManifest, 'volumes'>,
+  round: number,
+): PointVolume | undefined {
+  const candidates = volumes.filter(
+    ({ claim, snapshot }) => snapshot !== undefined && parseRefKey(claim) !== undefined,
+  );
+  return candidates[round % Math.max(1, candidates.length)];
+}

@@ -1,0 +1,74 @@
+/**
+ * Schedules a scenario's sample restores and remembers their results. A failure stays in effect until a later sample
+ * succeeds; it does not expire. The state is in memory, so the first recovery point after a restart is sampled.
+ */
+
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { between, type Clock, type Millis, millis, minutes, type Tick } from '../../../domain/time.ts';
+import type { ScenarioName } from '../../scenario.ts';
+import type { SampleResult } from './sample-restore.ts';
+
+/** A sample briefly costs a whole volume in the recovery region. */
+const SAMPLE_INTERVAL = minutes(60);
+/** An inconclusive sample may have used up its whole timeout, so it is not repeated for every capture. */
+const INCONCLUSIVE_RETRY_INTERVAL = minutes(10);
+
+/** Samples are kept apart for each recovery region, method and driver of a scenario. */
+export const sampleKey = (
+  { namespace, name }: ScenarioName,
+  region: string,
+  { strategy, snapshot }: Pick<PointVolume, 'strategy' | 'snapshot'>,
+): string => [`${namespace}/${name}`, region, strategy, snapshot?.driver].join(' ');
+
+export interface SampleSchedule {
+  /** Returns the number of successful samples, which selects the next PVC; undefined if no sample is due. */
+  due(key: string): number | undefined;
+  ended(key: string, sampled: SampleResult): void;
+  /** Returns the result in effect; undefined before the first sample. */
+  result(key: string): SampleResult | undefined;
+  forget(scenario: string): void;
+}
+
+interface SampleState {
+  /** The number of successful samples. */
+  readonly round: number;
+  readonly at: Tick;
+  readonly result: SampleResult;
+}
+
+export function createSampleSchedule(clock: Pick<Clock, 'tick'>): SampleSchedule {
+  const known = new Map<string, SampleState>();
+  return {
+    due: (key) => {
+      const last = known.get(key);
+      if (last === undefined) return 0;
+      return between(last.at, clock.tick()) < intervalAfter(last.result) ? undefined : last.round;
+    },
+    ended: (key, sampled) => {
+      const { round, result } = known.get(key) ?? { round: 0, result: undefined };
+      const keepsFailure = sampled.kind === 'unknown' && result?.kind === 'failed';
+      known.set(key, {
+        // The same PVC is sampled until its restore succeeds.
+        round: sampled.kind === 'filled' ? round + 1 : round,
+        at: clock.tick(),
+        result: keepsFailure ? result : sampled,
+      });
+    },
+    result: (key) => known.get(key)?.result,
+    forget: (scenario) => {
+      for (const key of known.keys()) if (key.split(' ')[0] === scenario) known.delete(key);
+    },
+  };
+}
+
+/** No recovery point counts while a failure is in effect, so the next one is sampled at once to detect a fix. */
+function intervalAfter({ kind }: SampleResult): Millis {
+  switch (kind) {
+    case 'filled':
+      return SAMPLE_INTERVAL;
+    case 'unknown':
+      return INCONCLUSIVE_RETRY_INTERVAL;
+    case 'failed':
+      return millis(0);
+  }
+}

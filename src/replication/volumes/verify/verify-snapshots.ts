@@ -1,0 +1,160 @@
+/**
+ * Verifies that the recovery region can read a recovery point's snapshots. Snapshots that only the source region can
+ * read offer no protection.
+ */
+import { parseRefKey } from '../../../api/object.ts';
+import { counted } from '../../../domain/counted.ts';
+import type { PointVolume } from '../../../domain/protection/point.ts';
+import { snapshotTimeoutOf } from '../../../domain/volumes/snapshot-timeout.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { removeVerificationLeftovers } from '../clean/verification-leftovers.ts';
+import { findUnreadableSnapshots, type SnapshotImport, snapshotClassesByDriver } from '../fill/import.ts';
+import {
+  CONTENT,
+  contentName,
+  getOne,
+  listOf,
+  ownerMetadataFor,
+  type PointOwner,
+  pointOf,
+  SNAPSHOT,
+  selectorOf,
+  snapshotName,
+} from '../kinds.ts';
+import { type Confirmation, confirmation, type VerifyContext } from '../methods/method.ts';
+import { handleOf } from '../snapshot/snapshots.ts';
+import {
+  pickSampleVolume,
+  runLoggedSampleRestore,
+  type Sample,
+  type SampleResult,
+} from './sample-restore.ts';
+import { sampleKey } from './sample-schedule.ts';
+import { unlessUnreachable } from './unless-unreachable.ts';
+
+/** @throws KubeError when the recovery region refuses a request */
+export async function verifySnapshots(
+  copied: readonly PointVolume[],
+  context: VerifyContext,
+  signal: AbortSignal,
+): Promise<Confirmation> {
+  const { spec, recovery } = context;
+  const unreachable = (why: string): Confirmation =>
+    confirmation([
+      `${spec.recovery.region} cannot be reached${why}, so it is not verified that it can read the data of ${counted(copied.length, 'PVC')}`,
+    ]);
+  if (recovery === undefined) return unreachable('');
+  const verify = () => verifyIn(recovery, copied, context, signal);
+  return unlessUnreachable(recovery.name, verify, (why) => unreachable(` (${why})`));
+}
+
+async function verifyIn(
+  recovery: Cluster,
+  copied: readonly PointVolume[],
+  deps: VerifyContext,
+  signal: AbortSignal,
+): Promise<Confirmation> {
+  const { manifest, spec } = deps;
+  const { name } = manifest;
+  const { clock, maker } = deps;
+  const [cleanupError] = await removeVerificationLeftovers(maker, () => false, recovery, signal);
+  if (cleanupError !== undefined) throw cleanupError;
+  const classes = await snapshotClassesByDriver(recovery, signal);
+  const imports = new Map(copied.flatMap((volume) => importFor(volume, name, maker, classes)));
+  const timeout = snapshotTimeoutOf(spec.replication.volumes);
+  const options = { labelSelector: selectorOf(maker, 'check', name), timeout, clock };
+  const readProblems = await findUnreadableSnapshots([...imports.values()], recovery, options, signal);
+  const unread = [...imports].flatMap(([claim, { content }]) => {
+    const problem = readProblems.get(content);
+    return problem === undefined ? [] : [`${claim}: ${recovery.name} cannot read its snapshot: ${problem}`];
+  });
+  const problems = [...unread, ...(await missingImages(copied, name, maker, recovery, signal))];
+  if (problems.length > 0) return confirmation(problems);
+  const sampling = { manifest, recovery, classes, timeout, transforms: spec.replication.transforms };
+  const keyOf = (volume: PointVolume): string => sampleKey(maker.owner, recovery.name, volume);
+  const outcome: Record<keyof Confirmation, string[]> = { problems: [], warnings: [], restored: [] };
+  // A successful restore with one driver proves nothing about another.
+  for (const key of new Set(copied.map(keyOf))) {
+    const volumes = copied.filter((volume) => keyOf(volume) === key);
+    const result = await sampleIfDue(key, volumes, sampling, deps, signal);
+    if (result?.kind === 'failed') outcome.problems.push(result.message);
+    if (result?.kind === 'unknown') outcome.warnings.push(`${SAMPLE_INCONCLUSIVE}: ${result.message}`);
+    if (result?.kind === 'filled') outcome.restored.push(...volumes.map(({ claim }) => claim));
+  }
+  return outcome;
+}
+
+type Sampling = Pick<Sample, 'manifest' | 'recovery' | 'classes' | 'timeout' | 'transforms'>;
+
+/** Runs a sample restore if one is due. @returns the result that is currently in effect */
+async function sampleIfDue(
+  key: string,
+  volumes: readonly PointVolume[],
+  sampling: Sampling,
+  deps: VerifyContext,
+  signal: AbortSignal,
+): Promise<SampleResult | undefined> {
+  const { samples, maker, clock, log } = deps;
+  const round = samples.due(key);
+  const volume = pickSampleVolume({ volumes: [...volumes] }, round ?? 0);
+  const claim = volume && deps.claim(volume.claim);
+  if (round !== undefined && volume !== undefined && claim !== undefined)
+    samples.ended(
+      key,
+      await runLoggedSampleRestore({ ...sampling, volume, claim, maker, clock }, log, signal),
+    );
+  return samples.result(key);
+}
+
+const SAMPLE_INCONCLUSIVE = 'could not verify that a volume can be restored from its snapshots';
+
+function importFor(
+  { claim, snapshot }: PointVolume,
+  point: string,
+  maker: PointOwner,
+  classes: ReadonlyMap<string, string>,
+): readonly (readonly [string, SnapshotImport])[] {
+  const { namespace, name } = parseRefKey(claim) ?? {};
+  if (snapshot === undefined || namespace === undefined || name === undefined) return [];
+  const id = { namespace, name };
+  const snapshotImport = {
+    snapshot,
+    content: contentName('check', point, id),
+    ref: { namespace, name: snapshotName(point, id) },
+    marks: ownerMetadataFor(maker, 'check', point),
+    snapshotClass: classes.get(snapshot.driver),
+  };
+  return [[claim, snapshotImport]];
+}
+
+/**
+ * Finds VolSync images that have disappeared. A restore uses the handle, so the retained content is enough. This
+ * check is needed because not every driver can report whether a handle still exists.
+ */
+async function missingImages(
+  copied: readonly PointVolume[],
+  point: string,
+  maker: PointOwner,
+  recovery: Cluster,
+  signal: AbortSignal,
+): Promise<readonly string[]> {
+  if (copied.every(({ image }) => image === undefined)) return [];
+  const contents = await listOf(
+    recovery,
+    CONTENT,
+    { labelSelector: selectorOf(maker, 'point', point) },
+    signal,
+  );
+  const kept = new Set(contents.filter((content) => pointOf(content, maker) === point).map(handleOf));
+  const outcome = await Promise.all(
+    copied.map(async ({ claim, image, snapshot }) => {
+      if (image === undefined || (snapshot !== undefined && kept.has(snapshot.handle))) return undefined;
+      const [namespace = '', name = ''] = image.split('/');
+      const object = await getOne(recovery, SNAPSHOT, { namespace, name }, signal);
+      return object === undefined
+        ? `${claim}: VolumeSnapshot ${image} and its VolumeSnapshotContent no longer exist in ${recovery.name}`
+        : undefined;
+    }),
+  );
+  return outcome.filter((problem) => problem !== undefined);
+}

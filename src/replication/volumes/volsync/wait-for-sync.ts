@@ -1,0 +1,95 @@
+/**
+ * Waits for a VolSync sync to finish, for as long as it makes progress. VolSync's status alone does not show that: a
+ * destination reports SyncInProgress while it only listens, and a source while its mover is still unscheduled.
+ */
+import type { KubeObject } from '../../../api/object.ts';
+import { between, formatDuration, millis, seconds, type Tick } from '../../../domain/time.ts';
+import { type SyncState, syncState } from '../../../domain/volumes/volsync.ts';
+import {
+  initialSyncProgress,
+  type Overdue,
+  syncOverdue,
+  updateSyncProgress,
+} from '../../../domain/volumes/volsync-progress.ts';
+import type { Cluster } from '../../../kube/cluster.ts';
+import { pollUntil } from '../../../kube/poll.ts';
+import { keyText } from '../../../kube/reconciler.ts';
+import { getOne } from '../kinds.ts';
+import type { SyncRequest } from './destination.ts';
+import { type Key, REPLICATION_DESTINATION, REPLICATION_SOURCE } from './kinds.ts';
+import { moverRuns, whyNoMover } from './mover-job.ts';
+
+const POLL_INTERVAL = millis(500);
+/** Much shorter than the time a mover is allowed to start in. */
+const MOVER_CHECK_INTERVAL = seconds(10);
+
+/** The two ends of a requested sync. */
+export interface SyncEnds {
+  /** The key of the ReplicationSource. */
+  readonly sourceKey: Key;
+  /** The key of the ReplicationDestination. */
+  readonly destinationKey: Key;
+}
+
+export type SyncEnd =
+  /** `name` is the VolumeSnapshot in the recovery region. */
+  { readonly kind: 'image'; readonly name: string } | { readonly kind: 'failed'; readonly message: string };
+
+/** @throws KubeError */
+export function waitForSync(
+  ends: SyncEnds,
+  recovery: Cluster,
+  request: SyncRequest,
+  since: Tick,
+  signal: AbortSignal,
+): Promise<SyncEnd> {
+  const { regions, point, clock, timeout } = request;
+  const { source } = regions;
+  let progress = initialSyncProgress(since);
+  let checkedAt: Tick | undefined;
+  return pollUntil<SyncEnd>({ clock, interval: POLL_INTERVAL }, signal, async () => {
+    const [origin, destination] = await Promise.all([
+      getOne(source, REPLICATION_SOURCE, ends.sourceKey, signal),
+      getOne(recovery, REPLICATION_DESTINATION, ends.destinationKey, signal),
+    ]);
+    const state = syncState(origin, destination, point);
+    if (state.kind === 'done') return { kind: 'image', name: state.image };
+    if (state.kind === 'failed') return state;
+    const now = clock.tick();
+    const isSending = origin !== undefined && state.moving && state.turn === 'origin';
+    const isDue = isSending && (checkedAt === undefined || between(checkedAt, now) >= MOVER_CHECK_INTERVAL);
+    if (isDue) checkedAt = now;
+    progress = updateSyncProgress(progress, state, isDue && (await moverRuns(origin, source, signal)), now);
+    const overdue = syncOverdue(progress, state, timeout, now);
+    if (overdue === undefined) return undefined;
+    const message = await describe(overdue, state, { ends, origin, source, recovery }, signal);
+    return { kind: 'failed', message };
+  });
+}
+
+interface SyncContext {
+  readonly ends: SyncEnds;
+  readonly origin: KubeObject | undefined;
+  readonly source: Cluster;
+  readonly recovery: Cluster;
+}
+
+async function describe(
+  overdue: Overdue,
+  { turn, problem }: Extract<SyncState, { kind: 'waiting' }>,
+  { ends: { sourceKey, destinationKey }, origin, source, recovery }: SyncContext,
+  signal: AbortSignal,
+): Promise<string> {
+  if (problem !== undefined) return problem;
+  const [region, object] =
+    turn === 'origin'
+      ? [source.name, `ReplicationSource ${keyText(sourceKey)}`]
+      : [recovery.name, `ReplicationDestination ${keyText(destinationKey)}`];
+  if (overdue.kind === 'idle')
+    return `VolSync in ${region} has not started ${object}: check that VolSync is running there`;
+  const after = formatDuration(overdue.after);
+  if (origin === undefined || turn === 'destination')
+    return `VolSync in ${region} has not created an image of the data that ${object} received, after ${after}: check its Events and its VolumeSnapshot`;
+  const why = await whyNoMover(origin, source, signal);
+  return `VolSync in ${region} reports ${object} as in progress, but no mover has run for ${after}: ${why}`;
+}

@@ -1,0 +1,186 @@
+/**
+ * Builds the report of a finished execution from its object alone. Plan and
+ * steps are copied field by field, so that a new status field cannot leak
+ * a secret into reports. Pure.
+ */
+import { arrayAt, type Fields, fieldsAt, textAt } from '../api/fields.ts';
+import type { KubeObject, ObjectMeta } from '../api/object.ts';
+import type { DRExecutionSpec, DRExecutionStatus, StepStatus } from '../api/v1alpha1/dr-execution.ts';
+import { findCondition } from '../domain/conditions.ts';
+import { AUTOMATIC_LABEL } from '../domain/execution/admit.ts';
+import type { ExecutionReport } from '../domain/execution/report.ts';
+import { wasAborted, wasRolledBack } from '../domain/execution/rollback-status.ts';
+import { objectivesOf } from './objectives.ts';
+import { type ExecutionRecord, REPORT_FORMAT, type ReportCheck, type ReportStep } from './report.ts';
+
+export interface EndedExecution {
+  readonly object: KubeObject;
+  readonly spec: DRExecutionSpec;
+  readonly status: DRExecutionStatus;
+}
+
+/** Deterministic, so writing a report again is idempotent. @param version of the operator */
+export function recordOf({ object, spec, status }: EndedExecution, version: string): ExecutionRecord {
+  const { metadata } = object;
+  const { startedAt, finishedAt, plan, report, steps = [] } = status;
+  return {
+    formatVersion: REPORT_FORMAT,
+    execution: requestOf(metadata, spec),
+    requestedBy: { ...requestedBy(metadata), ...present({ user: spec.requestedBy }) },
+    ...present({ requestedAt: metadata.creationTimestamp, startedAt, finishedAt }),
+    outcome: {
+      phase: status.phase ?? '',
+      ...present({ message: status.message, serving: report?.serving, lost: report?.lost }),
+      ...(wasAborted(status) && { wentBack: wasRolledBack(status) }),
+      ...present({ took: report?.took }),
+      ...(report === undefined ? {} : { objectsRestored: report.objectsRestored }),
+    },
+    objectives: objectivesOf(status),
+    steps: steps.map(stepOf),
+    // After a rollback, the checks would describe the abandoned target region.
+    checks: wasAborted(status) ? [] : checksOf(status),
+    claims: (report?.claims ?? []).map(({ claim, state, message, lost }) => ({
+      claim,
+      state,
+      ...present({ message, lost }),
+    })),
+    ...measuredOf(report),
+    warnings: [...(report?.warnings ?? [])],
+    ...(plan === undefined ? {} : { plan: planOf(plan) }),
+    versions: { antipode: version },
+  };
+}
+
+function measuredOf({
+  criticalPath,
+  network,
+}: Partial<ExecutionReport> = {}): Pick<ExecutionRecord, 'criticalPath' | 'network'> {
+  const path = criticalPath?.map(({ id, took }) => ({ id, took }));
+  const figures = network?.map(({ from, to, latency, bandwidth, measuredAt }) => ({
+    from,
+    to,
+    ...present({ latency, bandwidth }),
+    measuredAt,
+  }));
+  return {
+    ...(path === undefined ? {} : { criticalPath: path }),
+    ...(figures === undefined ? {} : { network: figures }),
+  };
+}
+
+function requestOf(
+  { namespace = '', name, uid = '' }: ObjectMeta,
+  { scenario, kind, recoveryPoint, objects, leaveOut, reason, from }: DRExecutionSpec,
+): ExecutionRecord['execution'] {
+  const request = { namespace, name, uid, scenario, kind, recoveryPoint, reason };
+  return {
+    ...request,
+    ...present({ from }),
+    ...(objects === undefined ? {} : { objects }),
+    ...(leaveOut === undefined ? {} : { leaveOut }),
+  };
+}
+
+/** The first field manager of the spec is the client that created the object. */
+function requestedBy({ labels, managedFields }: ObjectMeta): ExecutionRecord['requestedBy'] {
+  const [creator] = arrayAt({ managedFields }, 'managedFields')
+    .filter((entry) => fieldsAt(entry, 'fieldsV1', 'f:spec') !== undefined)
+    .toSorted((a, b) => (textAt(a, 'time') ?? '').localeCompare(textAt(b, 'time') ?? ''));
+  return {
+    automatic: labels?.[AUTOMATIC_LABEL] === 'true',
+    ...present({ fieldManager: textAt(creator, 'manager') }),
+  };
+}
+
+function stepOf(step: StepStatus): ReportStep {
+  const { id, kind, phase, startedAt, appliedAt, finishedAt, attempts, objects, message, notes } = step;
+  return {
+    id,
+    kind,
+    phase,
+    ...present({ startedAt, appliedAt, finishedAt, message }),
+    ...(attempts === undefined ? {} : { attempts }),
+    ...(objects === undefined ? {} : { objects }),
+    ...(notes === undefined ? {} : { notes }),
+  };
+}
+
+/** The kind of steps that run a DR test check. */
+const CHECK: string = 'Check';
+export const isCheck = ({ kind }: Pick<ReportStep, 'kind'>): boolean => kind === CHECK;
+
+const RESULTS: Readonly<Record<string, ReportCheck['result']>> = { Succeeded: 'Passed', Failed: 'Failed' };
+
+function checksOf({ plan, steps = [], conditions = [] }: DRExecutionStatus): ReportCheck[] {
+  const serving = findCondition(conditions, 'Serving');
+  const point = plan && {
+    name: `Recovery point ${plan.recoveryPoint} was compared with its source`,
+    result: plan.pointUnproven === undefined ? ('Passed' as const) : ('Unknown' as const),
+    ...present({ message: plan.pointUnproven }),
+  };
+  return [
+    ...(point === undefined ? [] : [point]),
+    ...(serving === undefined
+      ? []
+      : [
+          {
+            name: 'Users are served',
+            result: serving.status === 'True' ? ('Passed' as const) : ('Failed' as const),
+            message: serving.message,
+          },
+        ]),
+    ...steps.filter(isCheck).map(({ id, phase, message }) => ({
+      name: id.slice(id.indexOf('/') + 1),
+      result: RESULTS[phase] ?? 'Unknown',
+      ...present({ message }),
+    })),
+  ];
+}
+
+/** Fields of the plan that hold nothing but names, times and settings. */
+const PLAN_FIELDS = [
+  'sourceRegion',
+  'recoveryRegion',
+  'recoveryPoint',
+  'pointDigest',
+  'pointCapturedAt',
+  'pointConfirmedAt',
+  'pointUnproven',
+  'store',
+  'sourceVerdict',
+  'lostAt',
+  'verdictAt',
+  'objectives',
+  'stepTimeout',
+  'dnsTimeout',
+  'exclude',
+  'excludeKinds',
+  'moved',
+  'scenarioUid',
+];
+/** Commands and patches may contain secrets, so only their names are included. */
+const NAME_ONLY_FIELDS = ['readiness', 'transforms', 'hooks'];
+
+function planOf(plan: Fields): Fields {
+  const names = (field: string): readonly unknown[] =>
+    arrayAt(plan, field).flatMap((entry) => textAt(entry, 'name') ?? []);
+  const fields = [
+    ...PLAN_FIELDS.map((field) => [field, plan[field]] as const),
+    ...NAME_ONLY_FIELDS.map(
+      (field) => [field, plan[field] === undefined ? undefined : names(field)] as const,
+    ),
+  ];
+  const drill = fieldsAt(plan, 'drill');
+  // A check's request or command may contain a password too.
+  const checks = arrayAt(drill, 'checks').flatMap((check) => textAt(check, 'name') ?? []);
+  const all = [...fields, ['drill', drill && { ...drill, checks }] as const];
+  return Object.fromEntries(all.filter(([, value]) => value !== undefined));
+}
+
+/** Omits undefined fields. */
+function present<Name extends string>(
+  fields: Readonly<Record<Name, string | undefined>>,
+): Partial<Record<Name, string>>;
+function present(fields: Readonly<Record<string, string | undefined>>): object {
+  return Object.fromEntries(Object.entries(fields).filter(([, value]) => value !== undefined));
+}
