@@ -23,15 +23,15 @@ spec:
         - name: Source
           type: string
           jsonPath: .spec.source.region
-          description: Region being protected.
+          description: The primary region.
         - name: Recovery
           type: string
           jsonPath: .spec.recovery.region
-          description: Region it is recoverable in.
+          description: The region to fail over to.
         - name: Active
           type: string
           jsonPath: .status.activeRegion
-          description: Region that serves now.
+          description: The region where the application runs now.
         - name: Phase
           type: string
           jsonPath: .status.phase
@@ -43,11 +43,11 @@ spec:
         - name: Point age
           type: date
           jsonPath: .status.recoveryPoint.confirmedAt
-          description: 'Current RPO: time since the newest verified recovery point was known to be what the source has.'
+          description: 'Current RPO: time since the newest verified recovery point last matched the source.'
         - name: Data
           type: string
           jsonPath: .status.data
-          description: Volume claims whose data is protected, of all that have any.
+          description: Protected PVCs out of all PVCs that have data.
         - name: RTO
           type: string
           jsonPath: .spec.objectives.rto
@@ -55,7 +55,7 @@ spec:
         - name: Proven
           type: date
           jsonPath: .status.proven.at
-          description: Time since a test has last restored it and found it at work.
+          description: Time since the last successful DR test.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -65,7 +65,7 @@ spec:
       schema:
         openAPIV3Schema:
           type: object
-          description: What to keep recoverable, where, and how well; its status says how well it is.
+          description: Declares which workloads to protect, in which regions, and with which RPO and RTO.
           required:
             - spec
           x-kubernetes-validations:
@@ -76,7 +76,7 @@ spec:
               message: name at least one namespace
               fieldPath: .spec.resources.namespaces
             - rule: size(self.metadata.name) <= 52
-              message: 'metadata.name must be 52 characters or shorter: names of executions and recovery points are made from it'
+              message: 'metadata.name must be 52 characters or shorter: execution and recovery point names are derived from it'
           properties:
             apiVersion:
               type: string
@@ -85,43 +85,43 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: Desired state.
               type: object
               properties:
                 source:
-                  description: The region that serves, and is protected.
+                  description: The primary region, where the application normally runs.
                   type: object
                   properties:
                     region:
                       description: Name of a RegionHealth.
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                       type: string
                       minLength: 1
                       maxLength: 253
                   required:
                     - region
                 recovery:
-                  description: The region that takes over.
+                  description: The region to fail over to.
                   type: object
                   properties:
                     region:
                       description: Name of a RegionHealth other than the source.
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                       type: string
                       minLength: 1
                       maxLength: 253
                   required:
                     - region
                 objectives:
-                  description: How well it must be recoverable.
+                  description: Recovery objectives.
                   type: object
                   properties:
                     rpo:
-                      description: How much data, in time, may be lost.
+                      description: 'Recovery point objective: the maximum data loss, as a duration.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -131,7 +131,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                     rto:
-                      description: How long recovery may take, from the decision to all ready and DNS answering.
+                      description: 'Recovery time objective: the maximum time from the decision to fail over until all units are ready and DNS is switched.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -144,26 +144,26 @@ spec:
                     - rpo
                     - rto
                 resources:
-                  description: What is protected.
+                  description: The objects to protect.
                   x-kubernetes-validations:
                     - rule: '!has(self.includeKinds) || !has(self.excludeKinds) || !self.includeKinds.exists(k, k in self.excludeKinds)'
                       message: 'a kind is in both includeKinds and excludeKinds: remove it from one of them'
                   type: object
                   properties:
                     namespaces:
-                      description: 'Namespaces whose objects are protected. None only with `suspend`: then those that could be named are published.'
+                      description: Namespaces to protect. May be empty only with `suspend`, in which case the available namespaces are published.
                       type: array
                       items:
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                         type: string
                         minLength: 1
                         maxLength: 63
                       maxItems: 64
                       x-kubernetes-list-type: set
                     labelSelector:
-                      description: Only objects with these labels, what they refer to, and what serves them.
+                      description: Protect only objects with these labels, their dependencies, and objects that serve them, such as Services.
                       type: object
                       properties:
                         matchLabels:
@@ -174,7 +174,7 @@ spec:
                             maxLength: 63
                           maxProperties: 32
                         matchExpressions:
-                          description: Further conditions on labels; all must hold.
+                          description: Label requirements. All must match.
                           type: array
                           items:
                             x-kubernetes-validations:
@@ -183,12 +183,12 @@ spec:
                             type: object
                             properties:
                               key:
-                                description: The label.
+                                description: Label key.
                                 type: string
                                 minLength: 1
                                 maxLength: 317
                               operator:
-                                description: How it is compared.
+                                description: Comparison operator.
                                 type: string
                                 enum:
                                   - In
@@ -209,10 +209,10 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: atomic
                     includeKinds:
-                      description: 'Only these kinds, what they refer to, and what serves them. Default: every kind the cluster serves.'
+                      description: 'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.'
                       type: array
                       items:
-                        description: 'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
+                        description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?$')
                             message: 'must be a kind such as Deployment, with its group when it is not unique: Certificate.cert-manager.io'
@@ -222,10 +222,10 @@ spec:
                       maxItems: 128
                       x-kubernetes-list-type: set
                     excludeKinds:
-                      description: Kinds to leave out.
+                      description: Kinds to exclude.
                       type: array
                       items:
-                        description: 'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
+                        description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?$')
                             message: 'must be a kind such as Deployment, with its group when it is not unique: Certificate.cert-manager.io'
@@ -235,10 +235,10 @@ spec:
                       maxItems: 128
                       x-kubernetes-list-type: set
                     exclude:
-                      description: Single objects to leave out, also when something refers to them.
+                      description: Objects to exclude, even if other objects refer to them.
                       type: array
                       items:
-                        description: '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.'
+                        description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
                             message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
@@ -250,7 +250,7 @@ spec:
                   required:
                     - namespaces
                 dependencies:
-                  description: What must be ready before what.
+                  description: Restore order and readiness rules.
                   default:
                     infer: true
                     edges: []
@@ -259,11 +259,11 @@ spec:
                   type: object
                   properties:
                     infer:
-                      description: Find references between objects and order by them.
+                      description: Infer the restore order from references between objects.
                       default: true
                       type: boolean
                     edges:
-                      description: Order that no reference between the objects tells.
+                      description: Explicit dependencies that cannot be inferred.
                       default: []
                       x-kubernetes-validations:
                         - rule: '!self.exists(a, a.before != a.after && self.exists(b, a.before == b.after && a.after == b.before))'
@@ -272,11 +272,11 @@ spec:
                       items:
                         x-kubernetes-validations:
                           - rule: self.before != self.after
-                            message: 'before and after name the same object: nothing can wait for itself'
+                            message: 'before and after name the same object: an object cannot depend on itself'
                         type: object
                         properties:
                           before:
-                            description: 'Must be ready first: `Kind/namespace/name`.'
+                            description: The object that must be ready first, as `Kind/namespace/name`.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
                                 message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
@@ -284,7 +284,7 @@ spec:
                             minLength: 3
                             maxLength: 512
                           after:
-                            description: 'Is started only then: `Kind/namespace/name`.'
+                            description: The object that waits for it, as `Kind/namespace/name`.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
                                 message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
@@ -300,44 +300,44 @@ spec:
                         - before
                         - after
                     rules:
-                      description: Order by rules of your own, for every object they match. They win over what is found between objects; one that contradicts `edges` or another rule is refused.
+                      description: Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.
                       default: []
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: 'Shown as evidence of the dependencies it makes: `user:<name>`.'
+                            description: Rule name. Its dependencies are labelled `user:<name>`.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           match:
-                            description: 'Which objects need something: CEL over `object` that gives true or false, e.g. `object.kind == ''Deployment''`.'
+                            description: 'Selects the dependent objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Deployment''`.'
                             type: string
                             minLength: 1
                             maxLength: 1024
                           needs:
-                            description: 'What they need: it is ready first. Exactly one of `object` and `match`.'
+                            description: The dependencies, which must be ready first. Set exactly one of `object` and `match`.
                             x-kubernetes-validations:
                               - rule: has(self.object) != has(self.match)
                                 message: needs must have exactly one of object and match
                             type: object
                             properties:
                               object:
-                                description: 'By name: CEL over `object` that gives `Kind/namespace/name`, or a list of them, e.g. `''StatefulSet/'' + object.metadata.namespace + ''/queue''`. Objects outside the selection are found and copied too.'
+                                description: 'Names the dependencies: a CEL expression over `object` that returns `Kind/namespace/name` or a list of them, e.g. `''StatefulSet/'' + object.metadata.namespace + ''/queue''`. Objects outside the selection are replicated too.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               match:
-                                description: 'By what they are: CEL over `object` and `other`, true when `object` needs `other`, e.g. `other.kind == ''StatefulSet'' && other.metadata.namespace == object.metadata.namespace`.'
+                                description: 'Selects the dependencies: a CEL expression that is true when `object` depends on `other`, e.g. `other.kind == ''StatefulSet'' && other.metadata.namespace == object.metadata.namespace`.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                           optional:
-                            description: 'Whether they work without: nothing is said when what they need is not there.'
+                            description: Suppresses the warning when a dependency does not exist.
                             default: false
                             type: boolean
                         required:
@@ -349,32 +349,32 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     readiness:
-                      description: When objects are ready, where Antipode cannot know it. Used instead of its own judgement for every object they match; an object that several of them match is ready when all of them say so.
+                      description: Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.
                       default: []
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Shown wherever something is not ready by this rule.
+                            description: Rule name, shown when an object is not ready under this rule.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           match:
-                            description: 'Which objects it is about: CEL over `object` that gives true or false, e.g. `object.kind == ''Cluster''`.'
+                            description: 'Selects the objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Cluster''`.'
                             type: string
                             minLength: 1
                             maxLength: 1024
                           ready:
-                            description: 'When such an object is ready: CEL over the live `object`, status included, e.g. `object.status.phase == ''Running''`. As long as a field it names is not there, the object is not ready.'
+                            description: CEL expression over the live `object` that is true when it is ready, e.g. `object.status.phase == 'Running'`. The object is not ready while a referenced field is missing.
                             type: string
                             minLength: 1
                             maxLength: 1024
                           failed:
-                            description: 'When waiting is in vain: CEL over the live `object`, e.g. `object.status.phase == ''Broken''`. The restore of what needs it is then given up at once, not after `failover.stepTimeout`.'
+                            description: CEL expression over the live `object` that is true when it has failed, e.g. `object.status.phase == 'Broken'`. The step then fails immediately instead of after `failover.stepTimeout`.
                             type: string
                             minLength: 1
                             maxLength: 1024
@@ -387,7 +387,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                 replication:
-                  description: How recovery points are made and kept.
+                  description: How recovery points are captured and retained.
                   default:
                     engine: native
                     velero:
@@ -418,14 +418,14 @@ spec:
                   type: object
                   properties:
                     engine:
-                      description: 'What makes the recovery points: Antipode itself, or the Velero that runs in both regions.'
+                      description: 'The engine that captures and restores objects: built in, or Velero installed in both regions.'
                       default: native
                       type: string
                       enum:
                         - native
                         - velero
                     velero:
-                      description: 'For `engine: velero`.'
+                      description: 'Settings for `engine: velero`.'
                       default:
                         namespace: velero
                         storageLocation: default
@@ -437,29 +437,29 @@ spec:
                           default: velero
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                              message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                              message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                           type: string
                           minLength: 1
                           maxLength: 63
                         storageLocation:
-                          description: BackupStorageLocation that both regions have, on the same bucket.
+                          description: Name of the BackupStorageLocation. It must point to the same bucket in both regions.
                           default: default
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                              message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                              message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                           type: string
                           minLength: 1
                           maxLength: 63
                         snapshotMoveData:
-                          description: Have Velero's data mover copy the data of snapshots into the bucket.
+                          description: Use Velero's data mover to copy snapshot data to the bucket.
                           default: false
                           type: boolean
                         dataMover:
-                          description: Name of another data mover than Velero's own.
+                          description: 'Name of a third-party data mover. Default: Velero''s built-in one.'
                           type: string
                           maxLength: 63
                     store:
-                      description: 'Where recovery points are kept. Default: the operator''s own store directory. With `engine: velero`, the storage location''s bucket.'
+                      description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
                       default: {}
                       x-kubernetes-validations:
                         - rule: '!(has(self.filesystem) && has(self.s3))'
@@ -493,7 +493,7 @@ spec:
                               minLength: 1
                               maxLength: 63
                             prefix:
-                              description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                              description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9_.]*(/[A-Za-z0-9][-A-Za-z0-9_.]*)*$')
                                   message: 'must be a folder in the bucket such as dr/antipode: no ''/'' at its start or end, no empty or hidden parts'
@@ -515,40 +515,40 @@ spec:
                               minLength: 1
                               maxLength: 253
                             forcePathStyle:
-                              description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                              description: Use path-style addressing, which most S3 servers other than AWS require.
                               default: false
                               type: boolean
                             credentialsSecret:
-                              description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                              description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                               type: string
                               minLength: 1
                               maxLength: 253
                             caSecret:
-                              description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                              description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                               type: string
                               minLength: 1
                               maxLength: 253
                             encryption:
-                              description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                              description: 'Server-side encryption. Default: the bucket''s setting.'
                               x-kubernetes-validations:
                                 - rule: '!has(self.kmsKeyId) || self.algorithm == ''aws:kms'''
                                   message: kmsKeyId needs algorithm aws:kms
                               type: object
                               properties:
                                 algorithm:
-                                  description: How the server encrypts what it keeps.
+                                  description: Server-side encryption algorithm.
                                   type: string
                                   enum:
                                     - AES256
                                     - aws:kms
                                 kmsKeyId:
-                                  description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                  description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                   type: string
                                   minLength: 1
                                   maxLength: 2048
@@ -557,14 +557,14 @@ spec:
                           required:
                             - bucket
                     keep:
-                      description: Newest recovery points kept.
+                      description: Number of most recent recovery points to keep.
                       default: 5
                       type: integer
                       minimum: 1
                       maximum: 100
                       format: int32
                     retention:
-                      description: Recovery points kept beyond the newest ones, or dropped early.
+                      description: Additional retention rules, and a maximum age.
                       default:
                         daily: 0
                         weekly: 0
@@ -572,7 +572,7 @@ spec:
                       type: object
                       properties:
                         maxAge:
-                          description: Points older than this go, also when fewer than `keep` are left; never the newest verified one.
+                          description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                               message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -582,50 +582,50 @@ spec:
                           minLength: 2
                           maxLength: 16
                         hourly:
-                          description: 'The newest point of each of so many hours (UTC) that have any. Default: 24 while points hold no data of volumes, as they cost next to nothing then, else 0.'
+                          description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.'
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                         daily:
-                          description: Keep the newest point of each of the last so many days (UTC) as well.
+                          description: Also keep the newest point of each of this many recent days (UTC).
                           default: 0
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                         weekly:
-                          description: Keep the newest point of each of the last so many weeks (from Monday, UTC) as well.
+                          description: Also keep the newest point of each of this many recent weeks (from Monday, UTC).
                           default: 0
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                         monthly:
-                          description: Keep the newest point of each of the last so many months (UTC) as well.
+                          description: Also keep the newest point of each of this many recent months (UTC).
                           default: 0
                           type: integer
                           minimum: 0
                           maximum: 1000
                           format: int32
                     schedule:
-                      description: Limits to when and how fast points are made; how often follows from the RPO.
+                      description: Limits on when and how fast captures run. Their frequency is derived from the RPO.
                       default:
                         exclusionWindows: []
                       type: object
                       properties:
                         exclusionWindows:
-                          description: 'When no capture starts. One is made just before, so that little can be lost meanwhile. The RPO is not suspended: when it cannot hold, that is said.'
+                          description: Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.
                           default: []
                           type: array
                           items:
                             x-kubernetes-validations:
                               - rule: self.from != self.to
-                                message: 'from and to are the same: leave the window out or end it later'
+                                message: 'from and to are the same: remove the window or change its end'
                             type: object
                             properties:
                               from:
-                                description: Start.
+                                description: Start time.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^([01][0-9]|2[0-3]):[0-5][0-9]$')
                                     message: must be a time such as 02:30
@@ -633,7 +633,7 @@ spec:
                                 minLength: 1
                                 maxLength: 5
                               to:
-                                description: End; earlier than the start means the next day.
+                                description: End time. A time before the start means the next day.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^([01][0-9]|2[0-3]):[0-5][0-9]$')
                                     message: must be a time such as 02:30
@@ -641,7 +641,7 @@ spec:
                                 minLength: 1
                                 maxLength: 5
                               days:
-                                description: 'Days on which it starts. Default: every day.'
+                                description: 'Days on which the window starts. Default: every day.'
                                 type: array
                                 items:
                                   type: string
@@ -668,7 +668,7 @@ spec:
                           maxItems: 16
                           x-kubernetes-list-type: atomic
                         maxBandwidth:
-                          description: Bytes per second to the store, per scenario.
+                          description: Upload limit to the store for this scenario, in bytes per second.
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[1-9][0-9]{0,8}(Ki|Mi|Gi)$')
                               message: must be bytes per second such as 500Ki, 20Mi or 1Gi
@@ -676,21 +676,21 @@ spec:
                           minLength: 1
                           maxLength: 12
                     standby:
-                      description: 'Warm: objects are kept applied in the recovery region without running anything, so that failover only starts them.'
+                      description: 'Warm: keep objects applied but inactive in the recovery region, so that a failover only has to start them.'
                       default: None
                       type: string
                       enum:
                         - None
                         - Warm
                     conflicts:
-                      description: 'What to do with an object of ours in the recovery region that cannot be changed into the captured one, e.g. for an immutable field: stop and say so, or delete and create it. Claims and volumes are never recreated.'
+                      description: 'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.'
                       default: Report
                       type: string
                       enum:
                         - Report
                         - Recreate
                     volumes:
-                      description: How the data of volumes is copied.
+                      description: How volume data is replicated.
                       default:
                         strategy: Auto
                         claims: []
@@ -709,22 +709,22 @@ spec:
                             - VolSync
                             - Exclude
                         claims:
-                          description: Exceptions; the first that fits wins.
+                          description: Per-PVC overrides. The first match wins.
                           default: []
                           type: array
                           items:
                             type: object
                             properties:
                               claim:
-                                description: '`namespace/name`; `*` stands for any text in the name.'
+                                description: PVC as `namespace/name`; `*` matches any text in the name.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
-                                    message: must name claims as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                    message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
                                 type: string
                                 minLength: 1
                                 maxLength: 317
                               strategy:
-                                description: For these claims.
+                                description: Strategy for the matching PVCs.
                                 type: string
                                 enum:
                                   - Auto
@@ -741,7 +741,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - claim
                         sharedStorage:
-                          description: 'Storage outside of the source that the recovery region reaches as well: servers (of NFS, SMB, iSCSI, Ceph) and CSI drivers (such as efs.csi.aws.com); `*` stands for any text. Volumes on it are not copied but restored with their claims, and hold the same data: stop the source before the recovery region writes to them. Default: what the recovery region has a PersistentVolume of.'
+                          description: 'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.'
                           type: array
                           items:
                             x-kubernetes-validations:
@@ -753,7 +753,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                         snapshotTimeout:
-                          description: How long snapshots may take to become ready, on either side.
+                          description: How long snapshots may take to become ready, in either region.
                           default: 5m
                           x-kubernetes-validations:
                             - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -767,7 +767,7 @@ spec:
                           description: 'VolumeSnapshotClass to use. Default: the driver''s default class, else its only one.'
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                              message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -775,7 +775,7 @@ spec:
                           description: Replaces snapshotClass while the application runs in the recovery region.
                           x-kubernetes-validations:
                             - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                              message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                              message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -812,7 +812,7 @@ spec:
                               items:
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$')
-                                    message: must name claims as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
+                                    message: must name PVCs as namespace/name, e.g. shop/data-db-0 or shop/data-db-*
                                 type: string
                                 minLength: 1
                                 maxLength: 317
@@ -822,7 +822,7 @@ spec:
                               description: 'Secret in the operator''s namespace with the S3 credentials for mover Pods, which need only the folder `antipode/volumes/`. Default: the credentials of the store.'
                               x-kubernetes-validations:
                                 - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                  message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                               type: string
                               minLength: 1
                               maxLength: 253
@@ -857,7 +857,7 @@ spec:
                                 maxLength: 1024
                               maxProperties: 32
                     transforms:
-                      description: How objects differ in the recovery region.
+                      description: Changes applied to objects in the recovery region.
                       default: []
                       type: array
                       items:
@@ -867,41 +867,41 @@ spec:
                           - rule: '!has(self.patch) || has(self.match)'
                             message: 'patch needs match: it would change every object'
                           - rule: '!has(self.namespaces) || !has(self.match)'
-                            message: 'namespaces cannot have a match: a namespace moves with everything in it'
+                            message: 'namespaces cannot have a match: a namespace is always renamed with all its contents'
                         type: object
                         properties:
                           name:
-                            description: Shown where it takes effect, and in messages.
+                            description: Name of the transform, shown in plans and messages.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           match:
-                            description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                            description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                             type: string
                             minLength: 1
                             maxLength: 1024
                           storageClasses:
-                            description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                            description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -914,24 +914,24 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           ingressClasses:
-                            description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                            description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -944,24 +944,24 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           images:
-                            description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                            description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9.:_]*(/[A-Za-z0-9][-A-Za-z0-9._]*)*$')
-                                      message: must be the beginning of image names, e.g. registry.eu-west.example.com or registry.example.com/shop
+                                      message: must be an image name prefix, e.g. registry.eu-west.example.com or registry.example.com/shop
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[A-Za-z0-9][-A-Za-z0-9.:_]*(/[A-Za-z0-9][-A-Za-z0-9._]*)*$')
-                                      message: must be the beginning of image names, e.g. registry.eu-west.example.com or registry.example.com/shop
+                                      message: must be an image name prefix, e.g. registry.eu-west.example.com or registry.example.com/shop
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -974,13 +974,13 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           nodeLabels:
-                            description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                            description: Maps label values in node selectors, node affinity and volume topology.
                             type: array
                             items:
                               type: object
                               properties:
                                 key:
-                                  description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                  description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                   type: string
                                   minLength: 1
                                   maxLength: 317
@@ -1011,24 +1011,24 @@ spec:
                               - key
                               - from
                           namespaces:
-                            description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                            description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   x-kubernetes-validations:
                                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                      message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                      message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                   type: string
                                   minLength: 1
                                   maxLength: 63
@@ -1041,16 +1041,16 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           patch:
-                            description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                            description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                             type: array
                             items:
                               x-kubernetes-validations:
                                 - rule: has(self.value) == (self.op != 'remove')
-                                  message: value is needed for add, replace and test, and has no place in remove
+                                  message: value is required for add, replace and test, and not allowed for remove
                               type: object
                               properties:
                                 op:
-                                  description: As in RFC 6902.
+                                  description: JSON Patch operation (RFC 6902).
                                   type: string
                                   enum:
                                     - add
@@ -1066,7 +1066,7 @@ spec:
                                   minLength: 1
                                   maxLength: 512
                                 value:
-                                  description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                  description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                   type: string
                                   maxLength: 16384
                               required:
@@ -1082,52 +1082,52 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     hooks:
-                      description: Commands in Pods around a capture and after a restore.
+                      description: Commands to run in Pods before and after a capture, and after a restore.
                       default: []
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Shown in messages.
+                            description: Name of the hook, shown in messages.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           when:
-                            description: Before the snapshots are cut, after them (also when they failed), or when a unit of the recovery region is ready.
+                            description: 'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterRestore: when the restored unit is ready.'
                             type: string
                             enum:
                               - BeforeCapture
                               - AfterCapture
                               - AfterRestore
                           namespace:
-                            description: Namespace of the Pods, as in the source.
+                            description: Namespace of the Pods, with its source name.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           podSelector:
-                            description: 'Labels of the Pods: the command runs in each. None that runs is an error.'
+                            description: Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.
                             type: object
                             additionalProperties:
                               type: string
                               maxLength: 63
                             maxProperties: 16
                           container:
-                            description: 'Default: the one that the annotation kubectl.kubernetes.io/default-container of the Pod names, else the first.'
+                            description: 'Container name. Default: the Pod''s kubectl.kubernetes.io/default-container annotation, otherwise its first container.'
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
                           command:
-                            description: Program and arguments; no shell is put around them.
+                            description: Command and arguments, run without a shell.
                             type: array
                             items:
                               type: string
@@ -1136,7 +1136,7 @@ spec:
                             maxItems: 64
                             x-kubernetes-list-type: atomic
                           timeout:
-                            description: How long it may take in one Pod.
+                            description: Timeout for each Pod.
                             default: 30s
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -1147,7 +1147,7 @@ spec:
                             minLength: 2
                             maxLength: 16
                           onFailure:
-                            description: 'Fail: there is no recovery point without it. Continue: a warning.'
+                            description: 'Fail: a failing hook fails the capture or step. Continue: it only adds a warning.'
                             default: Fail
                             type: string
                             enum:
@@ -1164,7 +1164,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                 failover:
-                  description: Who decides on a failover, and its limits.
+                  description: Failover mode and safety limits.
                   default:
                     mode: Manual
                     allowEmptyVolumes: false
@@ -1172,7 +1172,7 @@ spec:
                   type: object
                   properties:
                     mode:
-                      description: 'Who decides: a person with a DRExecution, or Antipode when the region is judged Failed; with approval it prepares the failover, and a person lets it begin.'
+                      description: 'Manual: you create a DRExecution. Automatic: Antipode starts a failover when the active region is Failed. AutomaticWithApproval: Antipode creates the DRExecution, and it waits for your approval.'
                       default: Manual
                       type: string
                       enum:
@@ -1180,7 +1180,7 @@ spec:
                         - Automatic
                         - AutomaticWithApproval
                     maxDataLoss:
-                      description: 'Automatic failover is refused when more would be lost. Default: twice the RPO.'
+                      description: 'An automatic failover is refused if it would lose more data than this. Default: twice the RPO.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1190,7 +1190,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                     waitPeriod:
-                      description: 'For so long after the end of a move, no failover starts by itself. Default: no such time.'
+                      description: 'Minimum time between the last failover, switchover or failback and an automatic failover. Default: none.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1200,17 +1200,17 @@ spec:
                       minLength: 2
                       maxLength: 16
                     allowEmptyVolumes:
-                      description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
+                      description: Allows an automatic failover although some PVCs have no data in the recovery point and would be restored empty. PVCs excluded in replication.volumes are ignored.
                       default: false
                       type: boolean
                     reprotect:
-                      description: 'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.'
+                      description: 'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.'
                       type: string
                       enum:
                         - Automatic
                         - Manual
                     keepDivergence:
-                      description: 'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.'
+                      description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1231,13 +1231,13 @@ spec:
                       minLength: 2
                       maxLength: 16
                 priority:
-                  description: 'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.'
+                  description: 'Queued automatic failovers start in order of descending priority. Default: 0.'
                   type: integer
                   minimum: -1000000
                   maximum: 1000000
                   format: int32
                 dns:
-                  description: Names that move to the recovery region.
+                  description: DNS records to switch on failover.
                   default:
                     records: []
                     moment: AfterReady
@@ -1245,7 +1245,7 @@ spec:
                   type: object
                   properties:
                     records:
-                      description: The names that move.
+                      description: DNS records to switch on failover.
                       default: []
                       type: array
                       items:
@@ -1253,11 +1253,11 @@ spec:
                           - rule: '!(has(self.source.addresses) && has(self.recovery.addresses)) || self.source.addresses.exists(a, isIP(a)) == self.recovery.addresses.exists(a, isIP(a))'
                             message: 'source and recovery must be of one kind, both IP addresses or both host names: DNS servers refuse to turn an A record into a CNAME or back'
                           - rule: '!(has(self.source.addresses) && has(self.recovery.addresses)) || !(self.source.addresses.exists(a, isIP(a)) && self.recovery.addresses.exists(a, isIP(a))) || (self.source.addresses.exists(a, isIP(a) && ip(a).family() == 4) == self.recovery.addresses.exists(a, isIP(a) && ip(a).family() == 4) && self.source.addresses.exists(a, isIP(a) && ip(a).family() == 6) == self.recovery.addresses.exists(a, isIP(a) && ip(a).family() == 6))'
-                            message: 'source and recovery must have the same IP families: an IPv4 or IPv6 address on one side only would be left behind'
+                            message: 'source and recovery must have the same IP families: otherwise a record would keep pointing at the old region'
                         type: object
                         properties:
                           hostname:
-                            description: The name that users ask for.
+                            description: The hostname that clients use.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$')
                                 message: must be a full DNS name in lower case, e.g. shop.example.com, without a final dot
@@ -1265,21 +1265,21 @@ spec:
                             minLength: 1
                             maxLength: 253
                           ttl:
-                            description: Seconds that resolvers may remember an answer; it adds to the RTO.
+                            description: TTL in seconds. Clients may use the old address for this long after the cutover.
                             default: 30
                             type: integer
                             minimum: 1
                             maximum: 86400
                             format: int32
                           source:
-                            description: What the name answers while the source region is active.
+                            description: Target while the source region is active.
                             x-kubernetes-validations:
                               - rule: has(self.addresses) != has(self.service)
                                 message: set exactly one of addresses and service
                             type: object
                             properties:
                               addresses:
-                                description: 'IP addresses, or one host name. Never a mixture: a name is either an A/AAAA record or a CNAME.'
+                                description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                 x-kubernetes-validations:
                                   - rule: self.all(a, isIP(a)) || (size(self) == 1 && self.all(a, a.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$')))
                                     message: 'must be IP addresses only, or exactly one host name in lower case: a DNS name is either A/AAAA records or one CNAME'
@@ -1292,22 +1292,22 @@ spec:
                                 maxItems: 16
                                 x-kubernetes-list-type: set
                               service:
-                                description: Use the addresses in the status of this LoadBalancer Service of the region.
+                                description: Use the addresses in the status of this LoadBalancer Service in the region.
                                 type: object
                                 properties:
                                   namespace:
-                                    description: Its namespace.
+                                    description: Namespace of the Service.
                                     x-kubernetes-validations:
                                       - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                   name:
-                                    description: Its name.
+                                    description: Name of the Service.
                                     x-kubernetes-validations:
                                       - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -1315,14 +1315,14 @@ spec:
                                   - namespace
                                   - name
                           recovery:
-                            description: What the name answers after a failover.
+                            description: Target while the recovery region is active.
                             x-kubernetes-validations:
                               - rule: has(self.addresses) != has(self.service)
                                 message: set exactly one of addresses and service
                             type: object
                             properties:
                               addresses:
-                                description: 'IP addresses, or one host name. Never a mixture: a name is either an A/AAAA record or a CNAME.'
+                                description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                 x-kubernetes-validations:
                                   - rule: self.all(a, isIP(a)) || (size(self) == 1 && self.all(a, a.matches(r'^([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$')))
                                     message: 'must be IP addresses only, or exactly one host name in lower case: a DNS name is either A/AAAA records or one CNAME'
@@ -1335,22 +1335,22 @@ spec:
                                 maxItems: 16
                                 x-kubernetes-list-type: set
                               service:
-                                description: Use the addresses in the status of this LoadBalancer Service of the region.
+                                description: Use the addresses in the status of this LoadBalancer Service in the region.
                                 type: object
                                 properties:
                                   namespace:
-                                    description: Its namespace.
+                                    description: Namespace of the Service.
                                     x-kubernetes-validations:
                                       - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                   name:
-                                    description: Its name.
+                                    description: Name of the Service.
                                     x-kubernetes-validations:
                                       - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                        message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                     type: string
                                     minLength: 1
                                     maxLength: 63
@@ -1366,7 +1366,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - hostname
                     authoritativeServers:
-                      description: '`host:port` of servers to ask. Default: the NS records of the zone.'
+                      description: 'DNS servers to query, as `host:port`. Default: the zone''s NS records.'
                       type: array
                       items:
                         x-kubernetes-validations:
@@ -1378,19 +1378,19 @@ spec:
                       maxItems: 8
                       x-kubernetes-list-type: atomic
                     txtPrefix:
-                      description: What external-dns was given as `--txt-prefix`, so that its TXT records are found.
+                      description: The value of the external-dns flag `--txt-prefix`, used to find its TXT records.
                       type: string
                       maxLength: 63
                     txtSuffix:
-                      description: What external-dns was given as `--txt-suffix`, so that its TXT records are found.
+                      description: The value of the external-dns flag `--txt-suffix`, used to find its TXT records.
                       type: string
                       maxLength: 63
                     txtWildcardReplacement:
-                      description: What external-dns was given as `--txt-wildcard-replacement`, so that its TXT records are found.
+                      description: The value of the external-dns flag `--txt-wildcard-replacement`, used to find its TXT records.
                       type: string
                       maxLength: 63
                     moment:
-                      description: 'When names move. BeforeRestore: first of all, so that an address of yours can tell users what happens; only names with `recovery.addresses` can. AfterReady: each as soon as that is ready which it leads to. OnRequest: then too, but not before a person has set `control.moveNames` of the DRExecution.'
+                      description: 'When records are switched. BeforeRestore: first, e.g. to show a status page; requires `recovery.addresses`. AfterReady: each record once its backend is ready. OnRequest: like AfterReady, but only after `control.moveNames` is set on the DRExecution.'
                       default: AfterReady
                       type: string
                       enum:
@@ -1398,7 +1398,7 @@ spec:
                         - AfterReady
                         - OnRequest
                     timeout:
-                      description: How long the authoritative servers may take to answer with the new addresses.
+                      description: How long to wait for the authoritative servers to serve the new records.
                       default: 2m
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -1409,7 +1409,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                 verification:
-                  description: What proves that it can be recovered.
+                  description: DR test schedule and checks.
                   default:
                     checks: []
                     customResources: []
@@ -1417,7 +1417,7 @@ spec:
                   type: object
                   properties:
                     every:
-                      description: 'How often it is tested by itself. Default: never; a test by hand is always possible.'
+                      description: 'Interval between scheduled DR tests. Default: manual tests only.'
                       x-kubernetes-validations:
                         - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
                           message: must be a duration in whole numbers, largest unit first, such as 500ms, 30s, 5m, 1h30m or 7d
@@ -1427,7 +1427,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                     checks:
-                      description: What the restored application has to answer. Without any, that it is ready is the check.
+                      description: Checks to run against the restored application. Without checks, the test passes when all units are ready.
                       default: []
                       type: array
                       items:
@@ -1437,16 +1437,16 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: 'What it shows, for the report: `order can be placed`.'
+                            description: Name shown in the report, e.g. `order can be placed`.
                             type: string
                             minLength: 1
                             maxLength: 128
                           http:
-                            description: A request to a Service.
+                            description: Sends an HTTP request to a Service.
                             type: object
                             properties:
                               service:
-                                description: Asked through the API server, so no route to it is needed. Namespaces as in the source.
+                                description: The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$')
                                     message: must be namespace/name of a Service, with a port where it has several, e.g. shop/web:http
@@ -1454,14 +1454,14 @@ spec:
                                 minLength: 1
                                 maxLength: 330
                               scheme:
-                                description: How the Service is spoken to.
+                                description: URL scheme.
                                 default: http
                                 type: string
                                 enum:
                                   - http
                                   - https
                               method:
-                                description: Of the request.
+                                description: HTTP method.
                                 default: GET
                                 type: string
                                 enum:
@@ -1471,7 +1471,7 @@ spec:
                                   - PUT
                                   - DELETE
                               path:
-                                description: With its query, if it has one.
+                                description: Request path, including any query string.
                                 default: /
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^/\S*$')
@@ -1482,23 +1482,23 @@ spec:
                                 minLength: 1
                                 maxLength: 2048
                               headers:
-                                description: Sent with the request.
+                                description: Request headers.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     name:
-                                      description: 'Not one that tells who asks: the API server takes those off.'
+                                      description: Header name. Authentication headers are not allowed.
                                       x-kubernetes-validations:
                                         - rule: self.matches(r'^[-A-Za-z0-9_]+$')
                                           message: must be the name of a header, e.g. X-Test
                                         - rule: '!self.lowerAscii().matches(r''^(authorization|connection|content-length|host|impersonate-.*|te|transfer-encoding|upgrade|x-remote-.*)$'')'
-                                          message: 'is a header that the API server keeps for itself: leave it out'
+                                          message: 'is a header reserved by the API server: remove it'
                                       type: string
                                       minLength: 1
                                       maxLength: 128
                                     value:
-                                      description: As it is sent.
+                                      description: Header value.
                                       x-kubernetes-validations:
                                         - rule: self.matches(r'^[^\r\n]*$')
                                           message: must be one line
@@ -1511,56 +1511,56 @@ spec:
                                 maxItems: 16
                                 x-kubernetes-list-type: atomic
                               body:
-                                description: Test data. It never reaches the application at work.
+                                description: Request body. It is never sent to production.
                                 type: string
                                 maxLength: 65536
                               expect:
-                                description: What a good answer is.
+                                description: The expected response.
                                 default: {}
                                 type: object
                                 properties:
                                   status:
-                                    description: 'Default: any from 200 to 299.'
+                                    description: 'Expected status code. Default: any from 200 to 299.'
                                     type: integer
                                     minimum: 100
                                     maximum: 599
                                     format: int32
                                   bodyMatches:
-                                    description: A regular expression of JavaScript that the answer has to match somewhere.
+                                    description: JavaScript regular expression that the response body must contain a match for.
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                             required:
                               - service
                           exec:
-                            description: A command in a Pod.
+                            description: Runs a command in a Pod.
                             type: object
                             properties:
                               namespace:
-                                description: Of the Pods, as in the source.
+                                description: Namespace of the Pods, with its source name.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                    message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                    message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                               podSelector:
-                                description: 'Labels of the Pods: the command runs in one of them.'
+                                description: Selects the Pods. The command runs in one of them.
                                 type: object
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
                                 maxProperties: 16
                               container:
-                                description: 'Default: the first of the Pod.'
+                                description: 'Container name. Default: the Pod''s first container.'
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                    message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                    message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                               command:
-                                description: Program and arguments; no shell is put around them. Good is an exit code of 0.
+                                description: Command and arguments, run without a shell. The check passes on exit code 0.
                                 type: array
                                 items:
                                   type: string
@@ -1573,11 +1573,11 @@ spec:
                               - podSelector
                               - command
                           job:
-                            description: A Job.
+                            description: Runs a Job.
                             type: object
                             properties:
                               fromCronJob:
-                                description: 'A CronJob of the application, which may be suspended there: it is run once, and good when it completes.'
+                                description: A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.
                                 x-kubernetes-validations:
                                   - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$')
                                     message: must be namespace/name of a CronJob, e.g. shop/order-check
@@ -1587,7 +1587,7 @@ spec:
                             required:
                               - fromCronJob
                           timeout:
-                            description: How long it may take until it is good.
+                            description: How long to wait for the check to pass.
                             default: 30s
                             x-kubernetes-validations:
                               - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -1604,7 +1604,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     customResources:
-                      description: Kinds of custom resources (`Cluster.postgresql.cnpg.io`) that a test may restore. Others are left out, since their controllers may act on the bucket or database that is at work.
+                      description: Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.
                       default: []
                       type: array
                       items:
@@ -1614,34 +1614,34 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: set
                     withoutIsolation:
-                      description: Whether it is tested also where the network enforces no policies, so that a restored application can reach what is at work.
+                      description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                       default: false
                       type: boolean
                 notify:
-                  description: 'Who hears of this scenario and its regions. Without it, the operator''s own receivers; an empty list: nobody.'
+                  description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
                   type: array
                   items:
                     x-kubernetes-validations:
                       - rule: has(self.webhook) != has(self.alertmanager)
                         message: set exactly one of webhook and alertmanager
                       - rule: '!has(self.alertmanager) || !has(self.order) || self.order == ''AtOnce'''
-                        message: 'order AfterNames is for webhooks: Alertmanager is for those who act, and is told at once'
+                        message: 'order AfterNames is only allowed for webhooks: Alertmanager is always notified immediately'
                     type: object
                     properties:
                       name:
-                        description: Unique among these receivers.
+                        description: Unique name of the receiver.
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                         type: string
                         minLength: 1
                         maxLength: 63
                       webhook:
-                        description: A receiver of webhooks.
+                        description: Sends events to a webhook.
                         type: object
                         properties:
                           url:
-                            description: Each event is sent here with POST, as a CloudEvent.
+                            description: Each event is POSTed to this URL as a CloudEvent.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^https?://[^\s/@\\]+(/[^\s\\]*)?$')
                                 message: must be an http or https URL without user and password, e.g. https://hooks.example.com/dr
@@ -1649,17 +1649,17 @@ spec:
                             minLength: 1
                             maxLength: 2048
                           secretName:
-                            description: Secret of this namespace whose `key` signs what is sent, after Standard Webhooks; the operator must be allowed to read it. Of the operator's own receivers, one of its namespace.
+                            description: Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 253
                         required:
                           - url
                       alertmanager:
-                        description: An Alertmanager, where on-call is arranged already.
+                        description: Sends events to Alertmanager.
                         type: object
                         properties:
                           url:
@@ -1673,7 +1673,7 @@ spec:
                         required:
                           - url
                       events:
-                        description: 'What it hears of. Default: everything.'
+                        description: 'Event types to send. Default: all.'
                         type: array
                         items:
                           type: string
@@ -1691,7 +1691,7 @@ spec:
                         maxItems: 16
                         x-kubernetes-list-type: set
                       order:
-                        description: 'When it hears. AtOnce: as soon as something is known. AfterNames: nothing until names have moved, the failover has ended or the region is back, then all of it, in order; for what customers read.'
+                        description: 'AtOnce: send each event immediately. AfterNames: hold events until DNS is switched, the failover ends or the region recovers, then send them in order; suitable for customer-facing status pages.'
                         default: AtOnce
                         type: string
                         enum:
@@ -1704,7 +1704,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 suspend:
-                  description: 'Whether protection rests: nothing is copied, tested or started by itself. The source is looked at, and what would be copied is in status.graph and status.volumes. Recovery points stay, and a person can still fail over.'
+                  description: Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.
                   default: false
                   type: boolean
               required:
@@ -1713,15 +1713,15 @@ spec:
                 - objectives
                 - resources
             status:
-              description: What is seen; written by Antipode.
+              description: Observed state, written by Antipode.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation of the spec this status speaks of.
+                  description: The spec generation that this status describes.
                   type: integer
                   format: int64
                 phase:
-                  description: State of protection, in a word.
+                  description: Summary of the protection state.
                   type: string
                   enum:
                     - Pending
@@ -1732,37 +1732,37 @@ spec:
                     - FailedOver
                     - Suspended
                 activeRegion:
-                  description: The region that serves now.
+                  description: The region where the application runs now.
                   type: string
                   maxLength: 253
                 placement:
-                  description: Where the last move has put it.
+                  description: Where the last failover, switchover or failback placed the application.
                   type: object
                   properties:
                     epoch:
-                      description: Raised by each move. A gate never goes back to a lower one.
+                      description: Increases with each failover, switchover or failback. A fence never accepts a lower epoch.
                       type: integer
                       format: int64
                     state:
-                      description: 'Partial: users are served, and not all came up. Moving: only in gates, while an execution runs.'
+                      description: 'Whole: all units are restored. Partial: users are served, but some units failed. Moving: an execution is running (only recorded in fences).'
                       type: string
                       enum:
                         - Moving
                         - Partial
                         - Whole
                     execution:
-                      description: 'The DRExecution that has put it there. Absent: a person has said so.'
+                      description: 'The DRExecution that made this placement. Absent: set with `kubectl dr open`.'
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     startedAt:
-                      description: From when on it may have run there.
+                      description: The earliest time the application may have run in the active region.
                       type: string
                       format: date-time
                       maxLength: 40
                     active:
-                      description: Where it runs.
+                      description: The active region.
                       type: object
                       properties:
                         region:
@@ -1772,7 +1772,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         namespaces:
-                          description: As they are called there.
+                          description: The application's namespaces in this region.
                           type: array
                           items:
                             type: string
@@ -1782,7 +1782,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                         members:
-                          description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                          description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
                           type: array
                           items:
                             type: string
@@ -1790,13 +1790,13 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         tooMany:
-                          description: It has more than 1000 members, and cannot be closed.
+                          description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
                       required:
                         - region
                         - namespaces
                     left:
-                      description: 'What is kept closed. Absent: nothing is.'
+                      description: The region that is kept fenced, if any.
                       type: object
                       properties:
                         region:
@@ -1806,7 +1806,7 @@ spec:
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         namespaces:
-                          description: As they are called there.
+                          description: The application's namespaces in this region.
                           type: array
                           items:
                             type: string
@@ -1816,7 +1816,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                         members:
-                          description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                          description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
                           type: array
                           items:
                             type: string
@@ -1824,23 +1824,23 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         tooMany:
-                          description: It has more than 1000 members, and cannot be closed.
+                          description: The scenario has more than 1000 members, so the region cannot be fenced.
                           type: boolean
                       required:
                         - region
                         - namespaces
                     departure:
-                      description: 'With what the application left a region: by this, what is still there is known.'
+                      description: The recovery point with which the application left a region. It identifies the objects that remain there.
                       type: object
                       properties:
                         recoveryPoint:
-                          description: Kept until the next move.
+                          description: The recovery point that was restored. It is kept until the active region changes again.
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         store:
-                          description: Where it is.
+                          description: The store that holds the point.
                           type: object
                           properties:
                             filesystem:
@@ -1866,7 +1866,7 @@ spec:
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                  description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
@@ -1883,32 +1883,32 @@ spec:
                                   maxLength: 253
                                   pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                 forcePathStyle:
-                                  description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                  description: Use path-style addressing, which most S3 servers other than AWS require.
                                   type: boolean
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                  description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 caSecret:
-                                  description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                  description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 encryption:
-                                  description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                  description: 'Server-side encryption. Default: the bucket''s setting.'
                                   type: object
                                   properties:
                                     algorithm:
-                                      description: How the server encrypts what it keeps.
+                                      description: Server-side encryption algorithm.
                                       type: string
                                       enum:
                                         - AES256
                                         - aws:kms
                                     kmsKeyId:
-                                      description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                      description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                       type: string
                                       minLength: 1
                                       maxLength: 2048
@@ -1917,39 +1917,39 @@ spec:
                               required:
                                 - bucket
                         lossless:
-                          description: It was made when the region was closed.
+                          description: The point was captured after the region was fenced.
                           type: boolean
                         transforms:
-                          description: What was changed on the way.
+                          description: Transforms that were applied.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Shown where it takes effect, and in messages.
+                                description: Name of the transform, shown in plans and messages.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                                description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               storageClasses:
-                                description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                                description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -1963,19 +1963,19 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               ingressClasses:
-                                description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                                description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -1989,19 +1989,19 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               images:
-                                description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                                description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -2015,13 +2015,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               nodeLabels:
-                                description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                                description: Maps label values in node selectors, node affinity and volume topology.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     key:
-                                      description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                      description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                       type: string
                                       minLength: 1
                                       maxLength: 317
@@ -2048,19 +2048,19 @@ spec:
                                   - key
                                   - from
                               namespaces:
-                                description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                                description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
@@ -2074,13 +2074,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               patch:
-                                description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                                description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     op:
-                                      description: As in RFC 6902.
+                                      description: JSON Patch operation (RFC 6902).
                                       type: string
                                       enum:
                                         - add
@@ -2094,7 +2094,7 @@ spec:
                                       maxLength: 512
                                       pattern: ^(\/[^/]*)+$
                                     value:
-                                      description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                      description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                       type: string
                                       maxLength: 16384
                                   required:
@@ -2110,7 +2110,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         leaveOut:
-                          description: What was left out, or did not come up.
+                          description: Objects that were excluded or failed to restore.
                           type: array
                           items:
                             type: string
@@ -2126,7 +2126,7 @@ spec:
                           maxItems: 4096
                           x-kubernetes-list-type: atomic
                         excludeKinds:
-                          description: Kinds that it excluded.
+                          description: Kinds that the scenario excluded.
                           type: array
                           items:
                             type: string
@@ -2136,31 +2136,31 @@ spec:
                       required:
                         - recoveryPoint
                     closedAt:
-                      description: When the last of its Pods was seen ended in the region that it left.
+                      description: When the last Pod in the previous region was observed to have stopped.
                       type: string
                       format: date-time
                       maxLength: 40
                     settled:
-                      description: What that region had of its own is listed and kept.
+                      description: The previous region's unreplicated changes have been recorded.
                       type: boolean
                     reversed:
-                      description: Present while protection flows against the direction of the spec.
+                      description: Present while replication is reversed.
                       type: object
                       properties:
                         home:
-                          description: '`spec.source.region`: copies go there.'
+                          description: '`spec.source.region`, now the replication target.'
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         away:
-                          description: '`spec.recovery.region`: copies come from there.'
+                          description: '`spec.recovery.region`, now the replication source.'
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         strangers:
-                          description: 'What was in its namespaces there before it came: neither copied nor closed.'
+                          description: Objects that already existed in the recovery namespaces. They are neither replicated nor fenced.
                           type: array
                           items:
                             type: string
@@ -2177,7 +2177,7 @@ spec:
                     - startedAt
                     - active
                 gates:
-                  description: Whether its Pods may start, in each region.
+                  description: State of the fence in each region.
                   type: array
                   items:
                     type: object
@@ -2189,18 +2189,18 @@ spec:
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       state:
-                        description: 'As last seen. Closing: no Pod starts, and some have not ended. Absent: it has no gate.'
+                        description: 'Last observed state. Open: Pods may start. Closing: new Pods are rejected, but some are still running. Closed: fenced. Absent: the region has no fence.'
                         type: string
                         enum:
                           - Open
                           - Closing
                           - Closed
                       epoch:
-                        description: Of the gate.
+                        description: Epoch of the fence.
                         type: integer
                         format: int64
                       closable:
-                        description: 'Whether Antipode may close it. Absent: it never answered.'
+                        description: 'Whether Antipode is permitted to fence the region. Absent: the region was never reachable.'
                         type: boolean
                     required:
                       - region
@@ -2209,30 +2209,30 @@ spec:
                   x-kubernetes-list-map-keys:
                     - region
                 divergence:
-                  description: What the region that a failover left had of its own.
+                  description: Unreplicated changes in the region that the last failover left.
                   type: object
                   properties:
                     region:
-                      description: The region that was left.
+                      description: The previously active region.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     since:
-                      description: 'The instant of the recovery point: what it wrote later is only there.'
+                      description: Time of the recovery point. Later writes exist only in that region.
                       type: string
                       format: date-time
                       maxLength: 40
                     overlapMillis:
-                      description: 'For at most so long both regions may have served: from the start of the failover until it was closed.'
+                      description: 'Longest possible time that both regions served traffic: from the start of the failover until fencing.'
                       type: integer
                       format: int64
                     objects:
-                      description: Objects that were added, changed or deleted there.
+                      description: Number of objects that were added, changed or deleted there.
                       type: integer
                       format: int64
                     changes:
-                      description: The first of them, with the fields that differ.
+                      description: The first of those objects, with the fields that differ.
                       type: array
                       items:
                         type: string
@@ -2240,7 +2240,7 @@ spec:
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                     claims:
-                      description: The first of the claims whose volumes there may have newer data.
+                      description: The first of the PVCs that may have newer data there.
                       type: array
                       items:
                         type: string
@@ -2248,11 +2248,11 @@ spec:
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                     file:
-                      description: 'In the store: the whole list, with the objects as they were.'
+                      description: Store key of the full list, including the objects' contents.
                       type: string
                       maxLength: 1024
                     keptUntil:
-                      description: When that file is removed.
+                      description: When that file will be deleted.
                       type: string
                       format: date-time
                       maxLength: 40
@@ -2266,7 +2266,7 @@ spec:
                     - file
                     - keptUntil
                 movedBy:
-                  description: 'Names of the last DRExecutions that moved it: one that Git applies anew does not run again.'
+                  description: Names of the latest DRExecutions that changed the active region. One that is applied again, e.g. from Git, does not run twice.
                   type: array
                   items:
                     type: string
@@ -2276,7 +2276,7 @@ spec:
                   maxItems: 32
                   x-kubernetes-list-type: atomic
                 acceptedGeneration:
-                  description: 'The generation in force: a later, unacceptable one changes nothing.'
+                  description: The spec generation in effect. A later generation that was rejected has no effect.
                   type: integer
                   format: int64
                 acceptedSpec:
@@ -2284,7 +2284,7 @@ spec:
                   type: object
                   properties:
                     source:
-                      description: The region that serves, and is protected.
+                      description: The primary region, where the application normally runs.
                       type: object
                       properties:
                         region:
@@ -2296,7 +2296,7 @@ spec:
                       required:
                         - region
                     recovery:
-                      description: The region that takes over.
+                      description: The region to fail over to.
                       type: object
                       properties:
                         region:
@@ -2308,17 +2308,17 @@ spec:
                       required:
                         - region
                     objectives:
-                      description: How well it must be recoverable.
+                      description: Recovery objectives.
                       type: object
                       properties:
                         rpo:
-                          description: How much data, in time, may be lost.
+                          description: 'Recovery point objective: the maximum data loss, as a duration.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         rto:
-                          description: How long recovery may take, from the decision to all ready and DNS answering.
+                          description: 'Recovery time objective: the maximum time from the decision to fail over until all units are ready and DNS is switched.'
                           type: string
                           minLength: 2
                           maxLength: 16
@@ -2327,11 +2327,11 @@ spec:
                         - rpo
                         - rto
                     resources:
-                      description: What is protected.
+                      description: The objects to protect.
                       type: object
                       properties:
                         namespaces:
-                          description: 'Namespaces whose objects are protected. None only with `suspend`: then those that could be named are published.'
+                          description: Namespaces to protect. May be empty only with `suspend`, in which case the available namespaces are published.
                           type: array
                           items:
                             type: string
@@ -2341,7 +2341,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         labelSelector:
-                          description: Only objects with these labels, what they refer to, and what serves them.
+                          description: Protect only objects with these labels, their dependencies, and objects that serve them, such as Services.
                           type: object
                           properties:
                             matchLabels:
@@ -2352,18 +2352,18 @@ spec:
                                 maxLength: 63
                               maxProperties: 32
                             matchExpressions:
-                              description: Further conditions on labels; all must hold.
+                              description: Label requirements. All must match.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   key:
-                                    description: The label.
+                                    description: Label key.
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                   operator:
-                                    description: How it is compared.
+                                    description: Comparison operator.
                                     type: string
                                     enum:
                                       - In
@@ -2384,10 +2384,10 @@ spec:
                               maxItems: 16
                               x-kubernetes-list-type: atomic
                         includeKinds:
-                          description: 'Only these kinds, what they refer to, and what serves them. Default: every kind the cluster serves.'
+                          description: 'Protect only these kinds, their dependencies, and objects that serve them. Default: all kinds.'
                           type: array
                           items:
-                            description: 'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
+                            description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -2395,10 +2395,10 @@ spec:
                           maxItems: 128
                           x-kubernetes-list-type: set
                         excludeKinds:
-                          description: Kinds to leave out.
+                          description: Kinds to exclude.
                           type: array
                           items:
-                            description: 'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
+                            description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -2406,10 +2406,10 @@ spec:
                           maxItems: 128
                           x-kubernetes-list-type: set
                         exclude:
-                          description: Single objects to leave out, also when something refers to them.
+                          description: Objects to exclude, even if other objects refer to them.
                           type: array
                           items:
-                            description: '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.'
+                            description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                             type: string
                             minLength: 3
                             maxLength: 512
@@ -2419,26 +2419,26 @@ spec:
                       required:
                         - namespaces
                     dependencies:
-                      description: What must be ready before what.
+                      description: Restore order and readiness rules.
                       type: object
                       properties:
                         infer:
-                          description: Find references between objects and order by them.
+                          description: Infer the restore order from references between objects.
                           type: boolean
                         edges:
-                          description: Order that no reference between the objects tells.
+                          description: Explicit dependencies that cannot be inferred.
                           type: array
                           items:
                             type: object
                             properties:
                               before:
-                                description: 'Must be ready first: `Kind/namespace/name`.'
+                                description: The object that must be ready first, as `Kind/namespace/name`.
                                 type: string
                                 minLength: 3
                                 maxLength: 512
                                 pattern: ^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(\/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?\/[^/\s]+$
                               after:
-                                description: 'Is started only then: `Kind/namespace/name`.'
+                                description: The object that waits for it, as `Kind/namespace/name`.
                                 type: string
                                 minLength: 3
                                 maxLength: 512
@@ -2452,38 +2452,38 @@ spec:
                             - before
                             - after
                         rules:
-                          description: Order by rules of your own, for every object they match. They win over what is found between objects; one that contradicts `edges` or another rule is refused.
+                          description: Custom dependency rules. They override inferred dependencies. A rule that contradicts `edges` or another rule is rejected.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: 'Shown as evidence of the dependencies it makes: `user:<name>`.'
+                                description: Rule name. Its dependencies are labelled `user:<name>`.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: 'Which objects need something: CEL over `object` that gives true or false, e.g. `object.kind == ''Deployment''`.'
+                                description: 'Selects the dependent objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Deployment''`.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               needs:
-                                description: 'What they need: it is ready first. Exactly one of `object` and `match`.'
+                                description: The dependencies, which must be ready first. Set exactly one of `object` and `match`.
                                 type: object
                                 properties:
                                   object:
-                                    description: 'By name: CEL over `object` that gives `Kind/namespace/name`, or a list of them, e.g. `''StatefulSet/'' + object.metadata.namespace + ''/queue''`. Objects outside the selection are found and copied too.'
+                                    description: 'Names the dependencies: a CEL expression over `object` that returns `Kind/namespace/name` or a list of them, e.g. `''StatefulSet/'' + object.metadata.namespace + ''/queue''`. Objects outside the selection are replicated too.'
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                                   match:
-                                    description: 'By what they are: CEL over `object` and `other`, true when `object` needs `other`, e.g. `other.kind == ''StatefulSet'' && other.metadata.namespace == object.metadata.namespace`.'
+                                    description: 'Selects the dependencies: a CEL expression that is true when `object` depends on `other`, e.g. `other.kind == ''StatefulSet'' && other.metadata.namespace == object.metadata.namespace`.'
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                               optional:
-                                description: 'Whether they work without: nothing is said when what they need is not there.'
+                                description: Suppresses the warning when a dependency does not exist.
                                 type: boolean
                             required:
                               - name
@@ -2494,29 +2494,29 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         readiness:
-                          description: When objects are ready, where Antipode cannot know it. Used instead of its own judgement for every object they match; an object that several of them match is ready when all of them say so.
+                          description: Custom readiness rules. They replace the built-in rules for matching objects. If several match, all must report ready.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Shown wherever something is not ready by this rule.
+                                description: Rule name, shown when an object is not ready under this rule.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: 'Which objects it is about: CEL over `object` that gives true or false, e.g. `object.kind == ''Cluster''`.'
+                                description: 'Selects the objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Cluster''`.'
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               ready:
-                                description: 'When such an object is ready: CEL over the live `object`, status included, e.g. `object.status.phase == ''Running''`. As long as a field it names is not there, the object is not ready.'
+                                description: CEL expression over the live `object` that is true when it is ready, e.g. `object.status.phase == 'Running'`. The object is not ready while a referenced field is missing.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               failed:
-                                description: 'When waiting is in vain: CEL over the live `object`, e.g. `object.status.phase == ''Broken''`. The restore of what needs it is then given up at once, not after `failover.stepTimeout`.'
+                                description: CEL expression over the live `object` that is true when it has failed, e.g. `object.status.phase == 'Broken'`. The step then fails immediately instead of after `failover.stepTimeout`.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
@@ -2529,17 +2529,17 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                     replication:
-                      description: How recovery points are made and kept.
+                      description: How recovery points are captured and retained.
                       type: object
                       properties:
                         engine:
-                          description: 'What makes the recovery points: Antipode itself, or the Velero that runs in both regions.'
+                          description: 'The engine that captures and restores objects: built in, or Velero installed in both regions.'
                           type: string
                           enum:
                             - native
                             - velero
                         velero:
-                          description: 'For `engine: velero`.'
+                          description: 'Settings for `engine: velero`.'
                           type: object
                           properties:
                             namespace:
@@ -2549,20 +2549,20 @@ spec:
                               maxLength: 63
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             storageLocation:
-                              description: BackupStorageLocation that both regions have, on the same bucket.
+                              description: Name of the BackupStorageLocation. It must point to the same bucket in both regions.
                               type: string
                               minLength: 1
                               maxLength: 63
                               pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                             snapshotMoveData:
-                              description: Have Velero's data mover copy the data of snapshots into the bucket.
+                              description: Use Velero's data mover to copy snapshot data to the bucket.
                               type: boolean
                             dataMover:
-                              description: Name of another data mover than Velero's own.
+                              description: 'Name of a third-party data mover. Default: Velero''s built-in one.'
                               type: string
                               maxLength: 63
                         store:
-                          description: 'Where recovery points are kept. Default: the operator''s own store directory. With `engine: velero`, the storage location''s bucket.'
+                          description: 'Where recovery points are stored. Default: a directory on the operator''s volume. With `engine: velero`, the bucket of the BackupStorageLocation.'
                           type: object
                           properties:
                             filesystem:
@@ -2588,7 +2588,7 @@ spec:
                                   maxLength: 63
                                   pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                 prefix:
-                                  description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                  description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                                   type: string
                                   minLength: 1
                                   maxLength: 256
@@ -2605,32 +2605,32 @@ spec:
                                   maxLength: 253
                                   pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                 forcePathStyle:
-                                  description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                  description: Use path-style addressing, which most S3 servers other than AWS require.
                                   type: boolean
                                 credentialsSecret:
-                                  description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                  description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 caSecret:
-                                  description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                  description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 encryption:
-                                  description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                  description: 'Server-side encryption. Default: the bucket''s setting.'
                                   type: object
                                   properties:
                                     algorithm:
-                                      description: How the server encrypts what it keeps.
+                                      description: Server-side encryption algorithm.
                                       type: string
                                       enum:
                                         - AES256
                                         - aws:kms
                                     kmsKeyId:
-                                      description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                      description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                       type: string
                                       minLength: 1
                                       maxLength: 2048
@@ -2639,69 +2639,69 @@ spec:
                               required:
                                 - bucket
                         keep:
-                          description: Newest recovery points kept.
+                          description: Number of most recent recovery points to keep.
                           type: integer
                           minimum: 1
                           maximum: 100
                           format: int32
                         retention:
-                          description: Recovery points kept beyond the newest ones, or dropped early.
+                          description: Additional retention rules, and a maximum age.
                           type: object
                           properties:
                             maxAge:
-                              description: Points older than this go, also when fewer than `keep` are left; never the newest verified one.
+                              description: Older points are deleted, even if fewer than `keep` remain. The newest verified point is always kept.
                               type: string
                               minLength: 2
                               maxLength: 16
                               pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                             hourly:
-                              description: 'The newest point of each of so many hours (UTC) that have any. Default: 24 while points hold no data of volumes, as they cost next to nothing then, else 0.'
+                              description: 'Also keep the newest point of each of this many recent hours (UTC) that have one. Default: 24 for points without volume data, otherwise 0.'
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             daily:
-                              description: Keep the newest point of each of the last so many days (UTC) as well.
+                              description: Also keep the newest point of each of this many recent days (UTC).
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             weekly:
-                              description: Keep the newest point of each of the last so many weeks (from Monday, UTC) as well.
+                              description: Also keep the newest point of each of this many recent weeks (from Monday, UTC).
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                             monthly:
-                              description: Keep the newest point of each of the last so many months (UTC) as well.
+                              description: Also keep the newest point of each of this many recent months (UTC).
                               type: integer
                               minimum: 0
                               maximum: 1000
                               format: int32
                         schedule:
-                          description: Limits to when and how fast points are made; how often follows from the RPO.
+                          description: Limits on when and how fast captures run. Their frequency is derived from the RPO.
                           type: object
                           properties:
                             exclusionWindows:
-                              description: 'When no capture starts. One is made just before, so that little can be lost meanwhile. The RPO is not suspended: when it cannot hold, that is said.'
+                              description: Time windows in which no capture starts. A capture runs just before each window. The RPO still applies, and the status reports when it is missed.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   from:
-                                    description: Start.
+                                    description: Start time.
                                     type: string
                                     minLength: 1
                                     maxLength: 5
                                     pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                                   to:
-                                    description: End; earlier than the start means the next day.
+                                    description: End time. A time before the start means the next day.
                                     type: string
                                     minLength: 1
                                     maxLength: 5
                                     pattern: ^([01][0-9]|2[0-3]):[0-5][0-9]$
                                   days:
-                                    description: 'Days on which it starts. Default: every day.'
+                                    description: 'Days on which the window starts. Default: every day.'
                                     type: array
                                     items:
                                       type: string
@@ -2727,25 +2727,25 @@ spec:
                               maxItems: 16
                               x-kubernetes-list-type: atomic
                             maxBandwidth:
-                              description: Bytes per second to the store, per scenario.
+                              description: Upload limit to the store for this scenario, in bytes per second.
                               type: string
                               minLength: 1
                               maxLength: 12
                               pattern: ^[1-9][0-9]{0,8}(Ki|Mi|Gi)$
                         standby:
-                          description: 'Warm: objects are kept applied in the recovery region without running anything, so that failover only starts them.'
+                          description: 'Warm: keep objects applied but inactive in the recovery region, so that a failover only has to start them.'
                           type: string
                           enum:
                             - None
                             - Warm
                         conflicts:
-                          description: 'What to do with an object of ours in the recovery region that cannot be changed into the captured one, e.g. for an immutable field: stop and say so, or delete and create it. Claims and volumes are never recreated.'
+                          description: 'What to do when a previously restored object cannot be updated, e.g. because a field is immutable. Report: fail the step. Recreate: delete and recreate the object. PVCs and PersistentVolumes are never recreated.'
                           type: string
                           enum:
                             - Report
                             - Recreate
                         volumes:
-                          description: How the data of volumes is copied.
+                          description: How volume data is replicated.
                           type: object
                           properties:
                             strategy:
@@ -2759,19 +2759,19 @@ spec:
                                 - VolSync
                                 - Exclude
                             claims:
-                              description: Exceptions; the first that fits wins.
+                              description: Per-PVC overrides. The first match wins.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   claim:
-                                    description: '`namespace/name`; `*` stands for any text in the name.'
+                                    description: PVC as `namespace/name`; `*` matches any text in the name.
                                     type: string
                                     minLength: 1
                                     maxLength: 317
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9*]([-a-z0-9.*]*[a-z0-9*])?$
                                   strategy:
-                                    description: For these claims.
+                                    description: Strategy for the matching PVCs.
                                     type: string
                                     enum:
                                       - Auto
@@ -2788,7 +2788,7 @@ spec:
                               x-kubernetes-list-map-keys:
                                 - claim
                             sharedStorage:
-                              description: 'Storage outside of the source that the recovery region reaches as well: servers (of NFS, SMB, iSCSI, Ceph) and CSI drivers (such as efs.csi.aws.com); `*` stands for any text. Volumes on it are not copied but restored with their claims, and hold the same data: stop the source before the recovery region writes to them. Default: what the recovery region has a PersistentVolume of.'
+                              description: 'External storage that both regions can reach: NFS, SMB, iSCSI or Ceph servers, or CSI drivers such as efs.csi.aws.com. `*` matches any text. These volumes are not copied; their PersistentVolumes are restored and point to the same data, so stop the source before the recovery region writes to them. Default: storage for which the recovery region already has a PersistentVolume.'
                               type: array
                               items:
                                 type: string
@@ -2798,7 +2798,7 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: atomic
                             snapshotTimeout:
-                              description: How long snapshots may take to become ready, on either side.
+                              description: How long snapshots may take to become ready, in either region.
                               type: string
                               minLength: 2
                               maxLength: 16
@@ -2877,36 +2877,36 @@ spec:
                                     maxLength: 1024
                                   maxProperties: 32
                         transforms:
-                          description: How objects differ in the recovery region.
+                          description: Changes applied to objects in the recovery region.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Shown where it takes effect, and in messages.
+                                description: Name of the transform, shown in plans and messages.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               match:
-                                description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                                description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                                 type: string
                                 minLength: 1
                                 maxLength: 1024
                               storageClasses:
-                                description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                                description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -2920,19 +2920,19 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               ingressClasses:
-                                description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                                description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -2946,19 +2946,19 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               images:
-                                description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                                description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
@@ -2972,13 +2972,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               nodeLabels:
-                                description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                                description: Maps label values in node selectors, node affinity and volume topology.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     key:
-                                      description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                      description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                       type: string
                                       minLength: 1
                                       maxLength: 317
@@ -3005,19 +3005,19 @@ spec:
                                   - key
                                   - from
                               namespaces:
-                                description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                                description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     from:
-                                      description: As in the source.
+                                      description: Name in the source region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
                                       pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                     to:
-                                      description: As in the recovery region.
+                                      description: Name in the recovery region.
                                       type: string
                                       minLength: 1
                                       maxLength: 63
@@ -3031,13 +3031,13 @@ spec:
                                 x-kubernetes-list-map-keys:
                                   - from
                               patch:
-                                description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                                description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                                 type: array
                                 items:
                                   type: object
                                   properties:
                                     op:
-                                      description: As in RFC 6902.
+                                      description: JSON Patch operation (RFC 6902).
                                       type: string
                                       enum:
                                         - add
@@ -3051,7 +3051,7 @@ spec:
                                       maxLength: 512
                                       pattern: ^(\/[^/]*)+$
                                     value:
-                                      description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                      description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                       type: string
                                       maxLength: 16384
                                   required:
@@ -3067,45 +3067,45 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         hooks:
-                          description: Commands in Pods around a capture and after a restore.
+                          description: Commands to run in Pods before and after a capture, and after a restore.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: Shown in messages.
+                                description: Name of the hook, shown in messages.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               when:
-                                description: Before the snapshots are cut, after them (also when they failed), or when a unit of the recovery region is ready.
+                                description: 'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterRestore: when the restored unit is ready.'
                                 type: string
                                 enum:
                                   - BeforeCapture
                                   - AfterCapture
                                   - AfterRestore
                               namespace:
-                                description: Namespace of the Pods, as in the source.
+                                description: Namespace of the Pods, with its source name.
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               podSelector:
-                                description: 'Labels of the Pods: the command runs in each. None that runs is an error.'
+                                description: Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.
                                 type: object
                                 additionalProperties:
                                   type: string
                                   maxLength: 63
                                 maxProperties: 16
                               container:
-                                description: 'Default: the one that the annotation kubectl.kubernetes.io/default-container of the Pod names, else the first.'
+                                description: 'Container name. Default: the Pod''s kubectl.kubernetes.io/default-container annotation, otherwise its first container.'
                                 type: string
                                 minLength: 1
                                 maxLength: 63
                                 pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                               command:
-                                description: Program and arguments; no shell is put around them.
+                                description: Command and arguments, run without a shell.
                                 type: array
                                 items:
                                   type: string
@@ -3114,13 +3114,13 @@ spec:
                                 maxItems: 64
                                 x-kubernetes-list-type: atomic
                               timeout:
-                                description: How long it may take in one Pod.
+                                description: Timeout for each Pod.
                                 type: string
                                 minLength: 2
                                 maxLength: 16
                                 pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                               onFailure:
-                                description: 'Fail: there is no recovery point without it. Continue: a warning.'
+                                description: 'Fail: a failing hook fails the capture or step. Continue: it only adds a warning.'
                                 type: string
                                 enum:
                                   - Fail
@@ -3136,39 +3136,39 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                     failover:
-                      description: Who decides on a failover, and its limits.
+                      description: Failover mode and safety limits.
                       type: object
                       properties:
                         mode:
-                          description: 'Who decides: a person with a DRExecution, or Antipode when the region is judged Failed; with approval it prepares the failover, and a person lets it begin.'
+                          description: 'Manual: you create a DRExecution. Automatic: Antipode starts a failover when the active region is Failed. AutomaticWithApproval: Antipode creates the DRExecution, and it waits for your approval.'
                           type: string
                           enum:
                             - Manual
                             - Automatic
                             - AutomaticWithApproval
                         maxDataLoss:
-                          description: 'Automatic failover is refused when more would be lost. Default: twice the RPO.'
+                          description: 'An automatic failover is refused if it would lose more data than this. Default: twice the RPO.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         waitPeriod:
-                          description: 'For so long after the end of a move, no failover starts by itself. Default: no such time.'
+                          description: 'Minimum time between the last failover, switchover or failback and an automatic failover. Default: none.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         allowEmptyVolumes:
-                          description: Whether a failover may start by itself although the data of some volume claims is not in the recovery point, so that they come back empty. Claims that replication.volumes excludes do not count.
+                          description: Allows an automatic failover although some PVCs have no data in the recovery point and would be restored empty. PVCs excluded in replication.volumes are ignored.
                           type: boolean
                         reprotect:
-                          description: 'Automatic, the default: copying turns round once the region that was left is closed. Manual: not before this is set to Automatic.'
+                          description: 'Automatic (default): replication is reversed once the previous region is fenced. Manual: it is not reversed until you set this to Automatic.'
                           type: string
                           enum:
                             - Automatic
                             - Manual
                         keepDivergence:
-                          description: 'How long that is kept which a region had of its own when it was left: the list of its objects, and volumes that a return replaces. Default: 720h, 30 days.'
+                          description: 'How long to keep the previous region''s unreplicated changes: the list of changed objects, and the volumes that a failback replaces. Default: 720h (30 days).'
                           type: string
                           minLength: 2
                           maxLength: 16
@@ -3180,39 +3180,39 @@ spec:
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                     priority:
-                      description: 'Of automatic failovers that wait for their turn, that with the highest begins first. Default: 0.'
+                      description: 'Queued automatic failovers start in order of descending priority. Default: 0.'
                       type: integer
                       minimum: -1000000
                       maximum: 1000000
                       format: int32
                     dns:
-                      description: Names that move to the recovery region.
+                      description: DNS records to switch on failover.
                       type: object
                       properties:
                         records:
-                          description: The names that move.
+                          description: DNS records to switch on failover.
                           type: array
                           items:
                             type: object
                             properties:
                               hostname:
-                                description: The name that users ask for.
+                                description: The hostname that clients use.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^(\*\.)?([a-z0-9]([-a-z0-9]*[a-z0-9])?\.)+[a-z]([-a-z0-9]*[a-z0-9])?$
                               ttl:
-                                description: Seconds that resolvers may remember an answer; it adds to the RTO.
+                                description: TTL in seconds. Clients may use the old address for this long after the cutover.
                                 type: integer
                                 minimum: 1
                                 maximum: 86400
                                 format: int32
                               source:
-                                description: What the name answers while the source region is active.
+                                description: Target while the source region is active.
                                 type: object
                                 properties:
                                   addresses:
-                                    description: 'IP addresses, or one host name. Never a mixture: a name is either an A/AAAA record or a CNAME.'
+                                    description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                     type: array
                                     items:
                                       type: string
@@ -3222,17 +3222,17 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: set
                                   service:
-                                    description: Use the addresses in the status of this LoadBalancer Service of the region.
+                                    description: Use the addresses in the status of this LoadBalancer Service in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Its namespace.
+                                        description: Namespace of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Its name.
+                                        description: Name of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
@@ -3241,11 +3241,11 @@ spec:
                                       - namespace
                                       - name
                               recovery:
-                                description: What the name answers after a failover.
+                                description: Target while the recovery region is active.
                                 type: object
                                 properties:
                                   addresses:
-                                    description: 'IP addresses, or one host name. Never a mixture: a name is either an A/AAAA record or a CNAME.'
+                                    description: IP addresses (A/AAAA records) or one hostname (a CNAME record), but not both.
                                     type: array
                                     items:
                                       type: string
@@ -3255,17 +3255,17 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: set
                                   service:
-                                    description: Use the addresses in the status of this LoadBalancer Service of the region.
+                                    description: Use the addresses in the status of this LoadBalancer Service in the region.
                                     type: object
                                     properties:
                                       namespace:
-                                        description: Its namespace.
+                                        description: Namespace of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
                                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                       name:
-                                        description: Its name.
+                                        description: Name of the Service.
                                         type: string
                                         minLength: 1
                                         maxLength: 63
@@ -3282,7 +3282,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - hostname
                         authoritativeServers:
-                          description: '`host:port` of servers to ask. Default: the NS records of the zone.'
+                          description: 'DNS servers to query, as `host:port`. Default: the zone''s NS records.'
                           type: array
                           items:
                             type: string
@@ -3292,69 +3292,69 @@ spec:
                           maxItems: 8
                           x-kubernetes-list-type: atomic
                         txtPrefix:
-                          description: What external-dns was given as `--txt-prefix`, so that its TXT records are found.
+                          description: The value of the external-dns flag `--txt-prefix`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         txtSuffix:
-                          description: What external-dns was given as `--txt-suffix`, so that its TXT records are found.
+                          description: The value of the external-dns flag `--txt-suffix`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         txtWildcardReplacement:
-                          description: What external-dns was given as `--txt-wildcard-replacement`, so that its TXT records are found.
+                          description: The value of the external-dns flag `--txt-wildcard-replacement`, used to find its TXT records.
                           type: string
                           maxLength: 63
                         moment:
-                          description: 'When names move. BeforeRestore: first of all, so that an address of yours can tell users what happens; only names with `recovery.addresses` can. AfterReady: each as soon as that is ready which it leads to. OnRequest: then too, but not before a person has set `control.moveNames` of the DRExecution.'
+                          description: 'When records are switched. BeforeRestore: first, e.g. to show a status page; requires `recovery.addresses`. AfterReady: each record once its backend is ready. OnRequest: like AfterReady, but only after `control.moveNames` is set on the DRExecution.'
                           type: string
                           enum:
                             - BeforeRestore
                             - AfterReady
                             - OnRequest
                         timeout:
-                          description: How long the authoritative servers may take to answer with the new addresses.
+                          description: How long to wait for the authoritative servers to serve the new records.
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                     verification:
-                      description: What proves that it can be recovered.
+                      description: DR test schedule and checks.
                       type: object
                       properties:
                         every:
-                          description: 'How often it is tested by itself. Default: never; a test by hand is always possible.'
+                          description: 'Interval between scheduled DR tests. Default: manual tests only.'
                           type: string
                           minLength: 2
                           maxLength: 16
                           pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                         checks:
-                          description: What the restored application has to answer. Without any, that it is ready is the check.
+                          description: Checks to run against the restored application. Without checks, the test passes when all units are ready.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: 'What it shows, for the report: `order can be placed`.'
+                                description: Name shown in the report, e.g. `order can be placed`.
                                 type: string
                                 minLength: 1
                                 maxLength: 128
                               http:
-                                description: A request to a Service.
+                                description: Sends an HTTP request to a Service.
                                 type: object
                                 properties:
                                   service:
-                                    description: Asked through the API server, so no route to it is needed. Namespaces as in the source.
+                                    description: The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
                                   scheme:
-                                    description: How the Service is spoken to.
+                                    description: URL scheme.
                                     type: string
                                     enum:
                                       - http
                                       - https
                                   method:
-                                    description: Of the request.
+                                    description: HTTP method.
                                     type: string
                                     enum:
                                       - GET
@@ -3363,25 +3363,25 @@ spec:
                                       - PUT
                                       - DELETE
                                   path:
-                                    description: With its query, if it has one.
+                                    description: Request path, including any query string.
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
                                     pattern: ^\/\S*$
                                   headers:
-                                    description: Sent with the request.
+                                    description: Request headers.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         name:
-                                          description: 'Not one that tells who asks: the API server takes those off.'
+                                          description: Header name. Authentication headers are not allowed.
                                           type: string
                                           minLength: 1
                                           maxLength: 128
                                           pattern: ^[-A-Za-z0-9_]+$
                                         value:
-                                          description: As it is sent.
+                                          description: Header value.
                                           type: string
                                           minLength: 0
                                           maxLength: 4096
@@ -3392,51 +3392,51 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                   body:
-                                    description: Test data. It never reaches the application at work.
+                                    description: Request body. It is never sent to production.
                                     type: string
                                     maxLength: 65536
                                   expect:
-                                    description: What a good answer is.
+                                    description: The expected response.
                                     type: object
                                     properties:
                                       status:
-                                        description: 'Default: any from 200 to 299.'
+                                        description: 'Expected status code. Default: any from 200 to 299.'
                                         type: integer
                                         minimum: 100
                                         maximum: 599
                                         format: int32
                                       bodyMatches:
-                                        description: A regular expression of JavaScript that the answer has to match somewhere.
+                                        description: JavaScript regular expression that the response body must contain a match for.
                                         type: string
                                         minLength: 1
                                         maxLength: 1024
                                 required:
                                   - service
                               exec:
-                                description: A command in a Pod.
+                                description: Runs a command in a Pod.
                                 type: object
                                 properties:
                                   namespace:
-                                    description: Of the Pods, as in the source.
+                                    description: Namespace of the Pods, with its source name.
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   podSelector:
-                                    description: 'Labels of the Pods: the command runs in one of them.'
+                                    description: Selects the Pods. The command runs in one of them.
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 63
                                     maxProperties: 16
                                   container:
-                                    description: 'Default: the first of the Pod.'
+                                    description: 'Container name. Default: the Pod''s first container.'
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   command:
-                                    description: Program and arguments; no shell is put around them. Good is an exit code of 0.
+                                    description: Command and arguments, run without a shell. The check passes on exit code 0.
                                     type: array
                                     items:
                                       type: string
@@ -3449,11 +3449,11 @@ spec:
                                   - podSelector
                                   - command
                               job:
-                                description: A Job.
+                                description: Runs a Job.
                                 type: object
                                 properties:
                                   fromCronJob:
-                                    description: 'A CronJob of the application, which may be suspended there: it is run once, and good when it completes.'
+                                    description: A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
@@ -3461,7 +3461,7 @@ spec:
                                 required:
                                   - fromCronJob
                               timeout:
-                                description: How long it may take until it is good.
+                                description: How long to wait for the check to pass.
                                 type: string
                                 minLength: 2
                                 maxLength: 16
@@ -3473,7 +3473,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         customResources:
-                          description: Kinds of custom resources (`Cluster.postgresql.cnpg.io`) that a test may restore. Others are left out, since their controllers may act on the bucket or database that is at work.
+                          description: Custom resource kinds that a test may restore, e.g. `Cluster.postgresql.cnpg.io`. Others are skipped, because their controllers could act on production buckets or databases.
                           type: array
                           items:
                             type: string
@@ -3482,32 +3482,32 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         withoutIsolation:
-                          description: Whether it is tested also where the network enforces no policies, so that a restored application can reach what is at work.
+                          description: Runs the test even if the cluster does not enforce NetworkPolicies. The restored application can then reach production.
                           type: boolean
                     notify:
-                      description: 'Who hears of this scenario and its regions. Without it, the operator''s own receivers; an empty list: nobody.'
+                      description: Receivers for events about this scenario and its regions. If absent, the operator's default receivers are used. An empty list disables notifications.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Unique among these receivers.
+                            description: Unique name of the receiver.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           webhook:
-                            description: A receiver of webhooks.
+                            description: Sends events to a webhook.
                             type: object
                             properties:
                               url:
-                                description: Each event is sent here with POST, as a CloudEvent.
+                                description: Each event is POSTed to this URL as a CloudEvent.
                                 type: string
                                 minLength: 1
                                 maxLength: 2048
                                 pattern: ^https?:\/\/[^\s/@\\]+(\/[^\s\\]*)?$
                               secretName:
-                                description: Secret of this namespace whose `key` signs what is sent, after Standard Webhooks; the operator must be allowed to read it. Of the operator's own receivers, one of its namespace.
+                                description: Secret whose `key` signs the requests (Standard Webhooks). It is in the scenario's namespace, where the operator needs RBAC permission to read it. For default receivers it is in the operator's namespace.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
@@ -3515,7 +3515,7 @@ spec:
                             required:
                               - url
                           alertmanager:
-                            description: An Alertmanager, where on-call is arranged already.
+                            description: Sends events to Alertmanager.
                             type: object
                             properties:
                               url:
@@ -3527,7 +3527,7 @@ spec:
                             required:
                               - url
                           events:
-                            description: 'What it hears of. Default: everything.'
+                            description: 'Event types to send. Default: all.'
                             type: array
                             items:
                               type: string
@@ -3545,7 +3545,7 @@ spec:
                             maxItems: 16
                             x-kubernetes-list-type: set
                           order:
-                            description: 'When it hears. AtOnce: as soon as something is known. AfterNames: nothing until names have moved, the failover has ended or the region is back, then all of it, in order; for what customers read.'
+                            description: 'AtOnce: send each event immediately. AfterNames: hold events until DNS is switched, the failover ends or the region recovers, then send them in order; suitable for customer-facing status pages.'
                             type: string
                             enum:
                               - AtOnce
@@ -3557,7 +3557,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     suspend:
-                      description: 'Whether protection rests: nothing is copied, tested or started by itself. The source is looked at, and what would be copied is in status.graph and status.volumes. Recovery points stay, and a person can still fail over.'
+                      description: Suspends captures, scheduled DR tests and automatic failover. status.graph and status.volumes preview what would be replicated. Recovery points are kept, and manual failover still works.
                       type: boolean
                   required:
                     - source
@@ -3565,68 +3565,68 @@ spec:
                     - objectives
                     - resources
                 recoveryPoint:
-                  description: 'Newest point that is verified for the recovery region: the RPO is counted from its confirmedAt.'
+                  description: The newest recovery point verified for the recovery region. The current RPO is measured from its confirmedAt.
                   type: object
                   properties:
                     name:
-                      description: Its name in the store.
+                      description: Name of the recovery point.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     sequence:
-                      description: 'Which point is the newer one: each has one more than the highest in the store had. Clocks do not decide that, as one may have been ahead.'
+                      description: Increases by one with each point in the store. Points are ordered by this number, because clocks can be wrong.
                       type: integer
                       format: int64
                     capturedAt:
-                      description: The instant the copy is of, not the end of the transfer.
+                      description: The point in time that the recovery point represents (not the end of the upload).
                       type: string
                       format: date-time
                       maxLength: 40
                     verifiedAt:
-                      description: When it was read back and compared with the source.
+                      description: When the point was read back and compared with the source.
                       type: string
                       format: date-time
                       maxLength: 40
                     confirmedAt:
-                      description: 'The last instant as of which the source was found to be the same: that of the copy, and later ones while nothing changes.'
+                      description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
                       type: string
                       format: date-time
                       maxLength: 40
                     provenAt:
-                      description: When a test has last restored it and found it at work.
+                      description: When a DR test of this point last succeeded.
                       type: string
                       format: date-time
                       maxLength: 40
                     objects:
-                      description: Objects in it.
+                      description: Number of objects.
                       type: integer
                       format: int64
                     bytes:
-                      description: Its size in the store.
+                      description: Size in the store, in bytes.
                       type: integer
                       format: int64
                     digest:
-                      description: Of its manifest, `sha256:<hex>`.
+                      description: Digest of the manifest, `sha256:<hex>`.
                       type: string
                       maxLength: 80
                     claimsWithData:
-                      description: Volume claims whose data is in it.
+                      description: Number of PVCs whose data is included.
                       type: integer
                       format: int64
                     claims:
-                      description: Volume claims in it, without those that come back empty on purpose.
+                      description: Number of PVCs, not counting those excluded on purpose.
                       type: integer
                       format: int64
                     dataRegion:
-                      description: The one recovery region that has the data of its volumes, or was seen to read it. Absent when there is none, or a data mover keeps it for all regions.
+                      description: The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.
                       type: string
                       maxLength: 253
                     foreign:
-                      description: 'Made by an operator of another objective cluster, or by Velero alone: never removed from here.'
+                      description: Created by another objective cluster, or by Velero directly. This operator never prunes it.
                       type: boolean
                     store:
-                      description: 'Where it is, when that is another store than that of acceptedSpec: one that the scenario had before.'
+                      description: The store that holds the point, if it differs from the one in acceptedSpec.
                       type: object
                       properties:
                         filesystem:
@@ -3652,7 +3652,7 @@ spec:
                               maxLength: 63
                               pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                             prefix:
-                              description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                              description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                               type: string
                               minLength: 1
                               maxLength: 256
@@ -3669,32 +3669,32 @@ spec:
                               maxLength: 253
                               pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                             forcePathStyle:
-                              description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                              description: Use path-style addressing, which most S3 servers other than AWS require.
                               type: boolean
                             credentialsSecret:
-                              description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                              description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             caSecret:
-                              description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                              description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             encryption:
-                              description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                              description: 'Server-side encryption. Default: the bucket''s setting.'
                               type: object
                               properties:
                                 algorithm:
-                                  description: How the server encrypts what it keeps.
+                                  description: Server-side encryption algorithm.
                                   type: string
                                   enum:
                                     - AES256
                                     - aws:kms
                                 kmsKeyId:
-                                  description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                  description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                   type: string
                                   minLength: 1
                                   maxLength: 2048
@@ -3709,70 +3709,70 @@ spec:
                     - bytes
                     - digest
                 recoveryPoints:
-                  description: All points that are kept.
+                  description: All retained recovery points.
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: Its name in the store.
+                        description: Name of the recovery point.
                         type: string
                         minLength: 1
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       sequence:
-                        description: 'Which point is the newer one: each has one more than the highest in the store had. Clocks do not decide that, as one may have been ahead.'
+                        description: Increases by one with each point in the store. Points are ordered by this number, because clocks can be wrong.
                         type: integer
                         format: int64
                       capturedAt:
-                        description: The instant the copy is of, not the end of the transfer.
+                        description: The point in time that the recovery point represents (not the end of the upload).
                         type: string
                         format: date-time
                         maxLength: 40
                       verifiedAt:
-                        description: When it was read back and compared with the source.
+                        description: When the point was read back and compared with the source.
                         type: string
                         format: date-time
                         maxLength: 40
                       confirmedAt:
-                        description: 'The last instant as of which the source was found to be the same: that of the copy, and later ones while nothing changes.'
+                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
                         type: string
                         format: date-time
                         maxLength: 40
                       provenAt:
-                        description: When a test has last restored it and found it at work.
+                        description: When a DR test of this point last succeeded.
                         type: string
                         format: date-time
                         maxLength: 40
                       objects:
-                        description: Objects in it.
+                        description: Number of objects.
                         type: integer
                         format: int64
                       bytes:
-                        description: Its size in the store.
+                        description: Size in the store, in bytes.
                         type: integer
                         format: int64
                       digest:
-                        description: Of its manifest, `sha256:<hex>`.
+                        description: Digest of the manifest, `sha256:<hex>`.
                         type: string
                         maxLength: 80
                       claimsWithData:
-                        description: Volume claims whose data is in it.
+                        description: Number of PVCs whose data is included.
                         type: integer
                         format: int64
                       claims:
-                        description: Volume claims in it, without those that come back empty on purpose.
+                        description: Number of PVCs, not counting those excluded on purpose.
                         type: integer
                         format: int64
                       dataRegion:
-                        description: The one recovery region that has the data of its volumes, or was seen to read it. Absent when there is none, or a data mover keeps it for all regions.
+                        description: The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.
                         type: string
                         maxLength: 253
                       foreign:
-                        description: 'Made by an operator of another objective cluster, or by Velero alone: never removed from here.'
+                        description: Created by another objective cluster, or by Velero directly. This operator never prunes it.
                         type: boolean
                       store:
-                        description: 'Where it is, when that is another store than that of acceptedSpec: one that the scenario had before.'
+                        description: The store that holds the point, if it differs from the one in acceptedSpec.
                         type: object
                         properties:
                           filesystem:
@@ -3798,7 +3798,7 @@ spec:
                                 maxLength: 63
                                 pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                               prefix:
-                                description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -3815,32 +3815,32 @@ spec:
                                 maxLength: 253
                                 pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                               forcePathStyle:
-                                description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                description: Use path-style addressing, which most S3 servers other than AWS require.
                                 type: boolean
                               credentialsSecret:
-                                description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               caSecret:
-                                description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               encryption:
-                                description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                description: 'Server-side encryption. Default: the bucket''s setting.'
                                 type: object
                                 properties:
                                   algorithm:
-                                    description: How the server encrypts what it keeps.
+                                    description: Server-side encryption algorithm.
                                     type: string
                                     enum:
                                       - AES256
                                       - aws:kms
                                   kmsKeyId:
-                                    description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                    description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
@@ -3859,70 +3859,70 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 missingPoints:
-                  description: Points that were listed and are not whole in the store any more, though nothing here removed them. What is left of them is kept.
+                  description: Previously listed points that are incomplete or missing in the store although Antipode did not delete them. Their remaining data is kept.
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: Its name in the store.
+                        description: Name of the recovery point.
                         type: string
                         minLength: 1
                         maxLength: 253
                         pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                       sequence:
-                        description: 'Which point is the newer one: each has one more than the highest in the store had. Clocks do not decide that, as one may have been ahead.'
+                        description: Increases by one with each point in the store. Points are ordered by this number, because clocks can be wrong.
                         type: integer
                         format: int64
                       capturedAt:
-                        description: The instant the copy is of, not the end of the transfer.
+                        description: The point in time that the recovery point represents (not the end of the upload).
                         type: string
                         format: date-time
                         maxLength: 40
                       verifiedAt:
-                        description: When it was read back and compared with the source.
+                        description: When the point was read back and compared with the source.
                         type: string
                         format: date-time
                         maxLength: 40
                       confirmedAt:
-                        description: 'The last instant as of which the source was found to be the same: that of the copy, and later ones while nothing changes.'
+                        description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
                         type: string
                         format: date-time
                         maxLength: 40
                       provenAt:
-                        description: When a test has last restored it and found it at work.
+                        description: When a DR test of this point last succeeded.
                         type: string
                         format: date-time
                         maxLength: 40
                       objects:
-                        description: Objects in it.
+                        description: Number of objects.
                         type: integer
                         format: int64
                       bytes:
-                        description: Its size in the store.
+                        description: Size in the store, in bytes.
                         type: integer
                         format: int64
                       digest:
-                        description: Of its manifest, `sha256:<hex>`.
+                        description: Digest of the manifest, `sha256:<hex>`.
                         type: string
                         maxLength: 80
                       claimsWithData:
-                        description: Volume claims whose data is in it.
+                        description: Number of PVCs whose data is included.
                         type: integer
                         format: int64
                       claims:
-                        description: Volume claims in it, without those that come back empty on purpose.
+                        description: Number of PVCs, not counting those excluded on purpose.
                         type: integer
                         format: int64
                       dataRegion:
-                        description: The one recovery region that has the data of its volumes, or was seen to read it. Absent when there is none, or a data mover keeps it for all regions.
+                        description: The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.
                         type: string
                         maxLength: 253
                       foreign:
-                        description: 'Made by an operator of another objective cluster, or by Velero alone: never removed from here.'
+                        description: Created by another objective cluster, or by Velero directly. This operator never prunes it.
                         type: boolean
                       store:
-                        description: 'Where it is, when that is another store than that of acceptedSpec: one that the scenario had before.'
+                        description: The store that holds the point, if it differs from the one in acceptedSpec.
                         type: object
                         properties:
                           filesystem:
@@ -3948,7 +3948,7 @@ spec:
                                 maxLength: 63
                                 pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                               prefix:
-                                description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                                 type: string
                                 minLength: 1
                                 maxLength: 256
@@ -3965,32 +3965,32 @@ spec:
                                 maxLength: 253
                                 pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                               forcePathStyle:
-                                description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                description: Use path-style addressing, which most S3 servers other than AWS require.
                                 type: boolean
                               credentialsSecret:
-                                description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               caSecret:
-                                description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                 type: string
                                 minLength: 1
                                 maxLength: 253
                                 pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                               encryption:
-                                description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                description: 'Server-side encryption. Default: the bucket''s setting.'
                                 type: object
                                 properties:
                                   algorithm:
-                                    description: How the server encrypts what it keeps.
+                                    description: Server-side encryption algorithm.
                                     type: string
                                     enum:
                                       - AES256
                                       - aws:kms
                                   kmsKeyId:
-                                    description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                    description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
@@ -4005,17 +4005,17 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 vanished:
-                  description: 'What of the source has vanished at once, and that a person may not have meant: until one has answered, no failover starts by itself.'
+                  description: A mass deletion detected in the source. Automatic failover is blocked until you confirm it or restore the objects.
                   type: object
                   properties:
                     point:
-                      description: The recovery point that has it, and is kept; absent when nothing is to be answered.
+                      description: The retained recovery point that has the deleted objects. Absent when no confirmation is pending.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     message:
-                      description: What has vanished.
+                      description: Summary of the deleted objects.
                       type: string
                       maxLength: 1024
                     marker:
@@ -4023,10 +4023,10 @@ spec:
                       type: string
                       maxLength: 64
                     isTold:
-                      description: Whether spec.keep of the RecoveryPoint says so.
+                      description: Whether the marker has been written to spec.keep of the RecoveryPoint.
                       type: boolean
                     accepted:
-                      description: 'Sequence of the newest point when a person last said that it was meant: earlier ones are not compared with.'
+                      description: Sequence number of the newest point when a deletion was last confirmed. Older points are no longer compared.
                       type: integer
                       format: int64
                 failoverDeniedBy:
@@ -4034,39 +4034,39 @@ spec:
                   type: string
                   maxLength: 64
                 replication:
-                  description: The last run of replication, and the next.
+                  description: The last capture and the next planned one.
                   type: object
                   properties:
                     lastStartedAt:
-                      description: When the last run started.
+                      description: When the last capture started.
                       type: string
                       format: date-time
                       maxLength: 40
                     lastFinishedAt:
-                      description: When it ended.
+                      description: When the last capture finished.
                       type: string
                       format: date-time
                       maxLength: 40
                     lastDurationMillis:
-                      description: How long it took, in milliseconds.
+                      description: Duration of the last capture, in milliseconds.
                       type: integer
                       format: int64
                     lastCaptureMillis:
-                      description: The same, of the last that made a point.
+                      description: Duration of the last capture that created a recovery point, in milliseconds.
                       type: integer
                       format: int64
                     lastResult:
-                      description: How it ended.
+                      description: Result of the last capture.
                       type: string
                       enum:
                         - Succeeded
                         - Failed
                     lastMessage:
-                      description: What came of it.
+                      description: Details of the last result.
                       type: string
                       maxLength: 4096
                     consecutiveFailures:
-                      description: Failed runs since the last good one.
+                      description: Number of failed captures since the last successful one.
                       type: integer
                       format: int64
                     nextAt:
@@ -4075,52 +4075,52 @@ spec:
                       format: date-time
                       maxLength: 40
                     nextReason:
-                      description: Why then.
+                      description: Why the next capture is planned for that time.
                       type: string
                       maxLength: 4096
                 standby:
-                  description: 'What is held ready in the recovery region, with `standby: Warm`.'
+                  description: 'State of the warm standby, with `standby: Warm`.'
                   type: object
                   properties:
                     region:
-                      description: The region that it is in.
+                      description: The region of the standby.
                       type: string
                       maxLength: 253
                     point:
-                      description: The recovery point it is of.
+                      description: The recovery point that the standby is based on.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     at:
-                      description: When it was looked at last.
+                      description: When the standby was last reconciled.
                       type: string
                       format: date-time
                       maxLength: 40
                     objects:
-                      description: Objects of the point.
+                      description: Number of objects in the recovery point.
                       type: integer
                       format: int64
                     applied:
-                      description: Objects that are there as they should be, doing nothing.
+                      description: Number of objects that are applied and inactive.
                       type: integer
                       format: int64
                     heldBack:
-                      description: Objects that only a failover creates.
+                      description: Number of objects that only a failover creates.
                       type: integer
                       format: int64
                     heldBackWhy:
-                      description: Why they are held back.
+                      description: Why those objects are deferred.
                       type: array
                       items:
                         type: object
                         properties:
                           reason:
-                            description: Why.
+                            description: Why the objects are deferred until a failover.
                             type: string
                             maxLength: 4096
                           objects:
-                            description: How many.
+                            description: Number of objects.
                             type: integer
                             format: int64
                         required:
@@ -4129,15 +4129,15 @@ spec:
                       maxItems: 32
                       x-kubernetes-list-type: atomic
                     drifted:
-                      description: Objects that somebody had changed, and that were put right in the last look.
+                      description: Number of objects whose drift was corrected in the last reconcile.
                       type: integer
                       format: int64
                     pruned:
-                      description: Objects removed in the last look, because the source has them no more.
+                      description: Number of objects deleted in the last reconcile because they no longer exist in the source.
                       type: integer
                       format: int64
                     differences:
-                      description: What is not as it should be.
+                      description: Objects that differ from the desired state.
                       type: array
                       items:
                         type: object
@@ -4147,7 +4147,7 @@ spec:
                             type: string
                             maxLength: 600
                           message:
-                            description: In what it is not as it should be, and why.
+                            description: How the object differs from the desired state, and why.
                             type: string
                             maxLength: 4096
                         required:
@@ -4167,27 +4167,27 @@ spec:
                     - pruned
                     - differences
                 graph:
-                  description: What was found, and how it depends on each other.
+                  description: Summary of the dependency graph.
                   type: object
                   properties:
                     observedGeneration:
-                      description: The generation of the spec by which it was found.
+                      description: The spec generation that the graph was built for.
                       type: integer
                       format: int64
                     objects:
-                      description: Objects protected.
+                      description: Number of protected objects.
                       type: integer
                       format: int64
                     units:
-                      description: 'Units: a workload with what only it needs, or something shared.'
+                      description: Number of units. A unit is a workload with the objects that only it uses, or a shared object.
                       type: integer
                       format: int64
                     edges:
-                      description: Dependencies between units.
+                      description: Number of dependencies between units.
                       type: integer
                       format: int64
                     leftOut:
-                      description: Objects of the selection that are not copied, e.g. generated Pods.
+                      description: Number of selected objects that are not replicated, e.g. Pods owned by a controller.
                       type: integer
                       format: int64
                     longestPath:
@@ -4199,7 +4199,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     warnings:
-                      description: What people should know of the graph, e.g. a doubtful dependency that was not followed.
+                      description: Warnings about the graph, e.g. an uncertain dependency that was ignored.
                       type: array
                       items:
                         type: string
@@ -4257,7 +4257,7 @@ spec:
                   maxItems: 128
                   x-kubernetes-list-type: atomic
                 volumes:
-                  description: How the data of each claim reaches the recovery region; those without data in the point first.
+                  description: Replication state of each PVC. PVCs without data in the recovery point come first.
                   type: array
                   items:
                     type: object
@@ -4267,7 +4267,7 @@ spec:
                         type: string
                         maxLength: 600
                       strategy:
-                        description: 'How its data is in the newest verified point; Shared: it is on storage that both regions reach; Exclude: it is not.'
+                        description: 'The replication method in the newest verified point. Shared: both regions reach the same storage. Exclude: the data is not replicated.'
                         type: string
                         enum:
                           - SnapshotHandle
@@ -4277,14 +4277,14 @@ spec:
                           - Shared
                           - Exclude
                       reason:
-                        description: Why this strategy.
+                        description: Why this strategy was chosen.
                         type: string
                         maxLength: 4096
                       hasData:
-                        description: 'False: there is nothing to copy, since the claim has no volume yet. Absent: there is.'
+                        description: False if the PVC is not bound yet and has no data to copy. Otherwise absent.
                         type: boolean
                       instant:
-                        description: The instant the data is of.
+                        description: The point in time that the data represents.
                         type: string
                         format: date-time
                         maxLength: 40
@@ -4317,7 +4317,7 @@ spec:
                         type: integer
                         format: int64
                       bytesUploaded:
-                        description: 'For Mover: what the last copy added to the bucket.'
+                        description: 'For Mover: bytes that the last copy added to the bucket.'
                         type: integer
                         format: int64
                       restored:
@@ -4366,33 +4366,33 @@ spec:
                   x-kubernetes-list-map-keys:
                     - claim
                 data:
-                  description: PVCs whose data is protected, of all that have any, `2/3`; without those that the spec excludes.
+                  description: Protected PVCs out of all PVCs that have data, e.g. `2/3`. Excluded PVCs are not counted.
                   type: string
                   maxLength: 16
                 feasibility:
-                  description: Whether it could be recovered as wished, if it had to be now.
+                  description: 'Preflight results: whether a failover now would succeed and meet the objectives.'
                   type: object
                   properties:
                     accepted:
-                      description: Objects the recovery cluster would take, by dry-run.
+                      description: Number of objects that passed a server-side dry run in the recovery region.
                       type: integer
                       format: int64
                     notRehearsed:
-                      description: Objects it could not be asked about, e.g. because their namespace does not exist there yet.
+                      description: Number of objects that could not be dry-run, e.g. because their namespace does not exist there yet.
                       type: integer
                       format: int64
                     findings:
-                      description: What makes the wish infeasible as things are, most serious first.
+                      description: Problems that prevent meeting the objectives, most severe first.
                       type: array
                       items:
                         type: object
                         properties:
                           object:
-                            description: 'What it is about: an object, or a field of the spec.'
+                            description: The affected object or spec field.
                             type: string
                             maxLength: 600
                           reason:
-                            description: Why, in a word; see the page of reasons.
+                            description: Machine-readable reason. See the reasons reference.
                             type: string
                             enum:
                               - StoreInSourceRegion
@@ -4402,11 +4402,11 @@ spec:
                               - RTOTooShort
                               - RPOTooShort
                           message:
-                            description: Why, in a sentence.
+                            description: Human-readable explanation.
                             type: string
                             maxLength: 4096
                           remedy:
-                            description: What a person can do about it.
+                            description: How to fix it.
                             type: string
                             maxLength: 4096
                         required:
@@ -4417,21 +4417,21 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     notes:
-                      description: What the application will lack in the recovery region, as it would be recovered now.
+                      description: Dependencies that would be missing in the recovery region.
                       type: array
                       items:
                         type: object
                         properties:
                           object:
-                            description: 'What will be missing: an object, or the name or address of a host.'
+                            description: 'The missing dependency: an object, hostname or IP address.'
                             type: string
                             maxLength: 600
                           message:
-                            description: Who uses it, and why it does not come along.
+                            description: What uses it, and why it is not replicated.
                             type: string
                             maxLength: 4096
                           remedy:
-                            description: What a person can do about it.
+                            description: How to fix it.
                             type: string
                             maxLength: 4096
                         required:
@@ -4447,49 +4447,49 @@ spec:
                   type: object
                   properties:
                     achievedMillis:
-                      description: 'Of the last successful failover: from verdict or request to all ready and DNS answering, in milliseconds.'
+                      description: RTO of the last successful failover, in milliseconds.
                       type: integer
                       format: int64
                     predictedP50Millis:
-                      description: What a failover would typically take now, along the critical path, in milliseconds.
+                      description: Predicted median failover time, in milliseconds.
                       type: integer
                       format: int64
                     predictedP95Millis:
-                      description: What 19 of 20 failovers would not exceed, in milliseconds.
+                      description: Predicted 95th percentile failover time, in milliseconds.
                       type: integer
                       format: int64
                     basis:
-                      description: 'What the prediction rests on: earlier executions, estimates by kind because nothing was measured, or both.'
+                      description: 'Basis of the prediction: earlier executions (measured), built-in estimates (prior), or both (mixed).'
                       type: string
                       enum:
                         - measured
                         - prior
                         - mixed
                 rpo:
-                  description: Loss.
+                  description: Achieved RPO.
                   type: object
                   properties:
                     achievedMillis:
-                      description: What the last failover lost, in milliseconds.
+                      description: Data loss of the last failover, in milliseconds.
                       type: integer
                       format: int64
                 proven:
-                  description: The newest proof that it can be recovered.
+                  description: The last successful DR test.
                   type: object
                   properties:
                     at:
-                      description: When the newest test that succeeded ended.
+                      description: When the test finished.
                       type: string
                       format: date-time
                       maxLength: 40
                     execution:
-                      description: That test.
+                      description: Name of the DRExecution.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     recoveryPoint:
-                      description: What it restored.
+                      description: The recovery point that was tested.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -4503,7 +4503,7 @@ spec:
                   type: object
                   properties:
                     name:
-                      description: Its name.
+                      description: Name of the DRExecution.
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -4513,7 +4513,7 @@ spec:
                       type: string
                       maxLength: 32
                     phase:
-                      description: How far it is.
+                      description: Execution phase.
                       type: string
                       maxLength: 32
                   required:
@@ -4521,25 +4521,25 @@ spec:
                     - kind
                     - phase
                 conditions:
-                  description: Facts about this object, for machines.
+                  description: Standard Kubernetes conditions.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Condition type.
                         type: string
                         minLength: 1
                         maxLength: 63
                       status:
-                        description: Whether it holds.
+                        description: Condition status.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       observedGeneration:
-                        description: The generation of the spec it was judged for.
+                        description: The spec generation that the condition was evaluated for.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -4548,12 +4548,12 @@ spec:
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: Why, in a word; see the page of reasons.
+                        description: Machine-readable reason. See the reasons reference.
                         type: string
                         minLength: 1
                         maxLength: 128
                       message:
-                        description: Why, in a sentence.
+                        description: Human-readable explanation.
                         type: string
                         maxLength: 4096
                     required:

@@ -23,23 +23,23 @@ spec:
         - name: Scenario
           type: string
           jsonPath: .spec.scenario
-          description: The DRScenario it is of.
+          description: The DRScenario.
         - name: Captured
           type: date
           jsonPath: .status.capturedAt
-          description: How long ago the copy is of.
+          description: Age of the recovery point.
         - name: Verified
           type: date
           jsonPath: .status.verifiedAt
-          description: How long ago it was read back and compared with the source.
+          description: Time since the point was read back and compared with the source.
         - name: Proven
           type: date
           jsonPath: .status.provenAt
-          description: How long ago a test has restored it and found it at work.
+          description: Time since a DR test of this point last passed.
         - name: Data
           type: string
           jsonPath: .status.data
-          description: Volume claims whose data is in it, of all that it has.
+          description: PVCs with data out of all PVCs in the point.
         - name: Size
           type: string
           jsonPath: .status.size
@@ -51,14 +51,14 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What its removal waits for.
+          description: Why the deletion is pending.
           priority: 1
       subresources:
         status: {}
       schema:
         openAPIV3Schema:
           type: object
-          description: One copy of what a scenario protects. Deleting it removes the copy with its data.
+          description: One copy of a scenario's objects and volume data. Deleting it deletes the stored data.
           required:
             - spec
           properties:
@@ -69,84 +69,84 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: Desired state.
               x-kubernetes-validations:
                 - rule: self.scenario == oldSelf.scenario
-                  message: 'scenario cannot be changed: a point is of one'
+                  message: scenario cannot be changed
               type: object
               properties:
                 scenario:
-                  description: The DRScenario of the same namespace that it was made for.
+                  description: The DRScenario in the same namespace that the point belongs to.
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                   type: string
                   minLength: 1
                   maxLength: 253
                 keep:
-                  description: Why it is kept beyond all retention; it is not while this is absent. Antipode says so by itself where much of what the point has is gone from the source.
+                  description: Set to a reason to exempt this recovery point from retention; remove it to allow pruning. Antipode sets it automatically when it detects a mass deletion in the source region.
                   type: string
                   minLength: 1
                   maxLength: 1024
               required:
                 - scenario
             status:
-              description: What is seen; written by Antipode.
+              description: Observed state, written by Antipode.
               type: object
               properties:
                 sequence:
-                  description: 'Which point is the newer one: each has one more than the highest in the store had. Clocks do not decide that, as one may have been ahead.'
+                  description: Increases by one with each point in the store. Points are ordered by this number, because clocks can be wrong.
                   type: integer
                   format: int64
                 capturedAt:
-                  description: The instant the copy is of, not the end of the transfer.
+                  description: The point in time that the recovery point represents (not the end of the upload).
                   type: string
                   format: date-time
                   maxLength: 40
                 verifiedAt:
-                  description: When it was read back and compared with the source.
+                  description: When the point was read back and compared with the source.
                   type: string
                   format: date-time
                   maxLength: 40
                 confirmedAt:
-                  description: 'The last instant as of which the source was found to be the same: that of the copy, and later ones while nothing changes.'
+                  description: The last time the source was confirmed to match this point. It advances while the source is unchanged.
                   type: string
                   format: date-time
                   maxLength: 40
                 provenAt:
-                  description: When a test has last restored it and found it at work.
+                  description: When a DR test of this point last succeeded.
                   type: string
                   format: date-time
                   maxLength: 40
                 objects:
-                  description: Objects in it.
+                  description: Number of objects.
                   type: integer
                   format: int64
                 bytes:
-                  description: Its size in the store.
+                  description: Size in the store, in bytes.
                   type: integer
                   format: int64
                 digest:
-                  description: Of its manifest, `sha256:<hex>`.
+                  description: Digest of the manifest, `sha256:<hex>`.
                   type: string
                   maxLength: 80
                 claimsWithData:
-                  description: Volume claims whose data is in it.
+                  description: Number of PVCs whose data is included.
                   type: integer
                   format: int64
                 claims:
-                  description: Volume claims in it, without those that come back empty on purpose.
+                  description: Number of PVCs, not counting those excluded on purpose.
                   type: integer
                   format: int64
                 dataRegion:
-                  description: The one recovery region that has the data of its volumes, or was seen to read it. Absent when there is none, or a data mover keeps it for all regions.
+                  description: The only recovery region that holds, or is verified to read, the volume data. Absent when there is no volume data, or it is in the bucket and usable from any region.
                   type: string
                   maxLength: 253
                 foreign:
-                  description: 'Made by an operator of another objective cluster, or by Velero alone: never removed from here.'
+                  description: Created by another objective cluster, or by Velero directly. This operator never prunes it.
                   type: boolean
                 store:
-                  description: Where it is.
+                  description: The store that holds the point.
                   type: object
                   properties:
                     filesystem:
@@ -172,7 +172,7 @@ spec:
                           maxLength: 63
                           pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                         prefix:
-                          description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                          description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                           type: string
                           minLength: 1
                           maxLength: 256
@@ -189,32 +189,32 @@ spec:
                           maxLength: 253
                           pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                         forcePathStyle:
-                          description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                          description: Use path-style addressing, which most S3 servers other than AWS require.
                           type: boolean
                         credentialsSecret:
-                          description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                          description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         caSecret:
-                          description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                          description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                           type: string
                           minLength: 1
                           maxLength: 253
                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                         encryption:
-                          description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                          description: 'Server-side encryption. Default: the bucket''s setting.'
                           type: object
                           properties:
                             algorithm:
-                              description: How the server encrypts what it keeps.
+                              description: Server-side encryption algorithm.
                               type: string
                               enum:
                                 - AES256
                                 - aws:kms
                             kmsKeyId:
-                              description: 'Key for `aws:kms`. Default: that of the bucket.'
+                              description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                               type: string
                               minLength: 1
                               maxLength: 2048
@@ -229,21 +229,21 @@ spec:
                   maxLength: 253
                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                 data:
-                  description: Volume claims whose data is in it, of all that it has, `2/3`; absent when it has none.
+                  description: PVCs with data out of all PVCs in the point, e.g. `2/3`. Absent when there are none.
                   type: string
                   maxLength: 16
                 size:
-                  description: Its size in the store, `1.2Mi`.
+                  description: Size in the store, e.g. `1.2Mi`.
                   type: string
                   maxLength: 16
                 missing:
-                  description: It is not whole in the store any more, though nothing here has removed it. What is left of it is kept until this object is deleted.
+                  description: The point is incomplete or missing in the store although Antipode did not delete it. Its remaining data is kept until this object is deleted.
                   type: boolean
                 kept:
-                  description: What its store was told of spec.keep.
+                  description: The value of spec.keep that was last recorded in the store.
                   type: string
                   maxLength: 1024
                 message:
-                  description: What its removal waits for.
+                  description: Why the deletion is pending.
                   type: string
                   maxLength: 4096

@@ -25,7 +25,7 @@ spec:
         - name: Scenario
           type: string
           jsonPath: .spec.scenario
-          description: What is operated on.
+          description: The DRScenario.
         - name: Kind
           type: string
           jsonPath: .spec.kind
@@ -33,11 +33,11 @@ spec:
         - name: Phase
           type: string
           jsonPath: .status.phase
-          description: How far it is.
+          description: Execution phase.
         - name: Steps
           type: string
           jsonPath: .status.progress
-          description: Steps done of all.
+          description: Finished steps out of all steps.
         - name: Lost
           type: string
           jsonPath: .status.report.lost
@@ -53,7 +53,7 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: What it is doing or why it ended.
+          description: Current activity, or the result.
           priority: 1
       selectableFields:
         - jsonPath: .spec.scenario
@@ -73,26 +73,26 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: Desired state.
               x-kubernetes-validations:
                 - rule: self.scenario == oldSelf.scenario && self.kind == oldSelf.kind && self.recoveryPoint == oldSelf.recoveryPoint && self.reason == oldSelf.reason && has(self.leaveOut) == has(oldSelf.leaveOut) && (!has(self.leaveOut) || self.leaveOut == oldSelf.leaveOut) && has(self.objects) == has(oldSelf.objects) && (!has(self.objects) || self.objects == oldSelf.objects) && has(self.approval) == has(oldSelf.approval) && (!has(self.approval) || self.approval == oldSelf.approval) && has(self.requestedBy) == has(oldSelf.requestedBy) && (!has(self.requestedBy) || self.requestedBy == oldSelf.requestedBy) && has(self.from) == has(oldSelf.from) && (!has(self.from) || self.from == oldSelf.from)
                   message: 'an execution cannot be changed: create another DRExecution instead'
                 - rule: (self.kind == 'Restore') == (has(self.objects) && size(self.objects) > 0)
-                  message: a Restore needs `objects`, the ones to put back, and no other kind has them
+                  message: '`objects` is required for a Restore and not allowed for other kinds'
                 - rule: '!(self.kind in [''Switchover'', ''Failback'']) || self.recoveryPoint == ''latest'''
-                  message: 'a Switchover or Failback makes its own recovery point: leave `recoveryPoint` out, or take kind Failover'
+                  message: 'a Switchover or Failback captures its own recovery point: remove `recoveryPoint`, or use kind Failover'
               type: object
               properties:
                 scenario:
-                  description: A DRScenario of the same namespace.
+                  description: Name of a DRScenario in the same namespace.
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                   type: string
                   minLength: 1
                   maxLength: 253
                 kind:
-                  description: 'The operation. Failover: bring the scenario up in its other region, from a recovery point. Switchover: move it to its recovery region without loss. Failback: move it home without loss. Restore: put objects of a recovery point back where the application runs. Test: restore a recovery point into isolated namespaces of the recovery region, ask the application what `verification.checks` say, and remove it.'
+                  description: 'The operation. Failover: restore a recovery point in the other region. Switchover: move to the recovery region without data loss. Failback: move back to the primary region without data loss. Restore: restore selected objects in the active region. Test: restore into isolated namespaces in the recovery region, run `verification.checks`, then clean up.'
                   type: string
                   enum:
                     - Failover
@@ -101,27 +101,27 @@ spec:
                     - Restore
                     - Test
                 from:
-                  description: 'Of a move, the region that it is to leave: refused when the application is not there. A Failover home needs it unless the other region is Failed.'
+                  description: The region that the application is expected to leave. The execution is refused if it is not active there. Required for a Failover back to the primary region, unless the recovery region is Failed.
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                      message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                   type: string
                   minLength: 1
                   maxLength: 253
                 recoveryPoint:
-                  description: 'Name of a recovery point, or `latest`: the newest that is verified, and while none is, the newest in the store, which an automatic failover does not take. For a Restore, when much has vanished, the point that was kept because of it.'
+                  description: Name of a recovery point, or `latest` for the newest verified point. If none is verified, a manual execution uses the newest point in the store. After a mass deletion, a Restore uses the last point that has the deleted objects.
                   default: latest
                   x-kubernetes-validations:
                     - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                      message: must be `latest`, the name of a recovery point as status.recoveryPoints of the DRScenario lists it, or that of a Velero backup; a time is none
+                      message: must be `latest`, a recovery point name from status.recoveryPoints of the DRScenario, or a Velero backup name; a timestamp is not accepted
                   type: string
                   minLength: 1
                   maxLength: 253
                 leaveOut:
-                  description: 'Objects that this execution leaves out, as `resources.exclude` of the DRScenario does for all: `Kind/namespace/name`. A workload goes with all of its unit, a namespace with everything in it.'
+                  description: Objects to exclude from this execution only, as `Kind/namespace/name`. Excluding a workload excludes its unit; excluding a namespace excludes its contents.
                   type: array
                   items:
-                    description: '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.'
+                    description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                     x-kubernetes-validations:
                       - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
                         message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
@@ -131,10 +131,10 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 objects:
-                  description: 'Of a Restore, what to put back: `Kind/namespace/name`. What is missing is made again, with what it needs: of a workload all of its unit, of a namespace everything in it. Of what is there, only the objects that are named here are changed, and no namespace or claim.'
+                  description: 'For a Restore: the objects to restore, as `Kind/namespace/name`. Missing objects are recreated with their dependencies: a workload''s whole unit, or a namespace''s contents. Existing objects are updated only if listed here; existing namespaces and PVCs are never changed.'
                   type: array
                   items:
-                    description: '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.'
+                    description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                     x-kubernetes-validations:
                       - rule: self.matches(r'^[A-Za-z0-9]+(\.[a-z0-9.-]+)?(/[a-z0-9]([-a-z0-9]*[a-z0-9])?)?/[^/\s]+$')
                         message: must name an object as Kind/namespace/name, e.g. StatefulSet/shop/db, or as Kind/name when it has no namespace
@@ -144,53 +144,53 @@ spec:
                   maxItems: 256
                   x-kubernetes-list-type: set
                 approval:
-                  description: 'Required: it begins only when a person has set `control.approved`. Default: at once.'
+                  description: 'With `Required`, the execution waits until `control.approved` is set. Default: it starts immediately.'
                   type: string
                   enum:
                     - Required
                 requestedBy:
-                  description: 'Who asks, as the API server knows them: the command line and the console fill it in. A policy of the chart refuses any other name.'
+                  description: The requesting user, as authenticated by the API server. The CLI and the console set it. The chart's admission policy rejects any other user's name.
                   type: string
                   minLength: 1
                   maxLength: 512
                 control:
-                  description: What people ask of it while it runs; all else stays as it is.
+                  description: Controls a running execution. All other spec fields are immutable.
                   x-kubernetes-validations:
                     - rule: '!(has(oldSelf.cancelled) && oldSelf.cancelled) || (has(self.cancelled) && self.cancelled)'
                       message: 'a cancelled execution stays cancelled: create another DRExecution'
                   type: object
                   properties:
                     paused:
-                      description: No further step begins, and the execution does not end; steps that have begun go on.
+                      description: Pauses the execution. Running steps continue, no new step starts, and the execution does not finish.
                       type: boolean
                     cancelled:
-                      description: 'Nothing more is done but what has to be: of a test everything is removed, and a Switchover or Failback goes back unless a name has moved. What was restored otherwise stays. This cannot be taken back.'
+                      description: Cancels the execution; this cannot be undone. A Test is cleaned up. A Switchover or Failback is rolled back unless a DNS record has already been switched. Other restored objects are left in place.
                       type: boolean
                     approved:
-                      description: 'Of an execution that waits for approval: it begins.'
+                      description: 'Approves an execution that has `approval: Required`.'
                       type: boolean
                     moveNames:
-                      description: 'With `dns.moment: OnRequest`, names move as soon as that is ready which they lead to.'
+                      description: Approves the DNS cutover when `dns.moment` is `OnRequest`. Each record is switched once its backend is ready.
                       type: boolean
                     retry:
-                      description: Each time this is raised, steps that have failed are tried once more, and those that were not started because of them. An execution that has ended is not begun again.
+                      description: Increase this number to retry failed steps and the steps that were skipped because of them. Has no effect on a finished execution.
                       type: integer
                       minimum: 0
                       maximum: 1000000
                       format: int32
                     skip:
-                      description: 'Steps that are left out: what needs them goes on without them.'
+                      description: Steps to skip. Steps that depend on them continue without them.
                       type: array
                       items:
                         type: object
                         properties:
                           step:
-                            description: Id of a step of status.steps that restores, moves a name or checks; or `withdraw`.
+                            description: ID of a restore, DNS or check step in status.steps, or `withdraw`.
                             type: string
                             minLength: 1
                             maxLength: 600
                           comment:
-                            description: Why; kept in the report.
+                            description: Reason for skipping the step, recorded in the report.
                             type: string
                             minLength: 1
                             maxLength: 1024
@@ -202,7 +202,7 @@ spec:
                       x-kubernetes-list-map-keys:
                         - step
                 reason:
-                  description: Why; kept in the report.
+                  description: Reason for the execution, recorded in the report.
                   default: no reason given
                   type: string
                   minLength: 1
@@ -211,15 +211,15 @@ spec:
                 - scenario
                 - kind
             status:
-              description: What is seen; written by Antipode.
+              description: Observed state, written by Antipode.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation of the spec this status speaks of.
+                  description: The spec generation that this status describes.
                   type: integer
                   format: int64
                 phase:
-                  description: How far it is.
+                  description: Execution phase.
                   type: string
                   enum:
                     - Pending
@@ -228,65 +228,65 @@ spec:
                     - Failed
                     - Refused
                 message:
-                  description: What it is doing, or why it ended.
+                  description: Current activity, or the result.
                   type: string
                   maxLength: 4096
                 startedAt:
-                  description: When it was accepted.
+                  description: When the execution was admitted.
                   type: string
                   format: date-time
                   maxLength: 40
                 finishedAt:
-                  description: When it ended.
+                  description: When the execution finished.
                   type: string
                   format: date-time
                   maxLength: 40
                 plan:
-                  description: Frozen when the execution starts; a Switchover or Failback goes on by its last copy.
+                  description: Inputs frozen at the start. A Switchover or Failback updates them after its final capture.
                   type: object
                   properties:
                     scenarioUid:
-                      description: The scenario it belongs to, whatever it is renamed to.
+                      description: UID of the DRScenario.
                       type: string
                       maxLength: 64
                     sourceRegion:
-                      description: The region that is left; of a Restore, where the application runs.
+                      description: The region that the application leaves. For a Restore, the active region.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     recoveryRegion:
-                      description: The region that takes over; of a Restore, the same.
+                      description: The target region. For a Restore, the active region.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     recoveryPoint:
-                      description: The point that is restored.
+                      description: The recovery point to restore.
                       type: string
                       minLength: 1
                       maxLength: 253
                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     pointDigest:
-                      description: Of its manifest.
+                      description: Digest of the recovery point's manifest.
                       type: string
                       maxLength: 80
                     pointCapturedAt:
-                      description: The instant the point is of.
+                      description: The point in time that the recovery point represents.
                       type: string
                       format: date-time
                       maxLength: 40
                     pointConfirmedAt:
-                      description: The last instant as of which the source was found to be the same as the point, when it was chosen.
+                      description: The last time the source was confirmed to match the recovery point, as of planning.
                       type: string
                       format: date-time
                       maxLength: 40
                     pointUnproven:
-                      description: What is not known of the point, when its scenario has not compared it with the source.
+                      description: Warning for a recovery point that this scenario has not verified against the source.
                       type: string
                       maxLength: 4096
                     store:
-                      description: Where the point is read from, said in full.
+                      description: The store that the recovery point is read from, with defaults resolved.
                       type: object
                       properties:
                         filesystem:
@@ -312,7 +312,7 @@ spec:
                               maxLength: 63
                               pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                             prefix:
-                              description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                              description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                               type: string
                               minLength: 1
                               maxLength: 256
@@ -329,32 +329,32 @@ spec:
                               maxLength: 253
                               pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                             forcePathStyle:
-                              description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                              description: Use path-style addressing, which most S3 servers other than AWS require.
                               type: boolean
                             credentialsSecret:
-                              description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                              description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             caSecret:
-                              description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                              description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             encryption:
-                              description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                              description: 'Server-side encryption. Default: the bucket''s setting.'
                               type: object
                               properties:
                                 algorithm:
-                                  description: How the server encrypts what it keeps.
+                                  description: Server-side encryption algorithm.
                                   type: string
                                   enum:
                                     - AES256
                                     - aws:kms
                                 kmsKeyId:
-                                  description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                  description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                   type: string
                                   minLength: 1
                                   maxLength: 2048
@@ -363,32 +363,32 @@ spec:
                           required:
                             - bucket
                     verdictAt:
-                      description: When the source was judged failed, if it was; RTO counts from here, else from startedAt.
+                      description: When the source region was marked Failed, if it was. The RTO is measured from here, otherwise from startedAt.
                       type: string
                       format: date-time
                       maxLength: 40
                     lostAt:
-                      description: When the failure of the source was first seen, if it failed; loss is counted up to here.
+                      description: When the source region's failure was first observed, if it failed. Data loss is measured up to here.
                       type: string
                       format: date-time
                       maxLength: 40
                     objectives:
-                      description: What the scenario asked for when this started.
+                      description: The scenario's objectives when the execution started.
                       type: object
                       properties:
                         rpo:
-                          description: How much might be lost, in time.
+                          description: Recovery point objective.
                           type: string
                           maxLength: 16
                         rto:
-                          description: How long it might take.
+                          description: Recovery time objective.
                           type: string
                           maxLength: 16
                       required:
                         - rpo
                         - rto
                     sourceVerdict:
-                      description: The verdict on the source when this started.
+                      description: The source region's verdict when the execution started.
                       type: string
                       maxLength: 32
                     stepTimeout:
@@ -396,36 +396,36 @@ spec:
                       type: string
                       maxLength: 16
                     namesOnRequest:
-                      description: Names move when a person says so, in `control.moveNames`.
+                      description: The DNS cutover waits for `control.moveNames`.
                       type: boolean
                     dnsTimeout:
-                      description: How long the authoritative servers may take.
+                      description: How long to wait for the authoritative DNS servers to serve the new records.
                       type: string
                       maxLength: 16
                     readiness:
-                      description: The scenario's own rules of readiness, when it has any.
+                      description: The scenario's custom readiness rules, if any.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Shown wherever something is not ready by this rule.
+                            description: Rule name, shown when an object is not ready under this rule.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           match:
-                            description: 'Which objects it is about: CEL over `object` that gives true or false, e.g. `object.kind == ''Cluster''`.'
+                            description: 'Selects the objects: a boolean CEL expression over `object`, e.g. `object.kind == ''Cluster''`.'
                             type: string
                             minLength: 1
                             maxLength: 1024
                           ready:
-                            description: 'When such an object is ready: CEL over the live `object`, status included, e.g. `object.status.phase == ''Running''`. As long as a field it names is not there, the object is not ready.'
+                            description: CEL expression over the live `object` that is true when it is ready, e.g. `object.status.phase == 'Running'`. The object is not ready while a referenced field is missing.
                             type: string
                             minLength: 1
                             maxLength: 1024
                           failed:
-                            description: 'When waiting is in vain: CEL over the live `object`, e.g. `object.status.phase == ''Broken''`. The restore of what needs it is then given up at once, not after `failover.stepTimeout`.'
+                            description: CEL expression over the live `object` that is true when it has failed, e.g. `object.status.phase == 'Broken'`. The step then fails immediately instead of after `failover.stepTimeout`.
                             type: string
                             minLength: 1
                             maxLength: 1024
@@ -438,10 +438,10 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     exclude:
-                      description: Objects of the point that the scenario excluded when this started.
+                      description: Objects that the scenario excluded when the execution started.
                       type: array
                       items:
-                        description: '`Kind/namespace/name` (or `Kind.group/namespace/name`), the kind as kubectl takes it; without the namespace for cluster-scoped objects, or for one that is meant in any namespace.'
+                        description: '`Kind/namespace/name` or `Kind.group/namespace/name`, with the kind in any form that kubectl accepts. Omit the namespace for a cluster-scoped object, or to match any namespace.'
                         type: string
                         minLength: 3
                         maxLength: 512
@@ -449,10 +449,10 @@ spec:
                       maxItems: 256
                       x-kubernetes-list-type: set
                     excludeKinds:
-                      description: Kinds that it excluded.
+                      description: Kinds that the scenario excluded when the execution started.
                       type: array
                       items:
-                        description: 'A kind as kubectl takes it, with its group when it is ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
+                        description: 'A kind in any form that kubectl accepts, with its group if ambiguous: `Secret`, `secrets`, `deploy`, `certificates.cert-manager.io`.'
                         type: string
                         minLength: 1
                         maxLength: 253
@@ -460,19 +460,19 @@ spec:
                       maxItems: 128
                       x-kubernetes-list-type: set
                     moved:
-                      description: 'Namespaces in which an earlier execution started what this one starts elsewhere: it is stopped there first.'
+                      description: Namespace mappings that changed since an earlier execution. Workloads in the old namespace are stopped first.
                       type: array
                       items:
                         type: object
                         properties:
                           from:
-                            description: Where an earlier execution has put it.
+                            description: The namespace that an earlier execution restored into.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           to:
-                            description: Where it is to be now.
+                            description: The namespace that this execution restores into.
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -483,36 +483,36 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     transforms:
-                      description: How objects differ in the recovery region, when they do.
+                      description: Transforms applied to restored objects, if any.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Shown where it takes effect, and in messages.
+                            description: Name of the transform, shown in plans and messages.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           match:
-                            description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                            description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                             type: string
                             minLength: 1
                             maxLength: 1024
                           storageClasses:
-                            description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                            description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -526,19 +526,19 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           ingressClasses:
-                            description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                            description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -552,19 +552,19 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           images:
-                            description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                            description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
                                   pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   type: string
                                   minLength: 1
                                   maxLength: 253
@@ -578,13 +578,13 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           nodeLabels:
-                            description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                            description: Maps label values in node selectors, node affinity and volume topology.
                             type: array
                             items:
                               type: object
                               properties:
                                 key:
-                                  description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                  description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                   type: string
                                   minLength: 1
                                   maxLength: 317
@@ -611,19 +611,19 @@ spec:
                               - key
                               - from
                           namespaces:
-                            description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                            description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                             type: array
                             items:
                               type: object
                               properties:
                                 from:
-                                  description: As in the source.
+                                  description: Name in the source region.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
                                   pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                 to:
-                                  description: As in the recovery region.
+                                  description: Name in the recovery region.
                                   type: string
                                   minLength: 1
                                   maxLength: 63
@@ -637,13 +637,13 @@ spec:
                             x-kubernetes-list-map-keys:
                               - from
                           patch:
-                            description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                            description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                             type: array
                             items:
                               type: object
                               properties:
                                 op:
-                                  description: As in RFC 6902.
+                                  description: JSON Patch operation (RFC 6902).
                                   type: string
                                   enum:
                                     - add
@@ -657,7 +657,7 @@ spec:
                                   maxLength: 512
                                   pattern: ^(\/[^/]*)+$
                                 value:
-                                  description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                  description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                   type: string
                                   maxLength: 16384
                               required:
@@ -673,45 +673,45 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     hooks:
-                      description: What runs in Pods that are ready, when there is any.
+                      description: Hooks to run after the restore, if any.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: Shown in messages.
+                            description: Name of the hook, shown in messages.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           when:
-                            description: Before the snapshots are cut, after them (also when they failed), or when a unit of the recovery region is ready.
+                            description: 'BeforeCapture: before snapshots are taken. AfterCapture: after them, even if they failed. AfterRestore: when the restored unit is ready.'
                             type: string
                             enum:
                               - BeforeCapture
                               - AfterCapture
                               - AfterRestore
                           namespace:
-                            description: Namespace of the Pods, as in the source.
+                            description: Namespace of the Pods, with its source name.
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           podSelector:
-                            description: 'Labels of the Pods: the command runs in each. None that runs is an error.'
+                            description: Selects the Pods. The command runs in each. The hook fails if no matching Pod is running.
                             type: object
                             additionalProperties:
                               type: string
                               maxLength: 63
                             maxProperties: 16
                           container:
-                            description: 'Default: the one that the annotation kubectl.kubernetes.io/default-container of the Pod names, else the first.'
+                            description: 'Container name. Default: the Pod''s kubectl.kubernetes.io/default-container annotation, otherwise its first container.'
                             type: string
                             minLength: 1
                             maxLength: 63
                             pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                           command:
-                            description: Program and arguments; no shell is put around them.
+                            description: Command and arguments, run without a shell.
                             type: array
                             items:
                               type: string
@@ -720,13 +720,13 @@ spec:
                             maxItems: 64
                             x-kubernetes-list-type: atomic
                           timeout:
-                            description: How long it may take in one Pod.
+                            description: Timeout for each Pod.
                             type: string
                             minLength: 2
                             maxLength: 16
                             pattern: ^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$
                           onFailure:
-                            description: 'Fail: there is no recovery point without it. Continue: a warning.'
+                            description: 'Fail: a failing hook fails the capture or step. Continue: it only adds a warning.'
                             type: string
                             enum:
                               - Fail
@@ -742,15 +742,15 @@ spec:
                       x-kubernetes-list-map-keys:
                         - name
                     move:
-                      description: 'Of a Failover, Switchover or Failback: what is closed and opened.'
+                      description: 'For a Failover, Switchover or Failback: the regions to fence and activate.'
                       type: object
                       properties:
                         epoch:
-                          description: Raised by each move. A gate never goes back to a lower one.
+                          description: Increases with each failover, switchover or failback. A fence never accepts a lower epoch.
                           type: integer
                           format: int64
                         from:
-                          description: What is left.
+                          description: The region that the application leaves.
                           type: object
                           properties:
                             region:
@@ -760,7 +760,7 @@ spec:
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             namespaces:
-                              description: As they are called there.
+                              description: The application's namespaces in this region.
                               type: array
                               items:
                                 type: string
@@ -770,7 +770,7 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: atomic
                             members:
-                              description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                              description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
                               type: array
                               items:
                                 type: string
@@ -778,13 +778,13 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             tooMany:
-                              description: It has more than 1000 members, and cannot be closed.
+                              description: The scenario has more than 1000 members, so the region cannot be fenced.
                               type: boolean
                           required:
                             - region
                             - namespaces
                         to:
-                          description: What takes over.
+                          description: The target region.
                           type: object
                           properties:
                             region:
@@ -794,7 +794,7 @@ spec:
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             namespaces:
-                              description: As they are called there.
+                              description: The application's namespaces in this region.
                               type: array
                               items:
                                 type: string
@@ -804,7 +804,7 @@ spec:
                               maxItems: 64
                               x-kubernetes-list-type: atomic
                             members:
-                              description: 'Workloads and claims that are the scenario''s, `Kind/namespace/name`. Absent: all in these namespaces.'
+                              description: 'The scenario''s workloads and PVCs, as `Kind/namespace/name`. Absent: everything in these namespaces.'
                               type: array
                               items:
                                 type: string
@@ -812,32 +812,32 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             tooMany:
-                              description: It has more than 1000 members, and cannot be closed.
+                              description: The scenario has more than 1000 members, so the region cannot be fenced.
                               type: boolean
                           required:
                             - region
                             - namespaces
                         planned:
-                          description: 'A Switchover or Failback: closed first, and undone when it fails.'
+                          description: 'A Switchover or Failback: the source is fenced first, and a failure is rolled back.'
                           type: boolean
                         closable:
-                          description: Antipode may close the region that is left.
+                          description: Antipode is permitted to fence the region that the application leaves.
                           type: boolean
                         returns:
-                          description: It has run there before, and what is left of that makes way.
+                          description: The application ran in the target region before, so its leftover objects are replaced.
                           type: boolean
                         departure:
-                          description: 'With what the application left a region: by this, what is still there is known.'
+                          description: The recovery point with which the application left a region. It identifies the objects that remain there.
                           type: object
                           properties:
                             recoveryPoint:
-                              description: Kept until the next move.
+                              description: The recovery point that was restored. It is kept until the active region changes again.
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             store:
-                              description: Where it is.
+                              description: The store that holds the point.
                               type: object
                               properties:
                                 filesystem:
@@ -863,7 +863,7 @@ spec:
                                       maxLength: 63
                                       pattern: ^[a-z0-9][-a-z0-9.]{1,61}[a-z0-9]$
                                     prefix:
-                                      description: 'Folder in the bucket. Everything below it is Antipode''s: points under `velero/`, records under `antipode/`.'
+                                      description: Folder in the bucket, reserved for Antipode. Archives are stored under `velero/` and manifests under `antipode/`.
                                       type: string
                                       minLength: 1
                                       maxLength: 256
@@ -880,32 +880,32 @@ spec:
                                       maxLength: 253
                                       pattern: ^https?:\/\/([A-Za-z0-9]([-A-Za-z0-9.]*[A-Za-z0-9])?|\[[0-9a-fA-F:.]+\])(:[0-9]{1,5})?$
                                     forcePathStyle:
-                                      description: Name the bucket in the path, not in the host name, as most servers other than AWS need it.
+                                      description: Use path-style addressing, which most S3 servers other than AWS require.
                                       type: boolean
                                     credentialsSecret:
-                                      description: 'Secret in the operator''s namespace with `accessKeyId` and `secretAccessKey` (and `sessionToken`). Followed when it is rotated. Default: the operator''s own identity, e.g. IRSA.'
+                                      description: 'Secret in the operator''s namespace with `accessKeyId`, `secretAccessKey` and optionally `sessionToken`. Rotation is picked up automatically. Default: the operator''s own identity, e.g. IRSA.'
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     caSecret:
-                                      description: Secret in the operator's namespace whose key `ca.crt` signs the server's certificate.
+                                      description: Secret in the operator's namespace whose `ca.crt` key holds the server's CA certificate.
                                       type: string
                                       minLength: 1
                                       maxLength: 253
                                       pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                     encryption:
-                                      description: 'Encryption at rest, by the server. Default: as the bucket is set.'
+                                      description: 'Server-side encryption. Default: the bucket''s setting.'
                                       type: object
                                       properties:
                                         algorithm:
-                                          description: How the server encrypts what it keeps.
+                                          description: Server-side encryption algorithm.
                                           type: string
                                           enum:
                                             - AES256
                                             - aws:kms
                                         kmsKeyId:
-                                          description: 'Key for `aws:kms`. Default: that of the bucket.'
+                                          description: 'KMS key for `aws:kms`. Default: the bucket''s key.'
                                           type: string
                                           minLength: 1
                                           maxLength: 2048
@@ -914,39 +914,39 @@ spec:
                                   required:
                                     - bucket
                             lossless:
-                              description: It was made when the region was closed.
+                              description: The point was captured after the region was fenced.
                               type: boolean
                             transforms:
-                              description: What was changed on the way.
+                              description: Transforms that were applied.
                               type: array
                               items:
                                 type: object
                                 properties:
                                   name:
-                                    description: Shown where it takes effect, and in messages.
+                                    description: Name of the transform, shown in plans and messages.
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   match:
-                                    description: Only objects for which this CEL over `object`, as it is in the source, is true, e.g. `object.kind == 'Ingress'`.
+                                    description: Restricts the transform to objects for which this CEL expression over the source `object` is true, e.g. `object.kind == 'Ingress'`.
                                     type: string
                                     minLength: 1
                                     maxLength: 1024
                                   storageClasses:
-                                    description: 'StorageClasses of claims and claim templates. A class that is replaced is not restored: the recovery region has the other one.'
+                                    description: Maps StorageClasses in PVCs and volume claim templates. A replaced class is not restored; its replacement must exist in the recovery region.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         from:
-                                          description: As in the source.
+                                          description: Name in the source region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
                                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                         to:
-                                          description: As in the recovery region.
+                                          description: Name in the recovery region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -960,19 +960,19 @@ spec:
                                     x-kubernetes-list-map-keys:
                                       - from
                                   ingressClasses:
-                                    description: 'Classes of Ingresses and Gateways. A class that is replaced is not restored: the recovery region has the other one.'
+                                    description: Maps the classes of Ingresses and Gateways. A replaced class is not restored; its replacement must exist in the recovery region.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         from:
-                                          description: As in the source.
+                                          description: Name in the source region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
                                           pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                                         to:
-                                          description: As in the recovery region.
+                                          description: Name in the recovery region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -986,19 +986,19 @@ spec:
                                     x-kubernetes-list-map-keys:
                                       - from
                                   images:
-                                    description: 'Beginnings of image names in Pod templates: the longest that fits wins.'
+                                    description: Maps image name prefixes in Pod templates. The longest matching prefix wins.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         from:
-                                          description: As in the source.
+                                          description: Name in the source region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
                                           pattern: ^[A-Za-z0-9][-A-Za-z0-9.:_]*(\/[A-Za-z0-9][-A-Za-z0-9._]*)*$
                                         to:
-                                          description: As in the recovery region.
+                                          description: Name in the recovery region.
                                           type: string
                                           minLength: 1
                                           maxLength: 253
@@ -1012,13 +1012,13 @@ spec:
                                     x-kubernetes-list-map-keys:
                                       - from
                                   nodeLabels:
-                                    description: Values in node selectors, node affinity, and the zones and regions of volumes.
+                                    description: Maps label values in node selectors, node affinity and volume topology.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         key:
-                                          description: Label of nodes, e.g. `topology.kubernetes.io/zone`.
+                                          description: Node label key, e.g. `topology.kubernetes.io/zone`.
                                           type: string
                                           minLength: 1
                                           maxLength: 317
@@ -1045,19 +1045,19 @@ spec:
                                       - key
                                       - from
                                   namespaces:
-                                    description: Namespaces, wherever objects name them in a field; after all other transforms. Names inside texts are not changed, but reported by `antipode plan`.
+                                    description: Maps namespaces in all reference fields, after all other transforms. Namespace names inside strings are not changed; `antipode plan` reports them.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         from:
-                                          description: As in the source.
+                                          description: Name in the source region.
                                           type: string
                                           minLength: 1
                                           maxLength: 63
                                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                         to:
-                                          description: As in the recovery region.
+                                          description: Name in the recovery region.
                                           type: string
                                           minLength: 1
                                           maxLength: 63
@@ -1071,13 +1071,13 @@ spec:
                                     x-kubernetes-list-map-keys:
                                       - from
                                   patch:
-                                    description: JSON patch, for objects that `match`. An object that it does not fit is not restored, nor is what needs it; `Feasible` and `antipode plan` say so in advance.
+                                    description: JSON Patch for the objects selected by `match`. If it cannot be applied, the object and its dependents are not restored. The `Feasible` condition and `antipode plan` report this in advance.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         op:
-                                          description: As in RFC 6902.
+                                          description: JSON Patch operation (RFC 6902).
                                           type: string
                                           enum:
                                             - add
@@ -1091,7 +1091,7 @@ spec:
                                           maxLength: 512
                                           pattern: ^(\/[^/]*)+$
                                         value:
-                                          description: 'The value, as JSON: `"text"` with its quotes, `3`, `{"a": 1}`. Needed for all but `remove`.'
+                                          description: 'The value as JSON: `"text"` including the quotes, `3` or `{"a": 1}`. Required except for `remove`.'
                                           type: string
                                           maxLength: 16384
                                       required:
@@ -1107,7 +1107,7 @@ spec:
                               x-kubernetes-list-map-keys:
                                 - name
                             leaveOut:
-                              description: What was left out, or did not come up.
+                              description: Objects that were excluded or failed to restore.
                               type: array
                               items:
                                 type: string
@@ -1123,7 +1123,7 @@ spec:
                               maxItems: 4096
                               x-kubernetes-list-type: atomic
                             excludeKinds:
-                              description: Kinds that it excluded.
+                              description: Kinds that the scenario excluded.
                               type: array
                               items:
                                 type: string
@@ -1133,23 +1133,23 @@ spec:
                           required:
                             - recoveryPoint
                         reversed:
-                          description: Present while protection flows against the direction of the spec.
+                          description: Present while replication is reversed.
                           type: object
                           properties:
                             home:
-                              description: '`spec.source.region`: copies go there.'
+                              description: '`spec.source.region`, now the replication target.'
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             away:
-                              description: '`spec.recovery.region`: copies come from there.'
+                              description: '`spec.recovery.region`, now the replication source.'
                               type: string
                               minLength: 1
                               maxLength: 253
                               pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                             strangers:
-                              description: 'What was in its namespaces there before it came: neither copied nor closed.'
+                              description: Objects that already existed in the recovery namespaces. They are neither replicated nor fenced.
                               type: array
                               items:
                                 type: string
@@ -1165,38 +1165,38 @@ spec:
                         - from
                         - to
                     drill:
-                      description: 'Of a Test: where and how it is made.'
+                      description: 'For a Test: its namespaces and checks.'
                       type: object
                       properties:
                         checks:
-                          description: What the application has to answer.
+                          description: Checks to run.
                           type: array
                           items:
                             type: object
                             properties:
                               name:
-                                description: 'What it shows, for the report: `order can be placed`.'
+                                description: Name shown in the report, e.g. `order can be placed`.
                                 type: string
                                 minLength: 1
                                 maxLength: 128
                               http:
-                                description: A request to a Service.
+                                description: Sends an HTTP request to a Service.
                                 type: object
                                 properties:
                                   service:
-                                    description: Asked through the API server, so no route to it is needed. Namespaces as in the source.
+                                    description: The Service, with its source namespace. Requests go through the API server's proxy, so no network route is needed.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?\/[a-z0-9]([-a-z0-9.]*[a-z0-9])?(:[-a-z0-9]+)?$
                                   scheme:
-                                    description: How the Service is spoken to.
+                                    description: URL scheme.
                                     type: string
                                     enum:
                                       - http
                                       - https
                                   method:
-                                    description: Of the request.
+                                    description: HTTP method.
                                     type: string
                                     enum:
                                       - GET
@@ -1205,25 +1205,25 @@ spec:
                                       - PUT
                                       - DELETE
                                   path:
-                                    description: With its query, if it has one.
+                                    description: Request path, including any query string.
                                     type: string
                                     minLength: 1
                                     maxLength: 2048
                                     pattern: ^\/\S*$
                                   headers:
-                                    description: Sent with the request.
+                                    description: Request headers.
                                     type: array
                                     items:
                                       type: object
                                       properties:
                                         name:
-                                          description: 'Not one that tells who asks: the API server takes those off.'
+                                          description: Header name. Authentication headers are not allowed.
                                           type: string
                                           minLength: 1
                                           maxLength: 128
                                           pattern: ^[-A-Za-z0-9_]+$
                                         value:
-                                          description: As it is sent.
+                                          description: Header value.
                                           type: string
                                           minLength: 0
                                           maxLength: 4096
@@ -1234,51 +1234,51 @@ spec:
                                     maxItems: 16
                                     x-kubernetes-list-type: atomic
                                   body:
-                                    description: Test data. It never reaches the application at work.
+                                    description: Request body. It is never sent to production.
                                     type: string
                                     maxLength: 65536
                                   expect:
-                                    description: What a good answer is.
+                                    description: The expected response.
                                     type: object
                                     properties:
                                       status:
-                                        description: 'Default: any from 200 to 299.'
+                                        description: 'Expected status code. Default: any from 200 to 299.'
                                         type: integer
                                         minimum: 100
                                         maximum: 599
                                         format: int32
                                       bodyMatches:
-                                        description: A regular expression of JavaScript that the answer has to match somewhere.
+                                        description: JavaScript regular expression that the response body must contain a match for.
                                         type: string
                                         minLength: 1
                                         maxLength: 1024
                                 required:
                                   - service
                               exec:
-                                description: A command in a Pod.
+                                description: Runs a command in a Pod.
                                 type: object
                                 properties:
                                   namespace:
-                                    description: Of the Pods, as in the source.
+                                    description: Namespace of the Pods, with its source name.
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   podSelector:
-                                    description: 'Labels of the Pods: the command runs in one of them.'
+                                    description: Selects the Pods. The command runs in one of them.
                                     type: object
                                     additionalProperties:
                                       type: string
                                       maxLength: 63
                                     maxProperties: 16
                                   container:
-                                    description: 'Default: the first of the Pod.'
+                                    description: 'Container name. Default: the Pod''s first container.'
                                     type: string
                                     minLength: 1
                                     maxLength: 63
                                     pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                                   command:
-                                    description: Program and arguments; no shell is put around them. Good is an exit code of 0.
+                                    description: Command and arguments, run without a shell. The check passes on exit code 0.
                                     type: array
                                     items:
                                       type: string
@@ -1291,11 +1291,11 @@ spec:
                                   - podSelector
                                   - command
                               job:
-                                description: A Job.
+                                description: Runs a Job.
                                 type: object
                                 properties:
                                   fromCronJob:
-                                    description: 'A CronJob of the application, which may be suspended there: it is run once, and good when it completes.'
+                                    description: A CronJob of the application, which may be suspended. It is run once, and the check passes when the Job completes.
                                     type: string
                                     minLength: 1
                                     maxLength: 330
@@ -1303,7 +1303,7 @@ spec:
                                 required:
                                   - fromCronJob
                               timeout:
-                                description: How long it may take until it is good.
+                                description: How long to wait for the check to pass.
                                 type: string
                                 minLength: 2
                                 maxLength: 16
@@ -1315,7 +1315,7 @@ spec:
                           x-kubernetes-list-map-keys:
                             - name
                         customResources:
-                          description: Kinds of custom resources that are restored.
+                          description: Custom resource kinds that are restored.
                           type: array
                           items:
                             type: string
@@ -1324,16 +1324,16 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: set
                         withoutIsolation:
-                          description: Whether it is tested although the application may get out.
+                          description: Whether the test may run without network isolation.
                           type: boolean
                         id:
-                          description: Part of the names of its namespaces, `drill-<id>-<namespace>`.
+                          description: Test ID, used in the test namespaces `drill-<id>-<namespace>`.
                           type: string
                           minLength: 1
                           maxLength: 63
                           pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                         namespaces:
-                          description: Of the recovery point, as in the source.
+                          description: The recovery point's namespaces, with their source names.
                           type: array
                           items:
                             type: string
@@ -1343,7 +1343,7 @@ spec:
                           maxItems: 1024
                           x-kubernetes-list-type: set
                         lastProven:
-                          description: The recovery point that the last test before it has proven.
+                          description: The recovery point of the last successful DR test.
                           type: string
                           minLength: 1
                           maxLength: 253
@@ -1364,18 +1364,18 @@ spec:
                     - stepTimeout
                     - dnsTimeout
                 steps:
-                  description: 'The journal: what was and is being done, written before it is done.'
+                  description: The journal. Each step is recorded before it runs.
                   type: array
                   items:
                     type: object
                     properties:
                       id:
-                        description: 'Deterministic from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`; on the way back `withdraw`, `reopen`.'
+                        description: 'Step ID, derived from the plan: `prepare`, `close`, `capture`, `clear`, `open`, `restore/<unit>`, `dns/<hostname>`, `check/<name>`, `cleanup`, `report`, and for a rollback `withdraw` and `reopen`.'
                         type: string
                         minLength: 1
                         maxLength: 600
                       kind:
-                        description: What it does.
+                        description: Step type. Close and Open fence and unfence a region.
                         type: string
                         enum:
                           - Prepare
@@ -1391,7 +1391,7 @@ spec:
                           - Withdraw
                           - Reopen
                       phase:
-                        description: How far it is.
+                        description: Step phase.
                         type: string
                         enum:
                           - Pending
@@ -1400,7 +1400,7 @@ spec:
                           - Failed
                           - Skipped
                       needs:
-                        description: 'Ids of the steps that must have succeeded first. DNS: absent when it is not known where the name leads; it then waits for all that is restored.'
+                        description: IDs of the steps that must succeed first. Absent for a DNS step with an unknown backend, which waits for all restore steps.
                         type: array
                         items:
                           type: string
@@ -1408,33 +1408,33 @@ spec:
                         maxItems: 2048
                         x-kubernetes-list-type: atomic
                       aside:
-                        description: 'Restore: it ends by itself, as a Job does, and only what needs it waits for it; no DNS name does.'
+                        description: 'For Restore steps: the unit runs to completion, like a Job. Only its dependents wait for it; DNS steps do not.'
                         type: boolean
                       objects:
-                        description: Objects it applies.
+                        description: Number of objects that the step applies.
                         type: integer
                         format: int64
                       attempts:
-                        description: How often it was tried.
+                        description: Number of attempts.
                         type: integer
                         format: int64
                       startedAt:
-                        description: When it was first tried; written before its effect.
+                        description: When the step started. Recorded before the step has any effect.
                         type: string
                         format: date-time
                         maxLength: 40
                       appliedAt:
-                        description: 'Restore: when the last object was applied; what remains is waiting for readiness.'
+                        description: 'For Restore steps: when the last object was applied and the wait for readiness began.'
                         type: string
                         format: date-time
                         maxLength: 40
                       finishedAt:
-                        description: When it ended.
+                        description: When the step finished.
                         type: string
                         format: date-time
                         maxLength: 40
                       message:
-                        description: What it waits for, or how it ended.
+                        description: What the step is waiting for, or its result.
                         type: string
                         maxLength: 4096
                       reason:
@@ -1445,11 +1445,11 @@ spec:
                           - DependencyNotMet
                           - Cancelled
                       waived:
-                        description: Why a person had it left out; what needs it goes on without it.
+                        description: The user's reason for skipping the step. Its dependents continue without it.
                         type: string
                         maxLength: 4096
                       notes:
-                        description: What of its objects could not be kept as it was, e.g. a node port that is taken.
+                        description: Values that could not be restored unchanged, e.g. a node port that is in use.
                         type: array
                         items:
                           type: string
@@ -1463,27 +1463,27 @@ spec:
                   maxItems: 2048
                   x-kubernetes-list-type: atomic
                 retries:
-                  description: The `control.retry` that was followed last.
+                  description: The last `control.retry` value that was processed.
                   type: integer
                   format: int64
                 progress:
-                  description: Steps done of all, `7/23`.
+                  description: Finished steps out of all steps, e.g. `7/23`.
                   type: string
                   maxLength: 32
                 report:
-                  description: What came of it; written once, at the end.
+                  description: The result, written once when the execution finishes.
                   type: object
                   properties:
                     serving:
-                      description: What serves users, since when and under which names; absent when nothing is known to.
+                      description: Whether the application serves users, since when and under which hostnames. Absent when unknown.
                       type: string
                       maxLength: 4096
                     achievedRpoMillis:
-                      description: Start of the failure (or of this execution, when by hand) minus the instant of the point, in milliseconds; absent when the clock that dated the point was ahead.
+                      description: 'Achieved RPO in milliseconds: from the recovery point to the start of the failure, or to the start of a manual execution. Absent when the point''s timestamp is in the future.'
                       type: integer
                       format: int64
                     achievedRtoMillis:
-                      description: From the verdict, or the start, to all ready and DNS answering, in milliseconds; of a run that failed, to its last step.
+                      description: 'Achieved RTO in milliseconds: from the Failed verdict (or the start) until all units are ready and DNS is switched. For a failed execution, until its last step.'
                       type: integer
                       format: int64
                     lossIsGrowing:
@@ -1494,11 +1494,11 @@ spec:
                       type: integer
                       format: int64
                     lost:
-                      description: The achieved RPO for people, e.g. `41s`; `over 41s, growing` while the source may still serve; `41s, 1 claim` when a volume claim came back empty that was not excluded.
+                      description: 'Achieved RPO as text: `41s`; `over 41s, growing` while the source may still accept writes; `41s, 1 claim` when a PVC that was not excluded was restored empty.'
                       type: string
                       maxLength: 64
                     took:
-                      description: The achieved RTO for people, e.g. `12s`.
+                      description: Achieved RTO as text, e.g. `12s`.
                       type: string
                       maxLength: 32
                     objectsRestored:
@@ -1506,7 +1506,7 @@ spec:
                       type: integer
                       format: int64
                     warnings:
-                      description: What people should look at.
+                      description: Findings that need attention.
                       type: array
                       items:
                         type: string
@@ -1514,7 +1514,7 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     claims:
-                      description: What became of the data of each volume claim, those that need somebody first.
+                      description: Data state of each PVC. PVCs that need attention come first.
                       type: array
                       items:
                         type: object
@@ -1524,7 +1524,7 @@ spec:
                             type: string
                             maxLength: 600
                           state:
-                            description: 'HasData: its own. Empty: a new volume. Waiting: for its data or its volume. Wrong: what it has is not its own.'
+                            description: 'HasData: restored with its data. Empty: bound to a new, empty volume. Waiting: its data or volume is not available yet. Wrong: bound to a volume with other data.'
                             type: string
                             enum:
                               - HasData
@@ -1532,11 +1532,11 @@ spec:
                               - Waiting
                               - Wrong
                           message:
-                            description: As of when its data is, why it is empty, or which volume it waits for.
+                            description: The age of the data, why the PVC is empty, or which volume it is waiting for.
                             type: string
                             maxLength: 4096
                           lost:
-                            description: 'Its own achieved RPO, e.g. `41s`: how old its data was at the moment up to which loss is counted. Absent when it has no data of the recovery point.'
+                            description: Achieved RPO of this PVC, e.g. `41s`. Absent when it has no data from the recovery point.
                             type: string
                             maxLength: 64
                         required:
@@ -1548,17 +1548,17 @@ spec:
                       x-kubernetes-list-map-keys:
                         - claim
                     criticalPath:
-                      description: 'The steps that decided how long it took, first to last: each waited for the one before it. Of more than 64, those that took longest.'
+                      description: The chain of steps that determined the duration, in order. Limited to the 64 slowest.
                       type: array
                       items:
                         type: object
                         properties:
                           id:
-                            description: Of the step.
+                            description: Step ID.
                             type: string
                             maxLength: 600
                           took:
-                            description: From its start to its end, e.g. `8s`.
+                            description: Duration of the step, e.g. `8s`.
                             type: string
                             maxLength: 32
                         required:
@@ -1567,29 +1567,29 @@ spec:
                       maxItems: 64
                       x-kubernetes-list-type: atomic
                     network:
-                      description: 'Of a Test, what was measured between the operator and the API server of each region, and between the store and the operator. The way from one region to the other is not measured: nothing of Antipode runs in them.'
+                      description: 'For a Test: measurements between the operator and each region''s API server, and between the store and the operator. The link between the regions is not measured.'
                       type: array
                       items:
                         type: object
                         properties:
                           from:
-                            description: Who asked, or where the data came from.
+                            description: The client, or the origin of the data.
                             type: string
                             maxLength: 1024
                           to:
-                            description: Who answered, or where the data went.
+                            description: The server, or the destination of the data.
                             type: string
                             maxLength: 1024
                           latency:
-                            description: 'Time from a small request to its answer, e.g. `24ms`: the median of several.'
+                            description: Median round-trip time of several small requests, e.g. `24ms`.
                             type: string
                             maxLength: 32
                           bandwidth:
-                            description: How fast the recovery point came from its store, e.g. `85 MiB/s`; without data of volumes.
+                            description: Download rate of the recovery point from the store, excluding volume data, e.g. `85 MiB/s`.
                             type: string
                             maxLength: 32
                           measuredAt:
-                            description: When.
+                            description: When the measurement was taken.
                             type: string
                             format: date-time
                             maxLength: 40
@@ -1606,59 +1606,65 @@ spec:
                     - objectsRestored
                     - warnings
                 evidence:
-                  description: The report that is kept in the store of the recovery point, from the end of the execution on.
+                  description: Location and state of the signed report.
                   type: object
                   properties:
                     state:
-                      description: '`Waiting`: it is still to be written. `None`: there is no store to put it in.'
+                      description: '`Waiting`: the report is not complete yet. `Written`: it is in the store. `None`: there is no store for it.'
                       type: string
                       enum:
                         - Waiting
                         - Written
                         - None
                     json:
-                      description: 'The signed report: its key in the store.'
+                      description: Key of the signed JSON report in the store.
                       type: string
                       maxLength: 1024
                     html:
-                      description: 'The same as a page for people: its key in the store.'
+                      description: Key of the HTML version of the report in the store.
                       type: string
                       maxLength: 1024
+                    configMap:
+                      description: ConfigMap in this namespace with a copy of both files, for `kubectl dr report --download` and the console.
+                      type: string
+                      minLength: 1
+                      maxLength: 253
+                      pattern: ^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$
                     keyId:
-                      description: Fingerprint of the public key that the signature fits.
+                      description: Fingerprint of the public key that verifies the signature.
                       type: string
                       maxLength: 128
                     writtenAt:
-                      description: When both were written.
+                      description: When both files were written.
                       type: string
                       format: date-time
                       maxLength: 40
                     message:
-                      description: What it waits for, or why there is none.
+                      description: Why the report is delayed, missing, or not published in a ConfigMap.
                       type: string
                       maxLength: 4096
                   required:
                     - state
                 conditions:
-                  description: Facts about this object, for machines.
+                  description: Standard Kubernetes conditions.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Condition type.
                         type: string
                         minLength: 1
                         maxLength: 63
                       status:
-                        description: Whether it holds.
+                        description: Condition status.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       observedGeneration:
-                        description: The generation of the spec it was judged for.
+                        description: The spec generation that the condition was evaluated for.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -1667,12 +1673,12 @@ spec:
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: Why, in a word; see the page of reasons.
+                        description: Machine-readable reason. See the reasons reference.
                         type: string
                         minLength: 1
                         maxLength: 128
                       message:
-                        description: Why, in a sentence.
+                        description: Human-readable explanation.
                         type: string
                         maxLength: 4096
                     required:

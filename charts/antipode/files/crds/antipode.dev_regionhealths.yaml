@@ -29,19 +29,19 @@ spec:
         - name: Verdict
           type: string
           jsonPath: .status.verdict
-          description: What the observers together conclude.
+          description: Health of the region.
         - name: Since
           type: date
           jsonPath: .status.verdictSince
-          description: How long the verdict has stood.
+          description: Time since the verdict last changed.
         - name: Zones
           type: string
           jsonPath: .status.zonesHealthy
-          description: Healthy zones of all zones.
+          description: Healthy zones out of all zones.
         - name: Control plane
           type: string
           jsonPath: .status.conditions[?(@.type=='Reachable')].status
-          description: Whether the API server answers.
+          description: Whether the API server is reachable.
         - name: Age
           type: date
           jsonPath: .metadata.creationTimestamp
@@ -49,14 +49,14 @@ spec:
         - name: Message
           type: string
           jsonPath: .status.message
-          description: Why.
+          description: Explanation of the verdict.
           priority: 1
       subresources:
         status: {}
       schema:
         openAPIV3Schema:
           type: object
-          description: A region, how to reach its cluster, how it is judged, and what is seen of it.
+          description: 'Declares a region: how to reach its cluster and how to check its health.'
           required:
             - spec
           properties:
@@ -67,7 +67,7 @@ spec:
             metadata:
               type: object
             spec:
-              description: What is wanted.
+              description: Desired state.
               type: object
               properties:
                 region:
@@ -79,14 +79,14 @@ spec:
                   minLength: 1
                   maxLength: 63
                 clusterRef:
-                  description: How the cluster of the region is reached.
+                  description: How to connect to the region's cluster.
                   type: object
                   properties:
                     secretName:
                       description: Secret in the operator's namespace that holds a kubeconfig.
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                          message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                       type: string
                       minLength: 1
                       maxLength: 253
@@ -99,7 +99,7 @@ spec:
                   required:
                     - secretName
                 probes:
-                  description: 'What is asked of the workloads themselves: they tell a lost region from a lost control plane.'
+                  description: Checks of the application's endpoints. They distinguish a region failure from a control plane outage.
                   default: []
                   type: array
                   items:
@@ -112,12 +112,12 @@ spec:
                         description: Unique among the probes of this region.
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                            message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                         type: string
                         minLength: 1
                         maxLength: 63
                       zone:
-                        description: The zone this probe speaks for; without it, the region as a whole.
+                        description: The zone that this probe checks. If absent, it checks the whole region.
                         x-kubernetes-validations:
                           - rule: self.matches(r'^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$')
                             message: 'must be the value of a label: letters, digits, ''-'', ''_'' and ''.'', starting and ending with a letter or digit, e.g. eu-west-1a'
@@ -129,7 +129,7 @@ spec:
                         type: object
                         properties:
                           url:
-                            description: Requested with GET. Redirects on the same host are followed; one to another host tells nothing of the region.
+                            description: URL to GET. Redirects to the same host are followed; a redirect to another host makes the probe inconclusive.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^https?://[^\s/@]+(/\S*)?$')
                                 message: must be an http or https URL without user and password, e.g. https://shop.example.com/healthz
@@ -160,7 +160,7 @@ spec:
                             minLength: 1
                             maxLength: 253
                           port:
-                            description: A connection that opens counts as success.
+                            description: TCP port. The probe passes when the connection opens.
                             type: integer
                             minimum: 1
                             maximum: 65535
@@ -175,7 +175,7 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 interval:
-                  description: Time between observations; what is reported lost may be more than what was by this much.
+                  description: Time between health checks. Reported data loss can exceed the real loss by up to this interval.
                   default: 5s
                   x-kubernetes-validations:
                     - rule: self.matches(r'^([1-9][0-9]{0,3}d)?([0-9]{1,5}h)?([0-9]{1,7}m)?([0-9]{1,8}s)?([0-9]{1,9}ms)?$')
@@ -233,7 +233,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                     minReadyNodes:
-                      description: A zone with a smaller share of ready nodes is failed, or Degraded while probes of its own pass.
+                      description: A zone with a smaller share of ready nodes is Failed, or Degraded while its own probes pass.
                       default: 50%
                       x-kubernetes-validations:
                         - rule: self.matches(r'^(100|[1-9]?[0-9])%$')
@@ -242,7 +242,7 @@ spec:
                       minLength: 2
                       maxLength: 4
                     probesSuffice:
-                      description: Whether failing probes alone make the region Failed, also while its API server answers and its nodes are ready. Without it, that is an outage of the application.
+                      description: Whether failing probes alone mark the region Failed, even while its API server and nodes are healthy. By default that is treated as an application outage.
                       type: boolean
                     maxLatency:
                       description: Probes slower than this make their zone Degraded.
@@ -255,7 +255,7 @@ spec:
                       minLength: 2
                       maxLength: 16
                     maxErrors:
-                      description: Probes that failed in a larger share of their last 20 tries make their zone Degraded.
+                      description: A probe with a higher error rate over its last 20 attempts makes its zone Degraded.
                       x-kubernetes-validations:
                         - rule: self.matches(r'^[1-9]?[0-9]%$')
                           message: must be a percentage from 0% to 99%, e.g. 10%
@@ -266,28 +266,28 @@ spec:
                   description: Other clusters that must agree before the region is Failed.
                   x-kubernetes-validations:
                     - rule: '!has(self.required) || self.required <= size(self.observers) + 1'
-                      message: 'required is more than the observers and this cluster are: lower it, or add observers'
+                      message: 'required exceeds the number of observers plus this cluster: lower it, or add observers'
                     - rule: '!has(self.required) || 2 * self.required > size(self.observers) + 1'
-                      message: 'required must be more than half of the observers and this cluster: raise it, or leave it out'
+                      message: 'required must be more than half of the observers and this cluster: raise it, or remove it'
                   type: object
                   properties:
                     required:
-                      description: 'How many must see the region failed, of the observers and this cluster: more than half. Without it, the fewest that are.'
+                      description: 'Number of Failed votes required, counting this cluster. Must be a majority. Default: the smallest majority.'
                       type: integer
                       minimum: 2
                       maximum: 9
                       format: int32
                     observers:
-                      description: Other clusters that watch a RegionHealth of the same name.
+                      description: Other clusters that monitor a RegionHealth with the same name.
                       type: array
                       items:
                         type: object
                         properties:
                           name:
-                            description: What it is called in verdicts.
+                            description: Name of the observer, shown in messages.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits and '-', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 63
@@ -295,7 +295,7 @@ spec:
                             description: Secret in the operator's namespace with a kubeconfig that may read RegionHealths in the observer's cluster.
                             x-kubernetes-validations:
                               - rule: self.matches(r'^[a-z0-9]([-a-z0-9.]*[a-z0-9])?$')
-                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit, e.g. eu-west
+                                message: must be a name of lower-case letters, digits, '-' and '.', starting and ending with a letter or digit
                             type: string
                             minLength: 1
                             maxLength: 253
@@ -316,13 +316,13 @@ spec:
                   required:
                     - observers
                 access:
-                  description: Which scenarios may protect and restore what in this region; what no rule allows is refused. Without it every scenario may do everything.
+                  description: Restricts what scenarios may protect and restore in this region. Anything that no rule allows is refused. If absent, all scenarios have full access.
                   type: array
                   items:
                     type: object
                     properties:
                       scenariosIn:
-                        description: Namespaces of the objective cluster whose scenarios this is for.
+                        description: Namespaces of the objective cluster whose scenarios this rule applies to.
                         type: array
                         items:
                           x-kubernetes-validations:
@@ -335,7 +335,7 @@ spec:
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                       namespaces:
-                        description: Namespaces of this region that they may protect.
+                        description: Namespaces in this region that those scenarios may protect.
                         default: []
                         type: array
                         items:
@@ -348,7 +348,7 @@ spec:
                         maxItems: 64
                         x-kubernetes-list-type: atomic
                       into:
-                        description: Namespaces of this region that they may restore into.
+                        description: Namespaces in this region that those scenarios may restore into.
                         default: []
                         type: array
                         items:
@@ -365,7 +365,7 @@ spec:
                         default: false
                         type: boolean
                       patches:
-                        description: Whether their transforms may patch what is restored here, also what the whole cluster shares.
+                        description: Whether their transforms may patch objects restored here, including cluster-scoped objects.
                         default: false
                         type: boolean
                     required:
@@ -376,15 +376,15 @@ spec:
                 - region
                 - clusterRef
             status:
-              description: What is seen; written by Antipode.
+              description: Observed state, written by Antipode.
               type: object
               properties:
                 observedGeneration:
-                  description: The generation of the spec this status speaks of.
+                  description: The spec generation that this status describes.
                   type: integer
                   format: int64
                 verdict:
-                  description: What the observers together conclude.
+                  description: Health of the region, combining all observers.
                   type: string
                   enum:
                     - Healthy
@@ -393,54 +393,54 @@ spec:
                     - Unreachable
                     - Unknown
                 verdictSince:
-                  description: Since when.
+                  description: When the verdict last changed.
                   type: string
                   format: date-time
                   maxLength: 40
                 failingSince:
-                  description: 'Of a Failed region: when the failure was first seen. Loss is counted up to here.'
+                  description: 'For a Failed region: when the failure was first observed. Data loss is measured up to here.'
                   type: string
                   format: date-time
                   maxLength: 40
                 lastServedAt:
-                  description: 'When a probe of it last passed, on the clock of the observer: until then users were served.'
+                  description: When a probe last passed, by the observer's clock. Users were served until then.
                   type: string
                   format: date-time
                   maxLength: 40
                 withheld:
-                  description: Why no failure of this region would start a failover by itself, as it is declared now; absent when one would.
+                  description: Why a failure of this region could not trigger an automatic failover with the current spec. Absent if it could.
                   type: string
                   maxLength: 4096
                 message:
-                  description: Why.
+                  description: Explanation of the verdict.
                   type: string
                   maxLength: 4096
                 zonesFailed:
-                  description: Zones judged Failed.
+                  description: Number of Failed zones.
                   type: integer
                   format: int64
                 zonesTotal:
-                  description: Zones known.
+                  description: Number of known zones.
                   type: integer
                   format: int64
                 zonesHealthy:
-                  description: Healthy zones of all, `2/3`.
+                  description: Healthy zones out of all zones, e.g. `2/3`.
                   type: string
                   maxLength: 16
                 provenProbes:
-                  description: Probes that have passed. Failures of others, and of those changed since, prove nothing.
+                  description: Probes that have passed at least once with their current settings. Failures of other probes are ignored.
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: Of the probe.
+                        description: Name of the probe.
                         type: string
                         minLength: 1
                         maxLength: 63
                         pattern: ^[a-z0-9]([-a-z0-9]*[a-z0-9])?$
                       asked:
-                        description: Digest of what it asked when it passed.
+                        description: Digest of the probe's settings when it passed.
                         type: string
                         minLength: 1
                         maxLength: 64
@@ -452,26 +452,26 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 clusterUid:
-                  description: Uid of the namespace kube-system of the cluster that nodes of the region were last seen in.
+                  description: UID of the kube-system namespace of the cluster in which the region's nodes were last seen.
                   type: string
                   maxLength: 128
                 objective:
-                  description: 'Antipode itself runs in this region: no scenario can be protected or recovered here. Absent when it does not, or when the nodes of its cluster do not say.'
+                  description: True if Antipode itself runs in this region, which then cannot be a source or recovery region. Absent otherwise, or if the objective cluster's nodes have no region label.
                   type: boolean
                 zones:
-                  description: Each zone.
+                  description: State of each zone.
                   type: array
                   items:
                     type: object
                     properties:
                       name:
-                        description: As in the node label topology.kubernetes.io/zone.
+                        description: Value of the node label topology.kubernetes.io/zone.
                         type: string
                         minLength: 1
                         maxLength: 63
                         pattern: ^[A-Za-z0-9]([-A-Za-z0-9_.]*[A-Za-z0-9])?$
                       state:
-                        description: How it is judged.
+                        description: State of the zone.
                         type: string
                         enum:
                           - Healthy
@@ -479,24 +479,24 @@ spec:
                           - Failed
                           - Unknown
                       since:
-                        description: Since when, on the clock of the observer that wrote it; for people.
+                        description: When the state last changed, by the observer's clock. Informational only.
                         type: string
                         format: date-time
                         maxLength: 40
                       nodesReady:
-                        description: Absent while the control plane cannot be asked.
+                        description: Number of ready nodes. Absent while the API server is unreachable.
                         type: integer
                         format: int64
                       nodesTotal:
-                        description: Absent while the control plane cannot be asked.
+                        description: Number of nodes. Absent while the API server is unreachable.
                         type: integer
                         format: int64
                       probesPassed:
-                        description: Probes of this zone that succeed.
+                        description: Number of passing probes in this zone.
                         type: integer
                         format: int64
                       probesTotal:
-                        description: Probes of this zone.
+                        description: Number of probes in this zone.
                         type: integer
                         format: int64
                       latencyMillis:
@@ -504,7 +504,7 @@ spec:
                         type: integer
                         format: int64
                       message:
-                        description: Why it is judged so.
+                        description: Explanation of the state.
                         type: string
                         maxLength: 4096
                     required:
@@ -519,22 +519,22 @@ spec:
                   x-kubernetes-list-map-keys:
                     - name
                 observations:
-                  description: What this cluster sees by itself.
+                  description: This cluster's own observation.
                   type: array
                   items:
                     type: object
                     properties:
                       observer:
-                        description: Who looked.
+                        description: Name of the observer.
                         type: string
                         minLength: 1
                         maxLength: 253
                       sequence:
-                        description: 'Grows by one with every observation of this observer: readers age it by their own clock since it last moved.'
+                        description: Increases with every observation. Readers measure staleness with their own clocks.
                         type: integer
                         format: int64
                       verdict:
-                        description: What this observer concludes.
+                        description: This observer's verdict.
                         type: string
                         enum:
                           - Healthy
@@ -543,10 +543,10 @@ spec:
                           - Unreachable
                           - Unknown
                       controlPlaneReachable:
-                        description: Whether the API server answered it.
+                        description: Whether the observer reached the API server.
                         type: boolean
                       message:
-                        description: Why.
+                        description: Explanation of the verdict.
                         type: string
                         maxLength: 4096
                     required:
@@ -560,23 +560,23 @@ spec:
                   x-kubernetes-list-map-keys:
                     - observer
                 view:
-                  description: 'What this cluster tells others: in an observer, and with a quorum.'
+                  description: The view that this cluster shares with others, when it is an observer or has a quorum.
                   type: object
                   properties:
                     sequence:
-                      description: 'Grows with every observation: readers age the view by their own clocks.'
+                      description: Increases with every observation. Readers measure staleness with their own clocks.
                       type: integer
                       format: int64
                     cluster:
-                      description: 'Uid of the namespace kube-system of the cluster that looks: each has one vote.'
+                      description: UID of the observing cluster's kube-system namespace. Each cluster has one vote.
                       type: string
                       maxLength: 128
                     region:
-                      description: The `spec.region` that it is of.
+                      description: The `spec.region` that was observed.
                       type: string
                       maxLength: 63
                     verdict:
-                      description: What this cluster concludes by itself.
+                      description: This cluster's own verdict.
                       type: string
                       enum:
                         - Healthy
@@ -585,11 +585,11 @@ spec:
                         - Unreachable
                         - Unknown
                     loss:
-                      description: 'Its vote: the region has looked failed for `failure.for`, and still does.'
+                      description: The Failed vote. Present while the region has appeared failed for at least `failure.for`.
                       type: object
                       properties:
                         zones:
-                          description: Those that are failed.
+                          description: The failed zones.
                           type: array
                           items:
                             type: string
@@ -597,7 +597,7 @@ spec:
                           maxItems: 64
                           x-kubernetes-list-type: atomic
                         seconds:
-                          description: For how long, without a break.
+                          description: How long they have been continuously failed.
                           type: integer
                           minimum: 0
                           maximum: 2147483647
@@ -606,14 +606,14 @@ spec:
                         - zones
                         - seconds
                     cutOff:
-                      description: 'Whether it reaches no region at all: then its view does not count.'
+                      description: True if this cluster can reach no region at all, in which case it cannot vote.
                       type: boolean
                     withheld:
-                      description: Why it would not vote though the whole region were lost.
+                      description: Why this cluster could not vote Failed even if the whole region failed.
                       type: string
                       maxLength: 4096
                     message:
-                      description: Why it concludes so.
+                      description: Explanation of the verdict.
                       type: string
                       maxLength: 4096
                   required:
@@ -623,15 +623,15 @@ spec:
                     - cutOff
                     - message
                 quorum:
-                  description: Whose views count, and what each sees.
+                  description: The voters and their verdicts.
                   type: object
                   properties:
                     required:
-                      description: Views that must agree on Failed.
+                      description: Number of votes required for a Failed verdict.
                       type: integer
                       format: int64
                     available:
-                      description: Views that are fresh and would notice the loss of the region.
+                      description: Number of voters that are up to date and able to detect a failure of the region.
                       type: integer
                       format: int64
                     views:
@@ -641,12 +641,12 @@ spec:
                         type: object
                         properties:
                           name:
-                            description: Of the observer, or `this cluster`.
+                            description: Name of the observer, or `this cluster`.
                             type: string
                             minLength: 1
                             maxLength: 63
                           standing:
-                            description: Whether the view counts, or why not.
+                            description: Whether the observer can vote, or why not.
                             type: string
                             enum:
                               - Counts
@@ -657,7 +657,7 @@ spec:
                               - CutOff
                               - Duplicate
                           verdict:
-                            description: What it sees; absent unless the view is fresh and its own.
+                            description: The observer's verdict. Absent if its view is stale or a duplicate.
                             type: string
                             enum:
                               - Healthy
@@ -666,7 +666,7 @@ spec:
                               - Unreachable
                               - Unknown
                           message:
-                            description: Why it sees that, or what is wrong with the view and what to do.
+                            description: Explanation of the verdict, or the problem with the observer and its fix.
                             type: string
                             maxLength: 4096
                         required:
@@ -682,25 +682,25 @@ spec:
                     - available
                     - views
                 conditions:
-                  description: Facts about this object, for machines.
+                  description: Standard Kubernetes conditions.
                   type: array
                   items:
                     type: object
                     properties:
                       type:
-                        description: What the condition is about.
+                        description: Condition type.
                         type: string
                         minLength: 1
                         maxLength: 63
                       status:
-                        description: Whether it holds.
+                        description: Condition status.
                         type: string
                         enum:
                           - 'True'
                           - 'False'
                           - Unknown
                       observedGeneration:
-                        description: The generation of the spec it was judged for.
+                        description: The spec generation that the condition was evaluated for.
                         type: integer
                         format: int64
                       lastTransitionTime:
@@ -709,12 +709,12 @@ spec:
                         format: date-time
                         maxLength: 40
                       reason:
-                        description: Why, in a word; see the page of reasons.
+                        description: Machine-readable reason. See the reasons reference.
                         type: string
                         minLength: 1
                         maxLength: 128
                       message:
-                        description: Why, in a sentence.
+                        description: Human-readable explanation.
                         type: string
                         maxLength: 4096
                     required:
